@@ -64,7 +64,7 @@ LONG_PATTERN  = ^$(subst /,$$/^,$(subst $(space),$$|^,$(strip $(LONG))))$$
 # Naming the packages saves linking the tests of all others.
 LONG_PACKAGES = $(sort $(dir $(shell grep -rlw --include='*_test.go' $(foreach t,$(LONG),-e 'func $(firstword $(subst /, ,$(t)))') ./*/)))
 
-.PHONY: help build install dist image binaries bin/share run cluster test test-vet test-nodes test-go test-long test-full test-more interop browser kube screenshots race sim sim-books chaos chaos-smoke drills mutants soak figures fuzz bench bench-check cover lint generate
+.PHONY: help build install dist image binaries bin/share run cluster test test-vet test-nodes test-go test-long test-full test-more interop browser kube screenshots race sim sim-books sim-days chaos chaos-smoke drills mutants soak figures fuzz bench bench-check cover lint generate
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  %-11s %s\n", $$1, $$2}' Makefile
 build: ## build bin/belfry
@@ -123,6 +123,8 @@ race: ## the whole test suite under the race detector
 sim: ## clusters in virtual time: SEEDS=20 further seeds, or as many as SIM_HOURS=N hours of virtual time take
 	BELFRY_SIM_SEEDS=$(SEEDS) go test -count=1 -timeout 60m ./cluster/... ./dispatch/...
 	BELFRY_SIM_SEEDS=$(if $(SIM_HOURS),0,$(SEEDS)) BELFRY_SIM_HOURS=$(SIM_HOURS) GOGC=400 go test -count=1 -timeout 0 -v -run Sim ./cmd/internal/node
+sim-days: ## a whole node disables an endpoint that fails for a virtual day (some minutes)
+	BELFRY_SIM_DAYS=1 go test -run TestSim_abandonedEndpoint ./cmd/internal/node
 sim-books: ## history, usage, archive and erasure of whole nodes in virtual time, for the seeds RANGE=1-200
 	BELFRY_SIM_RANGE=$(RANGE) GOGC=400 go test -count=1 -timeout 0 -v -run Sim_books ./cmd/internal/node
 chaos: build ## real processes under faults, with reports in chaos-out: eight minutes, or CHAOS_MINUTES=120

@@ -71,12 +71,15 @@ type defaultsIn struct {
 	UserAgent    model.Opt[string]                `json:"userAgent"`
 	HeaderPrefix model.Opt[string]                `json:"headerPrefix"`
 	Routing      model.Opt[model.Routing]         `json:"routing"`
+
+	DisableAfterDays model.Opt[int] `json:"disableAfterDays"`
 }
 
 // checked returns the defaults as they are stored. prefix is where they stand in the body, with its dot.
 func (in defaultsIn) checked(prefix string, v *model.Violations) model.ProfileDefaults {
 	signing := in.Signing.Value
 	d := model.ProfileDefaults{Signing: model.SigningScheme{Scheme: signing.Scheme, Header: signing.Header}, UserAgent: in.UserAgent.Value, HeaderPrefix: in.HeaderPrefix.Value, Routing: in.Routing.Value}
+	d.DisableAfterDays = in.DisableAfterDays.Value
 	if signing.Secret != "" {
 		v.Add(prefix+"signing.secret", "cannot have a default: set it on each profile")
 	}
@@ -91,7 +94,7 @@ func (in defaultsIn) checked(prefix string, v *model.Violations) model.ProfileDe
 }
 
 func defaultsWire(d model.ProfileDefaults) client.ProfileDefaults {
-	out := client.ProfileDefaults{Retry: retryWire(d.Retry), UserAgent: d.UserAgent, HeaderPrefix: d.HeaderPrefix, Routing: d.Routing}
+	out := client.ProfileDefaults{Retry: retryWire(d.Retry), UserAgent: d.UserAgent, HeaderPrefix: d.HeaderPrefix, Routing: d.Routing, DisableAfterDays: d.DisableAfterDays}
 	if d.Signing != (model.SigningScheme{}) {
 		out.Signing = &client.ProfileSigning{Scheme: d.Signing.Scheme, Header: d.Signing.Header}
 	}

@@ -187,7 +187,7 @@ func (dr *drafter) profileDraft(r *request, in profileIn, prefix string, v *mode
 	typedURL(&in, prefix, v)
 	d.Profile = dr.profileMembers(r, in, prefix, v).Apply(d.Profile)
 	if in.echoesDisabling() {
-		d.DisabledReason = model.ReasonGone // the copy keeps its events too
+		d.DisabledReason = model.CopiedReason(in.DisabledReason) // the copy keeps its events too
 	}
 	if !pulls && !given(in.Webhook.Value.NotifyURL) {
 		v.Add(prefix+"webhook.notifyUrl", "is required: nothing can be delivered without it")

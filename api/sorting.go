@@ -80,7 +80,7 @@ func (ls *lister) order(r *request, l listing, keys []model.SortKey) (model.Orde
 	troubles, complete, err := ls.troublesOf(r.caller.account)
 	o.Rank = func(id string, disabled bool) int64 {
 		trouble := troubles[id]
-		if trouble == "" && !complete && !disabled && latest[id].Failing() {
+		if trouble == "" && !complete && !disabled && !latest[id].FailingSince.IsZero() {
 			trouble = event.TroubleFailing
 		}
 		return healthRank(trouble, latest[id], disabled)

@@ -180,8 +180,12 @@ type DispatcherOptions struct {
 	OnProfileGone func(account, profileID string, createdIndex uint64)
 	// OnWebhookGone is OnProfileGone with the URL that answered, which the profile may have left since.
 	OnWebhookGone func(account, profileID string, createdIndex uint64, url string)
+	// OnAbandoned is like OnGone for a profile that has been failing for the DisableAfterDays of the defaults.
+	OnAbandoned func(account string, p model.Abandoned)
+	// CheckProxy returns an error while the egress proxy is unavailable. It must not block. nil: there is none.
+	CheckProxy func(context.Context) error
 	// OnNotice receives notices for accounts. It must not block. nil: there are
-	// none.
+	// none. From feature level five on, those of failing and recovered webhooks are in the outbox instead.
 	OnNotice func(n report.Notice)
 
 	// Processors are shared by the transforms of all accounts; nil: they take no turns.

@@ -1,7 +1,9 @@
 package dispatch
 
 import (
+	"cmp"
 	"context"
+	"time"
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/sleep"
@@ -63,9 +65,19 @@ func (d *Dispatcher) EraseResponses(ctx context.Context, account string) error {
 	return d.ask(ctx, func(s *scheduler) {
 		for _, k := range s.health.failing.Keys() {
 			if o, _ := s.health.failing.Peek(k); k.Account == account {
-				o.Response, o.Error = "", event.Unquoted(o.Error)
+				o.unquote()
 				s.health.failing.Add(k, o)
 			}
 		}
 	})
+}
+
+// unquote removes what may repeat a payload.
+func (o *incident) unquote() { o.Response, o.Error = "", event.Unquoted(o.Error) }
+
+// outlived reports whether the account's payload retention has ended for the last attempt. With the
+// retention "until delivered" a response stays for an hour, as in the history.
+func (o *incident) outlived(a *model.Account, now time.Time) bool {
+	keep := a.PayloadRetention
+	return !o.At.After(a.PayloadsGoneBy) || keep != nil && now.Sub(o.At) >= cmp.Or(time.Duration(*keep)*time.Second, time.Hour)
 }

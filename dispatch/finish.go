@@ -36,7 +36,7 @@ func (s *scheduler) finish(a *attempt) {
 		}
 		//mutant:late-answer-holds-url
 		if !a.superseded() && l.settings.state != profileDeleted {
-			if s.learn(a); a.result.Class != "" && !a.parted {
+			if s.learn(a); a.result.Class != "" && !a.parted && !a.notice() {
 				s.health.show(l, a.request.group(), &a.outcomes, signOf(a))
 			}
 			l.receiver.pause.extend(a.pause)

@@ -1,6 +1,11 @@
 package dispatch
 
 import (
+	"context"
+	"fmt"
+	"hash/fnv"
+	"time"
+
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/belfry/dispatch/event"
@@ -25,14 +30,18 @@ const (
 // whose last failure is oldest is evicted.
 const maxFailing = 10_000
 
+// maxBriefPause is for how long a webhook may hold back all requests and not be failing.
+const maxBriefPause = time.Minute
+
 // health keeps the consecutive failed attempts of each destination, to show them, and to log
 // when one begins to fail and when it works again. Lanes cannot do that, because an idle
 // lane is forgotten. It belongs to the goroutine of the lanes.
 type health struct {
-	log     *report.Log
+	d       *Dispatcher
 	failing cache.LRU[outbox.LaneKey, incident]
-	groups  *outbox.Set
 	settle  *settlers
+	owned   map[int]*ownedPartition // the scheduler's
+	watch   outage.Stopwatch
 }
 
 // incident is a run of failed attempts at one URL, as far as this node has made them.
@@ -40,6 +49,7 @@ type incident struct {
 	event.Incident
 	failed  int
 	created uint64 // config index at which the profile was created
+	notices bool   // nothing else has failed
 }
 
 // of reports whether the incident is that of a profile as it is now.
@@ -53,7 +63,7 @@ func (o *incident) with(a *attempt) incident {
 	seen := &event.Attempt{
 		At: res.Started, Outcome: string(res.Class), StatusCode: res.StatusCode, ErrorClass: string(res.ErrorClass), Error: res.Error, Response: string(res.Body),
 	}
-	next := incident{event.IncidentOf(a.url, seen), o.failed + 1, a.created}
+	next := incident{event.IncidentOf(a.url, seen), o.failed + 1, a.created, a.notice()}
 	if next.Since = next.At; o.of(a.url, a.created) {
 		next.Since = o.Since
 	}
@@ -66,8 +76,11 @@ func (h *health) answered(a *attempt, opened, closed bool) {
 	k := a.lane.key
 	before, _ := h.failing.Peek(k)
 	failed := before.failed
-	if failed > 0 { // perhaps in an earlier lane
-		a.lane.sound, a.lane.unsound = false, true
+	if failed > 0 && !before.notices {
+		if a.notice() {
+			return
+		}
+		a.lane.sound, a.lane.unsound = false, true // perhaps it failed in an earlier lane
 	}
 	if a.result.Class == webhook.ClassOK {
 		h.failing.Remove(k)
@@ -77,7 +90,7 @@ func (h *health) answered(a *attempt, opened, closed bool) {
 	first := &a.request.deliveries[0]
 	account, t, res := first.Event.Account, first.Target, a.result
 	tell := func(level hclog.Level, what string, args ...any) {
-		h.log.Tell(level, report.About(what, account, t), 1, report.Named(t, args...)...)
+		h.d.report.Tell(level, report.About(what, account, t), 1, report.Named(t, args...)...)
 	}
 	switch ok := res.Class == webhook.ClassOK; {
 	case opened:
@@ -89,19 +102,26 @@ func (h *health) answered(a *attempt, opened, closed bool) {
 	}
 }
 
-// signOf is what an attempt shows of its webhook.
+// notice reports whether an attempt is that of a notice, which shows nothing of its webhook.
 //
-// INV dispatch-notices-end: a notice that cannot be delivered leads to no other.
+// INV dispatch-notices-end: a notice leads to no other, whether it is delivered or not.
+func (a *attempt) notice() bool {
+	return a.request.deliveries[0].Event.Channel == event.ChannelOperator
+}
+
+// signOf is what an attempt shows of its webhook.
 func signOf(a *attempt) outage.Sign {
 	res, first := &a.result, &a.request.deliveries[0]
-	if res.Class == webhook.ClassOK {
-		return outage.Sign{Kind: outage.Success, At: res.Started.Add(res.Duration)}
-	}
 	s := outage.Sign{Kind: outage.First, At: res.Started, Failure: outage.Failure{Outcome: string(res.Class), StatusCode: res.StatusCode, ErrorClass: string(res.ErrorClass)}}
+	if first.Target.ProfileID == "" {
+		s.Witness = outage.Witness{EventID: first.Event.ID, DeliveryID: first.ID}
+	}
 	switch {
-	case first.Event.Channel == event.ChannelOperator, a.pause.gone && first.Target.ProfileID != "": // the latter has a notice of its own
+	case res.Class == webhook.ClassOK:
+		s.Kind, s.At = outage.Success, res.Started.Add(res.Duration)
+	case a.pause.gone && first.Target.ProfileID != "": // it has a notice of its own
 		s.Kind = outage.Quiet
-	case a.settlements[0].Status == event.StatusDead, a.lane.receiver.breaker.Open:
+	case a.settlements[0].Status == event.StatusDead, !a.pause.until.IsZero() && max(res.RetryAfter, res.Pause) > maxBriefPause:
 		s.Kind = outage.Final
 	case first.Attempt > first.Base:
 		s.Kind = outage.Retry
@@ -112,12 +132,29 @@ func signOf(a *attempt) outage.Sign {
 // show has the outbox record a sign of a lane's webhook, with the outcomes that are about to be settled in a
 // group. If the run of failures began in another group, the sign goes there alone.
 func (h *health) show(l *lane, group int, out *outcomes, s outage.Sign) {
-	profileID := profileOf(l.key) // without one, the run is shared with other lanes
-	if s.Kind == outage.Success && l.sound && profileID != "" || h.groups.Store(group).Level() < model.LevelFour {
+	groups, profileID := h.d.opts.Groups, profileOf(l.key) // without one, the run is shared with other lanes
+	if s.Kind == outage.Success && l.sound && profileID != "" {
+		return
+	}
+	level := groups.Store(group).Level()
+	if level < model.LevelFour {
 		return
 	}
 	s.Subject = outage.Subject{Key: outage.Key{Account: l.key.Account, ProfileID: profileID}, Created: l.settings.created}
-	_, where, recorded := h.groups.Outage(s.Account, s.ProfileID)
+	run, where, recorded := groups.OutageOf(s.Key)
+	switch {
+	case level < model.LevelFive: // older nodes must store the same
+		if s.Witness = (outage.Witness{}); s.Kind == outage.Success {
+			s.Failure = outage.Failure{}
+		}
+	case profileID == "" && !recorded: // a run that all hosts share, from level four, ends first
+		s.Host = outage.HostOf(l.key.Destination)
+		run, where, recorded = groups.OutageOf(s.Key)
+	}
+	if level >= model.LevelFive && s.Kind != outage.Success {
+		s.Reading = h.reading(l)
+		h.abandon(l, run.Lasted(&s))
+	}
 	unsettled := l.unsound
 	l.unsound = s.Kind != outage.Success
 	switch l.sound = !l.unsound && !recorded && !unsettled; {
@@ -128,4 +165,35 @@ func (h *health) show(l *lane, group int, out *outcomes, s outage.Sign) {
 		s.Settlement = 1
 		out.signs = append(out.signs, s)
 	}
+}
+
+// reading reads the stopwatch for a lane.
+func (h *health) reading(l *lane) outage.Reading {
+	setup := fnv.New64a()
+	_, _ = fmt.Fprint(setup, l.settings.url, " ", l.settings.profile.ResumedAt.UnixMilli()) // a hash takes everything
+	r := outage.Reading{Setup: setup.Sum64()}
+	if p := h.owned[l.key.Partition]; p != nil {
+		r.Tenure, r.Elapsed = p.tenure, h.watch.Elapsed()-p.takenAt
+	}
+	return r
+}
+
+// canSend reports whether the time counts against failing webhooks.
+func (h *health) canSend(ctx context.Context) bool {
+	return h.d.leased() && (h.d.opts.CheckProxy == nil || h.d.opts.CheckProxy(ctx) == nil)
+}
+
+// abandon has a profile disabled if it has been failing for as long as the platform allows.
+func (h *health) abandon(l *lane, lasted time.Duration) {
+	days, profileID := int(lasted/(24*time.Hour)), profileOf(l.key)
+	if days == 0 || profileID == "" || l.settings.state != profileActive || h.d.opts.OnAbandoned == nil {
+		return
+	}
+	defaults, err := h.d.defaults()
+	if err != nil || defaults.DisableAfterDays == 0 || days < defaults.DisableAfterDays { // the next failure asks again
+		return
+	}
+	account := l.key.Account
+	p := model.Abandoned{ID: profileID, CreatedIndex: l.settings.created, URL: l.settings.url, ResumedAt: l.settings.profile.ResumedAt, Days: days}
+	h.d.hooks.Go(func() { h.d.opts.OnAbandoned(account, p) })
 }

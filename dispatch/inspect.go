@@ -112,6 +112,9 @@ func (s *scheduler) describe(k outbox.LaneKey, now time.Time) (st event.Destinat
 		return st, false
 	}
 	if st = l.state(now); ok {
+		if a, err := s.d.readAccount(k.Account); err != nil || out.outlived(&a, now) {
+			out.unquote()
+		}
 		st.Incident = &out.Incident
 	}
 	_, pending := s.d.opts.Groups.PendingIn(k.Account, []outbox.LaneKey{k})

@@ -7,6 +7,7 @@ import (
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
 	"example.com/belfry/dispatch/webhook"
+	"example.com/belfry/fsm/model"
 )
 
 // tell passes on a notice. There are no notices about notices: with a dead
@@ -25,9 +26,13 @@ func (d *Dispatcher) tellDead(o *outbox.Delivery, s *outbox.Settlement) {
 	d.tell(o.Event.Channel, report.Dead(o, s.Attempt, s.Failure))
 }
 
-// tellState reports that a destination began or ceased to fail.
+// tellState reports that a breaker opened or closed, while older nodes keep the outbox from
+// queueing notices to accounts.
 func (d *Dispatcher) tellState(a *attempt, name string, res webhook.Result) {
 	first := &a.request.deliveries[0]
+	if d.opts.Groups.Store(first.Group).Level() >= model.LevelFive {
+		return
+	}
 	fields := map[string]any{"at": res.Started, "outcome": string(res.Class), "statusCode": res.StatusCode, "error": res.Error}
 	d.tell(first.Event.Channel, report.Notice{
 		Account: first.Event.Account, Name: name, ProfileID: first.Target.ProfileID,

@@ -2,8 +2,10 @@ package dispatch
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -16,7 +18,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// watched is a world at feature level 4 with a profile p.
+// watched is a world at feature level 5 with a profile p.
 type watched struct {
 	*world
 	groups *dispatchtest.Groups
@@ -25,7 +27,7 @@ type watched struct {
 
 func watch(w *world, retry *model.Retry) watched {
 	k := watched{w, dispatchtest.NewGroups(w.t, w.group), time.Now()}
-	k.groups.Must(0, &outbox.Raise{Level: model.LevelFour})
+	k.groups.Must(0, &outbox.Raise{Level: model.LevelFive})
 	w.opts.Groups, w.partition = k.groups.Set, partition.Of("acme", "p:p")
 	w.profile("p", func(p *model.Profile) { p.Retry = retry })
 	return k
@@ -141,8 +143,8 @@ func TestOutages_unreported(t *testing.T) {
 		pass(time.Hour)
 		w.wantPending(0)
 		k.owes("")
-		if run, _, _ := k.groups.Outage("acme", "p"); !run.Since.Equal(k.began) {
-			t.Errorf("failing since %v, want %v", run.Since, k.began)
+		if run, _, _ := k.groups.Outage("acme", "p"); !run.Since.Equal(k.began.Add(24 * time.Hour)) {
+			t.Errorf("failing since %v, want the time of the 410", run.Since)
 		}
 	})
 }
@@ -169,8 +171,12 @@ func TestOutages_urlsOfEvents(t *testing.T) {
 		w.start()
 		w.accept("https://a.example.org/secret", flatEvent(`{}`))
 		w.accept("https://b.example.org/secret", flatEvent(`{}`))
+		w.accept("https://B.example.org?other", flatEvent(`{}`))
 		pass(time.Hour)
-		k.owes(" failing(temporary 500) 0")
+		k.answers(webhook.ClassOK, 200)
+		w.accept("https://c.example.org/", flatEvent(`{}`))
+		pass(time.Second)
+		k.owes(" failing(temporary 500) 0,  failing(temporary 500) 0")
 	})
 }
 
@@ -184,7 +190,7 @@ func TestOutages_acrossGroups(t *testing.T) {
 		pass(time.Minute)
 		w.grow(k.groups, 4)
 		for g := range k.groups.Stores() {
-			k.groups.Must(g, &outbox.Raise{Level: model.LevelFour})
+			k.groups.Must(g, &outbox.Raise{Level: model.LevelFive})
 		}
 		w.accept("p", flatEvent(`{}`))
 		pass(time.Minute)
@@ -222,5 +228,113 @@ func TestOutages_loneSignsLimit(t *testing.T) {
 		if s.sendSign(0, outage.Sign{}); len(s.of[0].in) != min(i+1, maxLoneSigns) {
 			t.Fatalf("%d of %d signs wait", len(s.of[0].in), i+1)
 		}
+	}
+}
+
+func TestOutages_retryAfter(t *testing.T) {
+	for wait, want := range map[time.Duration]string{maxBriefPause: "", maxBriefPause + 1: "p failing(throttled 503) 0"} {
+		t.Run(wait.String(), func(t *testing.T) {
+			bubble(t, func(w *world) {
+				k := watch(w, nil)
+				w.sender.script(func(context.Context, int, *webhook.Request) webhook.Result {
+					return webhook.Result{Class: webhook.ClassThrottled, StatusCode: 503, RetryAfter: wait}
+				})
+				w.start()
+				w.accept("p", flatEvent(`{}`))
+				pass(outage.Grace)
+				k.owes(want)
+			})
+		})
+	}
+}
+
+// INV dispatch-notices-end.
+func TestOutages_deliveredNotice(t *testing.T) {
+	bubble(t, func(w *world) {
+		k := watch(w, &model.Retry{MaxAttempts: 1})
+		k.answers(webhook.ClassTemporary, 500)
+		w.start()
+		w.accept("p", flatEvent(`{}`))
+		pass(time.Minute)
+		k.answers(webhook.ClassOK, 200)
+		notice := event.Event{Channel: event.ChannelOperator, Name: event.NoticeFailing, Payload: []byte(`{}`)}
+		w.accept("p", notice)
+		pass(time.Minute)
+		k.owes(owedFailing)
+		if st, err := w.d.Destinations(w.t.Context(), "acme", []string{"p"}); err != nil || len(st) != 1 || st[0].Incident == nil {
+			t.Errorf("the incident is over: %+v, %v", st, err)
+		}
+	})
+}
+
+// abandoning has defaults that disable after so many days.
+type abandoning struct {
+	Resolver
+	days int
+}
+
+func (r abandoning) Defaults() (model.ProfileDefaults, error) {
+	return model.ProfileDefaults{DisableAfterDays: r.days}, nil
+}
+
+// INV outage-counts-sending-time. An event fails every hour, and something happens after the tenth.
+func TestOutages_abandoned(t *testing.T) {
+	for name, tc := range map[string]struct {
+		days, events int
+		happens      func(w *world, proxyDown *atomic.Bool)
+	}{
+		"off":     {0, 100, func(*world, *atomic.Bool) {}},
+		"nothing": {2, 49, func(*world, *atomic.Bool) {}},
+		"the node is down": {1, 26, func(w *world, _ *atomic.Bool) {
+			w.stop()
+			pass(48 * time.Hour)
+			w.start()
+		}},
+		"the proxy is down": {1, 25, func(_ *world, down *atomic.Bool) {
+			down.Store(true)
+			pass(48 * time.Hour)
+			down.Store(false)
+		}},
+		"resumed": {1, 35, func(w *world, _ *atomic.Bool) {
+			w.profile("p", func(p *model.Profile) { p.Retry, p.ResumedAt = &model.Retry{MaxAttempts: 1}, time.Now() })
+		}},
+		"another URL": {1, 35, func(w *world, _ *atomic.Bool) {
+			w.profile("p", func(p *model.Profile) { p.Retry, p.URL = &model.Retry{MaxAttempts: 1}, "https://new.example.org" })
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(w *world) {
+				watch(w, &model.Retry{MaxAttempts: 1}).answers(webhook.ClassTemporary, 500)
+				var proxyDown, abandoned atomic.Bool
+				w.opts.Resolver = abandoning{w.opts.Resolver, tc.days}
+				w.opts.OnAbandoned = func(string, model.Abandoned) { abandoned.Store(true) }
+				w.opts.CheckProxy = func(context.Context) error { return map[bool]error{true: errors.New("down")}[proxyDown.Load()] }
+				w.start()
+				events := 0
+				for ; events < 100 && !abandoned.Load(); events++ {
+					if events == 10 {
+						tc.happens(w, &proxyDown)
+					}
+					w.accept("p", flatEvent(`{}`))
+					pass(time.Hour)
+				}
+				if events != tc.events {
+					t.Errorf("it has failed %d events, want %d", events, tc.events)
+				}
+			})
+		})
+	}
+}
+
+func TestIncident_outlived(t *testing.T) {
+	t.Parallel()
+	o := incident{Incident: event.Incident{At: time.Now()}}
+	for seconds, stays := range map[int64]time.Duration{0: time.Hour, 60: time.Minute} {
+		if a := (&model.Account{PayloadRetention: &seconds}); o.outlived(a, o.At.Add(stays-1)) || !o.outlived(a, o.At.Add(stays)) {
+			t.Errorf("with a retention of %d s it does not stay for %v", seconds, stays)
+		}
+	}
+	if o.outlived(&model.Account{}, o.At.Add(time.Hour)) || !o.outlived(&model.Account{PayloadsGoneBy: o.At}, o.At) {
+		t.Error("without a retention, it goes only if it had outlived an earlier one")
 	}
 }

@@ -102,7 +102,7 @@ func (c *concluding) propose(s *scheduler, group int, ds []outbox.Delivery) {
 		return
 	}
 	var out outcomes
-	confirmed := false
+	var confirmed, failed bool // of events that are no notices
 	for i := range ds {
 		switch why := s.orphaned(l, &ds[i]); {
 		case s.have[ds[i].ID] != nil, ds[i].ConfigIndex > l.settings.index: // left to a later step
@@ -111,11 +111,18 @@ func (c *concluding) propose(s *scheduler, group int, ds []outbox.Delivery) {
 		default:
 			out.add(c.outcome(s.d, ds[i:i+1], l.epoch))
 			c.proposed++
-			confirmed = confirmed || out.settlements[len(out.settlements)-1].Status == event.StatusDelivered
+			if ds[i].Event.Channel != event.ChannelOperator {
+				_, dead := c.Failed[ds[i].ID]
+				confirmed, failed = confirmed || !dead, failed || dead
+			}
 		}
 	}
-	if confirmed {
-		s.health.show(l, group, &out, outage.Sign{Kind: outage.Success, At: s.d.opts.Now()})
+	switch now := s.d.opts.Now(); {
+	case confirmed:
+		s.health.show(l, group, &out, outage.Sign{Kind: outage.Success, At: now})
+	case failed:
+		why := outage.Failure{Outcome: string(webhook.ClassTemporary), ErrorClass: string(webhook.ErrorTransform)}
+		s.health.show(l, group, &out, outage.Sign{Kind: outage.Final, At: now, Failure: why})
 	}
 	s.settleUntaken(l, group, out)
 }

@@ -104,18 +104,22 @@ type ownedPartition struct {
 	claimed outbox.GroupMask
 	halted  bool                 // claims that succeed from now on do not count
 	cancel  []context.CancelFunc // of the claims, by event group
+	// tenure differs each time that it is taken, and takenAt is what health.watch showed then.
+	tenure  uint64
+	takenAt time.Duration
 }
 
 func newScheduler(sendCtx context.Context, d *Dispatcher, settle *settlers) *scheduler {
-	n := d.opts.MaxInFlight
+	n, owned := d.opts.MaxInFlight, map[int]*ownedPartition{}
 	return &scheduler{
-		d: d, owned: map[int]*ownedPartition{}, lanes: map[outbox.LaneKey]*lane{}, idle: newIdleLanes(d.opts.MaxIdleBytes), accounts: map[string]*account{},
+		d: d, owned: owned, lanes: map[outbox.LaneKey]*lane{}, idle: newIdleLanes(d.opts.MaxIdleBytes), accounts: map[string]*account{},
 		all:   slotPool{Kind: pool.All, Size: n},
 		risky: slotPool{Kind: pool.Retries, Size: max(1, n/riskyShare)},
 		large: slotPool{Kind: pool.Large, Size: max(1, n/largeShare)},
 		held:  slotPool{Kind: pool.Deliveries, Size: d.opts.MaxUnsettled},
 		bytes: slotPool{Kind: pool.Bytes, Size: d.opts.MaxInFlightBytes},
-		have:  map[string]*lane{}, bundling: map[*attempt]struct{}{}, health: health{d.report, cache.New[outbox.LaneKey, incident](maxFailing, nil), d.opts.Groups, settle}, settle: settle,
+		have:  map[string]*lane{}, bundling: map[*attempt]struct{}{}, settle: settle,
+		health:    health{d: d, failing: cache.New[outbox.LaneKey, incident](maxFailing, nil), settle: settle, owned: owned},
 		toRelease: map[outbox.LaneKey]time.Duration{},
 		sends: pool.NewWorkers(func(a *attempt) {
 			d.activity.Start(a.lane.key.Partition) // before it reads the table: see Holding

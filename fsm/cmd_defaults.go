@@ -35,6 +35,9 @@ func (c SetDefaults) apply(t *txn) (any, error) {
 	if c.Defaults.SchemeForms && t.level() < model.LevelFour {
 		return nil, errUpgradeFirst("signing")
 	}
+	if c.Defaults.DisableAfterDays != 0 && t.level() < model.LevelFive {
+		return nil, errUpgradeFirst("disableAfterDays")
+	}
 	if err := t.seen("set of", "defaults", readDefaults(t.tx).Version()); err != nil {
 		return nil, err
 	}
@@ -60,7 +63,7 @@ func readDefaults(tx *bbolt.Tx) model.ProfileDefaults {
 
 // forProfiles returns the defaults that a new profile records.
 func forProfiles(d model.ProfileDefaults) model.ProfileDefaults {
-	d.Routing, d.SchemeForms = "", false
+	d.Routing, d.SchemeForms, d.DisableAfterDays = "", false, 0
 	return d
 }
 
@@ -93,6 +96,9 @@ func (d Defaults) withForms(old, to model.ProfileDefaults) model.ProfileDefaults
 
 // allows rejects defaults that some node could not apply.
 func (d Defaults) allows(to model.ProfileDefaults) error {
+	if to.DisableAfterDays != 0 {
+		return d.Writer.allowsFrom(model.LevelFive, "disableAfterDays")
+	}
 	if to.Routing != "" {
 		return d.Writer.allowsFrom(model.LevelFour, "routing")
 	}

@@ -202,7 +202,8 @@ func (g *generator) next() Command {
 		if g.chance(3) {
 			return HideBuiltIn{h, g.chance(2)}
 		}
-		return SetDefaults{h, model.ProfileDefaults{UserAgent: g.pick("", "one", "two", "bad\n"), Routing: g.routing()}}
+		days := map[string]int{"most": 365, "more": 366, "less": -1}[g.pick("", "", "", "most", "most", "more", "less")]
+		return SetDefaults{h, model.ProfileDefaults{UserAgent: g.pick("", "one", "two", "bad\n"), Routing: g.routing(), DisableAfterDays: days}}
 	case 54:
 		if g.chance(2) {
 			return AdvanceErasures{Header: h, Members: finishing().Members}

@@ -46,11 +46,12 @@ func (r *reference) setDefaults(c SetDefaults) model.Code {
 	switch {
 	case r.level < model.LevelThree:
 		return model.CodeConflict
-	case strings.Contains(c.Defaults.UserAgent, "\n"):
+	case strings.Contains(c.Defaults.UserAgent, "\n"), c.Defaults.DisableAfterDays < 0, c.Defaults.DisableAfterDays > 365:
 		return model.CodeInvalid
-	case c.Defaults.Routing != "" && r.level < model.LevelFour:
+	case c.Defaults.Routing != "" && r.level < model.LevelFour, c.Defaults.DisableAfterDays != 0 && r.level < model.LevelFive:
 		return model.CodeConflict
 	}
+	r.days = c.Defaults.DisableAfterDays
 	r.agent, r.best[""] = c.Defaults.UserAgent, c.Defaults.Routing == model.RoutingBest
 	return ""
 }
@@ -61,5 +62,6 @@ func (r *reference) readDefaults(t *testing.T, s *Store) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	r.days = d.DisableAfterDays
 	r.agent, r.best[""] = d.UserAgent, d.Routing == model.RoutingBest
 }

@@ -28,6 +28,7 @@ type reference struct {
 	quotas   map[string]model.Quotas // that are set, by account; "": of the cluster
 	joins    map[string]refJoin      // join tokens; "": the cluster has an authority
 	links    map[string]refLink
+	days     int                  // after which failing profiles are disabled
 	agent    string               // the default user agent
 	agents   map[[2]string]string // the one that each profile has recorded
 	supplied map[[2]string]string // signing secrets, by account and profile; "": the account's

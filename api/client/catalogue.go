@@ -82,6 +82,9 @@ type ProfileDefaults struct {
 	HeaderPrefix string `json:"headerPrefix,omitempty"`
 	// Routing is the default for Account.Routing in new accounts.
 	Routing model.Routing `json:"routing,omitempty"`
+	// DisableAfterDays disables a profile that has been failing for so many days, up to 365. Zero
+	// means never. Unlike the other fields, it also applies to existing profiles.
+	DisableAfterDays int `json:"disableAfterDays,omitempty"`
 }
 
 // Catalogue reads and changes the platform's channels, event types and profile defaults, which all

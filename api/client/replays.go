@@ -185,7 +185,7 @@ func (c *Client) CancelReplay(ctx context.Context, id string) (job event.ReplayJ
 	return job, c.do(ctx, call{method: http.MethodPost, path: path(replaysPath, id, "cancel"), out: &job, repeatable: true})
 }
 
-// Missed counts the dead letters that a profile has because its webhook returned 410 Gone: the
+// Missed counts the dead letters that a profile has because belfry disabled it: the
 // rejected deliveries, and the events that arrived while belfry had the profile disabled. To send
 // them, pass the result's Filter to [Client.StartReplay].
 //

@@ -8,7 +8,7 @@ type Activity struct {
 	ProfileID   string    `json:"profileId"`
 	DeliveredAt time.Time `json:"lastDeliveredAt,omitzero"`
 	FailedAt    time.Time `json:"lastFailedAt,omitzero"`
-	// FailingSince is the first failure since the last success.
+	// FailingSince is the first failure since the last success, while the webhook is failing.
 	FailingSince time.Time `json:"failingSince,omitzero"`
 }
 

@@ -20,8 +20,8 @@ type Trouble string
 // The troubles, worst first. Profiles that a person disabled come last of all.
 const (
 	TroubleDisabled Trouble = "DISABLED" // the profile is, by belfry or by a person; listed for as long as that lasts
-	TroubleFailing  Trouble = "FAILING"  // its last attempt failed
-	TroubleDegraded Trouble = "DEGRADED" // it accepts some deliveries; others wait for a retry or were given up
+	TroubleFailing  Trouble = "FAILING"  // its failures since the last success are more than a blip
+	TroubleDegraded Trouble = "DEGRADED" // it is not failing, but deliveries wait for a retry or were given up
 	TroubleBacklog  Trouble = "BACKLOG"  // nothing failed, but deliveries have waited for BacklogAge
 	TroublePaused   Trouble = "PAUSED"   // the profile is, or deliveries wait because the account is disabled; listed for as long as that lasts
 )

@@ -23,15 +23,18 @@ type Held func(account, deliveryID string) (Event, bool)
 // INV event-derived-goes-along: what is derived from an event goes unless the event is known to
 // be spared. So all nodes agree, and after a restart too, whoever removes the event first.
 type Selection struct {
-	set         *ErasureSet
-	termsBefore map[string]time.Time // by account
-	held        Held
+	set                 *ErasureSet
+	before, termsBefore map[string]time.Time // the latest of each account's erasures, and of those with terms
+	held                Held
 }
 
 // NewSelection returns what xs select. held may be nil.
 func NewSelection(xs []*Erasure, held Held) *Selection {
-	s := &Selection{set: NewErasureSet(xs), termsBefore: map[string]time.Time{}, held: held}
+	s := &Selection{set: NewErasureSet(xs), before: map[string]time.Time{}, termsBefore: map[string]time.Time{}, held: held}
 	for _, x := range xs {
+		if x.Before.After(s.before[x.Account]) {
+			s.before[x.Account] = x.Before
+		}
 		if x.Search != "" && x.Before.After(s.termsBefore[x.Account]) {
 			s.termsBefore[x.Account] = x.Before
 		}
@@ -52,6 +55,9 @@ func (s *Selection) Selects(e *Event, acceptedAt time.Time) (by []int, ok bool) 
 		return by, true
 	}
 	n, quotes := quoted(e)
+	if quotes && n.EventID == "" { // from below feature level five: it may be about any event
+		return nil, acceptedAt.Before(s.before[e.Account])
+	}
 	return nil, quotes && s.SelectsUnseen(&Event{Account: e.Account, ID: n.EventID}, n.AcceptedAt, n.DeliveryID)
 }
 
@@ -80,8 +86,8 @@ func (s *Selection) HasTerms(account string, acceptedAt time.Time) bool {
 	return s != nil && acceptedAt.Before(s.termsBefore[account])
 }
 
-// deadNotice is the part of the payload of a NoticeDead that is about its event.
-type deadNotice struct {
+// quotation is the part of the payload of a notice that is about an event.
+type quotation struct {
 	DeliveryID string    `json:"deliveryId"`
 	EventID    string    `json:"eventId"`
 	AcceptedAt time.Time `json:"acceptedAt"`
@@ -90,8 +96,8 @@ type deadNotice struct {
 }
 
 // quoted reads a notice that repeats more of an event than stays after its erasure.
-func quoted(e *Event) (n deadNotice, ok bool) {
-	if e.Channel != ChannelOperator || e.Name != NoticeDead || json.Unmarshal(e.Payload, &n) != nil {
+func quoted(e *Event) (n quotation, ok bool) {
+	if e.Channel != ChannelOperator || json.Unmarshal(e.Payload, &n) != nil {
 		return n, false
 	}
 	return n, n.URL != "" || Unquoted(n.Error) != n.Error

@@ -145,7 +145,7 @@ type ProfileStats struct {
 
 	// LastDeliveredAt may be before the window.
 	LastDeliveredAt time.Time `json:"lastDeliveredAt,omitzero"`
-	// FailingSince is the first failure since the last success; in a total, the earliest of its profiles.
+	// FailingSince is the first failure of a failing webhook since the last success; in a total, the earliest of its profiles.
 	FailingSince time.Time `json:"failingSince,omitzero"`
 }
 

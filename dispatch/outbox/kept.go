@@ -20,8 +20,8 @@ const (
 	// keptError is the reason that Apply stores in its dead letter, so another text needs a feature level.
 	// Readers get keptReason.
 	keptError = "it was not sent, because belfry had disabled the profile after its webhook answered 410 Gone"
-	// keptReason suits customers too, who do not know the product's name.
-	keptReason = "the endpoint had answered 410 Gone and was disabled automatically"
+	// keptReason suits customers too, who do not know the product's name. The profile says why.
+	keptReason = "the endpoint had been disabled automatically"
 	// outcomeGone is that of a delivery that was answered with 410.
 	outcomeGone = "gone"
 )

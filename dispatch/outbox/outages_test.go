@@ -66,6 +66,10 @@ func TestOutages_model(t *testing.T) {
 			if i == 20 {
 				m.apply(&Raise{Level: model.LevelFour})
 			}
+			if i == 150 {
+				m.apply(&Raise{Level: model.LevelFive})
+				want.Level = model.LevelFive
+			}
 			m.now = m.now.Add(time.Second)
 			id, epoch := fmt.Sprint("d", i), m.r.Uint64N(5)/4
 			m.apply(&Accept{At: m.now, Events: []AcceptedEvent{{Event: given(id), ForgetAt: m.now, Targets: []Target{{DeliveryID: id, ProfileID: "p"}}}}})
@@ -73,6 +77,10 @@ func TestOutages_model(t *testing.T) {
 			sign.Account, sign.ProfileID = "acme", fmt.Sprint(m.r.IntN(5))
 			c := &Settle{At: m.now, Settlements: []Settlement{{DeliveryID: id, Status: event.StatusDelivered, Attempt: 1, Epoch: epoch}}}
 			c.Outages = OutageChange{Signs: []outage.Sign{sign}, Report: true, Told: want.Backlog().Last * m.r.Uint64N(10) / 9}
+			if i >= 150 {
+				c.Outages.ToAccounts = i%3 == 0
+				c.Outages.Signs[0].Reading = outage.Reading{Tenure: m.r.Uint64N(2), Elapsed: time.Duration(i) * outage.Tick}
+			}
 			for try := range 2 {
 				if m.apply(c); i >= 20 {
 					want.Apply(&c.Outages, m.now, func(int) bool { return epoch == 0 && try == 0 })
@@ -106,10 +114,10 @@ func sameOutages(t *testing.T, want *OutageLedger, s *Store) {
 			run, _ := l.Run(outage.Key{Account: "acme", ProfileID: fmt.Sprint(i)})
 			lines = append(lines, run)
 		}
-		for _, n := range l.Notices(0, outage.MaxNotices) {
+		for _, n := range append(l.Notices(0, outage.MaxNotices), l.Accounts.Notices(0, outage.MaxNotices)...) {
 			lines = append(lines, n)
 		}
-		return append(lines, l.Backlog())
+		return append(lines, l.Backlog(), l.Accounts.Backlog())
 	}
 	Single(s, nil).Outages(0, func(got *OutageLedger) {
 		if diff := cmp.Diff(describe(want), describe(got), cmp.AllowUnexported(outage.Run{})); diff != "" {

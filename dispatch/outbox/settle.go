@@ -23,6 +23,7 @@ func (st *state) settle(c *Settle) []Verdict {
 		vs = append(vs, st.bundle(&c.Bundles[i]))
 	}
 	if st.level >= model.LevelFour {
+		st.outages.Level = st.level
 		st.outages.Apply(&c.Outages, c.At, func(i int) bool { return vs[i] == Settled })
 	}
 	return vs

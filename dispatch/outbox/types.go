@@ -194,6 +194,8 @@ type Settle struct {
 type (
 	// OutageLedger is the record.
 	OutageLedger = outage.Ledger
+	// OutageQueue is its notices to the platform, or those to the accounts.
+	OutageQueue = outage.Queue
 	// OutageChange changes it.
 	OutageChange = outage.Change
 	// OutageSubject is the webhook that a run of failures is about.

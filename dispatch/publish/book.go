@@ -69,7 +69,7 @@ func (p *Publisher) tellDead(end *books.End) {
 	o := end.Of
 	if end.Failure.Outcome == outbox.OutcomeDisabled {
 		p.metrics.kept.Inc()
-		p.report.Ended(report.DeliveriesKept, []outbox.Delivery{*o}, model.ReasonGone)
+		p.report.Ended(report.DeliveriesKept, []outbox.Delivery{*o}, "the profile was disabled automatically")
 		return
 	}
 	p.metrics.overflowed.Inc()

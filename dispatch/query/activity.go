@@ -30,8 +30,17 @@ func (s *Service) Activity(ctx context.Context, account string, profileIDs []str
 			latest[a.ProfileID] = a
 		}
 	}
-	merge(s.o.Stats.Activity(account, profileIDs))
-	return latest, gather(ctx, s, methodActivity, destinationsQuery{Account: account, ProfileIDs: profileIDs}, merge)
+	own := s.o.Stats.Activity(account, profileIDs)
+	merge(own)
+	unreachable = gather(ctx, s, methodActivity, destinationsQuery{Account: account, ProfileIDs: profileIDs}, merge)
+	if outboxDecides(s.o.Outbox) { // the last delivery may have been that of a notice
+		for _, a := range own {
+			merged := latest[a.ProfileID]
+			merged.FailingSince = a.FailingSince
+			latest[a.ProfileID] = merged
+		}
+	}
+	return latest, unreachable
 }
 
 func (s *Service) serveActivity(_ context.Context, q destinationsQuery) ([]event.Activity, error) {

@@ -112,6 +112,7 @@ var troubles = []event.Trouble{event.TroubleDisabled, event.TroubleFailing, even
 type suspect struct {
 	stats.Webhook
 	latest  stats.Latest
+	failing bool
 	lost    bool // see losses.has
 	pending int
 	lane    outbox.LaneSurvey // its worst
@@ -142,31 +143,36 @@ func (l losses) has(w stats.Webhook) bool {
 func (s *Service) suspects(account string) []*suspect {
 	latest, found := s.o.Stats.Latest(account), map[stats.Webhook]*suspect{}
 	dead := losses{s.o.Outbox, s.o.Now(), map[string]map[string]int{}}
+	decided := outboxDecides(s.o.Outbox)
 	for k, l := range latest {
-		if lost := l.Dead > 0 && dead.has(k); lost || l.Failing() {
+		if lost := l.Dead > 0 && dead.has(k); lost || !decided && l.Failing() {
 			found[k] = &suspect{Webhook: k, latest: l, lost: lost}
 		}
 	}
-	for l := range s.o.Outbox.Survey(account) {
-		k := stats.Webhook{Account: l.Account, ProfileID: profileOf(l.Destination)}
-		c := found[k]
-		if c == nil {
-			c = &suspect{Webhook: k, latest: latest[k]}
-			found[k] = c
+	of := func(k stats.Webhook) *suspect {
+		if found[k] == nil {
+			found[k] = &suspect{Webhook: k, latest: latest[k]}
 		}
+		return found[k]
+	}
+	if decided {
+		for _, w := range failingWebhooks(&s.o, account) {
+			of(stats.Webhook{Account: w.Account, ProfileID: w.ProfileID}).failing = true
+		}
+	}
+	for l := range s.o.Outbox.Survey(account) {
+		c := of(stats.Webhook{Account: l.Account, ProfileID: profileOf(l.Destination)})
 		c.pending += l.Pending
 		if l.Retrying && !c.lane.Retrying || l.Retrying == c.lane.Retrying && l.Pending > c.lane.Pending {
 			c.lane = l
 		}
 	}
 	for k, h := range s.halted(account) {
-		if found[k] == nil {
-			found[k] = &suspect{Webhook: k, latest: latest[k]}
-		}
-		found[k].halt = h
+		of(k).halt = h
 	}
 	accounts := map[string]standing{}
 	for k, c := range found {
+		c.failing = c.failing || !decided && c.lastFailed()
 		var known bool
 		if c.account, known = accounts[k.Account]; !known {
 			c.account = s.account(k.Account)
@@ -200,15 +206,36 @@ func (s *Service) deleted(w stats.Webhook) bool {
 	return model.CodeOf(err) == model.CodeNotFound
 }
 
-// trouble trusts the replicated outbox where the figures are silent: they reach back an
-// hour, and retries can be further apart.
+// outboxDecides reports whether the outbox says which webhooks are failing. Older nodes do not tell it enough.
+func outboxDecides(set *outbox.Set) bool { return set != nil && set.Levels.Due() >= model.LevelFive }
+
+// failingWebhooks leaves out earlier profiles with the ids of present ones.
+func failingWebhooks(o *Options, account string) (all []outbox.OutageSubject) {
+	now := o.Now()
+	for g := range o.Outbox.Stores() {
+		o.Outbox.Outages(g, func(l *outbox.OutageLedger) { all = append(all, l.Failing(account, now)...) })
+	}
+	return slices.DeleteFunc(all, func(w outbox.OutageSubject) bool {
+		if w.ProfileID == "" || o.Profile == nil {
+			return false
+		}
+		p, err := o.Profile(w.Account, w.ProfileID)
+		return err == nil && p.CreatedIndex != w.Created
+	})
+}
+
+// lastFailed stands in until outboxDecides. The figures reach back an hour, and retries can be further apart.
+func (c *suspect) lastFailed() bool {
+	return c.latest.Failing() || c.lane.Retrying && c.latest.Success.IsZero() && c.latest.Passed.IsZero()
+}
+
 func (c *suspect) trouble() event.Trouble {
 	switch {
 	case c.halt.trouble != "":
 		return c.halt.trouble
 	case c.account.disabled:
 		return event.TroublePaused
-	case c.latest.Failing(), c.lane.Retrying && c.latest.Success.IsZero() && c.latest.Passed.IsZero():
+	case c.failing:
 		return event.TroubleFailing
 	case c.lane.Retrying, c.lost:
 		return event.TroubleDegraded

@@ -9,6 +9,7 @@ import (
 
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/outage"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/stats"
 	"example.com/belfry/fsm/model"
@@ -234,5 +235,25 @@ func TestHealth_passedTest(t *testing.T) {
 		if h, err := n1.Health("acme"); err != nil || h.Failing != 1-i%2 {
 			t.Errorf("after step %d: %+v, %v", i, h, err)
 		}
+	}
+}
+
+// From level five on, the outbox alone says what is failing, and for as long as that lasts.
+func TestHealth_byOutbox(t *testing.T) {
+	t.Parallel()
+	c := newTwoNodes(t)
+	n1 := c.peers["n1"]
+	n1.o.Profile = func(string, string) (p model.Profile, _ error) { p.CreatedIndex = 7; return p, nil }
+	c.groups.Must(0, &outbox.Raise{Level: model.LevelFive})
+	fails := func(account string, created uint64, kind outage.Kind) outage.Sign {
+		return outage.Sign{Subject: outage.Subject{Key: outage.Key{Account: account, ProfileID: "p"}, Created: created}, Kind: kind, At: c.now}
+	}
+	signs := []outage.Sign{fails("down", 7, outage.Final), fails("blip", 7, outage.First), fails("recreated", 6, outage.Final)}
+	c.groups.Must(0, &outbox.Settle{At: c.now, Outages: outbox.OutageChange{Signs: signs}})
+	c.now = c.now.Add(2 * stats.Window)
+	n1.o.Stats.Attempt("down", "p", "ok", 0) // a notice
+	n1.o.Stats.Attempt("blip", "p", "temporary", 0)
+	if h, err := n1.Health(""); err != nil || h.Failing != 1 || len(h.Webhooks) != 1 || h.Webhooks[0].Account != "down" {
+		t.Errorf("got %+v, %v", h, err)
 	}
 }

@@ -92,13 +92,21 @@ func (r *Recorder) marksOf(account string, profileIDs []string) (out []marked) {
 			}
 		}
 	})
+	decided := r.decided()
 	for i := 0; r.opts.FailingSince != nil && i < len(out); i++ {
-		if m := &out[i]; m.isProfile() {
+		if m := &out[i]; m.isProfile() && decided {
+			m.failing = 0
+			if since, _ := r.opts.FailingSince(account, m.profile); !since.IsZero() {
+				m.failing, m.failed = microsOf(since), max(m.failed, microsOf(since))
+			}
+		} else if m.isProfile() {
 			m.correct(r.opts.FailingSince(account, m.profile))
 		}
 	}
 	return out
 }
+
+func (r *Recorder) decided() bool { return r.opts.Decided != nil && r.opts.Decided() }
 
 // correct takes the first failure from a record, since a killed node may have lost it, or the success before it.
 // The marks know better of a success that the record has yet to get, and of failures from before it was kept.

@@ -35,8 +35,9 @@ func (r *Recorder) Platform(window time.Duration) event.Stats {
 			st.Accounts = append(st.Accounts, a)
 		}
 	})
+	decided := r.decided()
 	for i := range st.Accounts { // outside the lock, for Options.FailingSince
-		if a := &st.Accounts[i]; !a.Total.FailingSince.IsZero() {
+		if a := &st.Accounts[i]; decided || !a.Total.FailingSince.IsZero() {
 			var own event.Stats
 			r.Mark(a.Account, &own)
 			a.Total.FailingSince = own.Total.FailingSince

@@ -47,6 +47,8 @@ type Options struct {
 	// FailingSince returns the first failure of a profile since its last success, from a record that a
 	// killed node does not lose; zero: it has none. The record knows no failures before keptFrom. It may be nil.
 	FailingSince func(account, profileID string) (since, keptFrom time.Time)
+	// Decided reports whether FailingSince alone says which profiles are failing. It may be nil.
+	Decided func() bool
 }
 
 // Recorder counts attempts and deliveries. It is safe for concurrent use.

@@ -8,6 +8,9 @@ import (
 	"example.com/belfry/fsm/model/scheme"
 )
 
+// MaxDisableAfterDays is the highest ProfileDefaults.DisableAfterDays.
+const MaxDisableAfterDays = 365
+
 // ProfileDefaults are the platform's values for the fields that a profile does not set. A profile
 // records them when it is created, so later ones do not change it. From feature level three on.
 type ProfileDefaults struct {
@@ -17,6 +20,9 @@ type ProfileDefaults struct {
 	HeaderPrefix string        `json:"headerPrefix,omitempty"`
 	// Routing is the default of new accounts, which no profile records. From feature level four on.
 	Routing Routing `json:"routing,omitempty"`
+	// DisableAfterDays is for how long any profile may be failing before belfry disables it; 0: for ever. No
+	// profile records it. From feature level five on.
+	DisableAfterDays int `json:"disableAfterDays,omitempty"`
 	// SchemeForms is that of Profile for deliveries without a profile, and no profile records it. The
 	// writer sets it when Signing gets a scheme with a style of forms. From feature level four on.
 	SchemeForms bool `json:"schemeForms,omitempty"`
@@ -43,6 +49,9 @@ func ValidateDefaults(d ProfileDefaults, prefix string, v *Violations) {
 	p := path(prefix)
 	CheckSigningScheme(d.Signing, prefix, v)
 	d.Routing.Validate(p.of("routing"), v)
+	if d.DisableAfterDays < 0 || d.DisableAfterDays > MaxDisableAfterDays {
+		v.Add(p.of("disableAfterDays"), "must be between 1 and %d, or 0 to never disable failing endpoints", MaxDisableAfterDays)
+	}
 	if d.Retry != nil {
 		validateRetry(*d.Retry, p.of("retry"), v)
 	}

@@ -98,7 +98,7 @@ type Profile struct {
 	Retry    *Retry   `json:"retry,omitempty"`
 	Ordering Ordering `json:"ordering,omitempty"`
 	Disabled bool     `json:"disabled,omitempty"`
-	// DisabledReason says why belfry itself disabled the profile (a 410).
+	// DisabledReason says why belfry itself disabled the profile (a 410, or it was Abandoned).
 	DisabledReason string `json:"disabledReason,omitempty"`
 	// DisabledBy and DisabledAt are recorded from feature level three on; see Disabling.
 	DisabledBy string    `json:"disabledBy,omitempty"`

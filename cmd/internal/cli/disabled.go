@@ -41,7 +41,7 @@ func noteSwitch(ctx context.Context, o *Options, r *remote, c *client.Client, pr
 	if r.account != "" {
 		command += " --account " + shellWord(r.account)
 	}
-	_ = o.note("profile %s has missed events since its endpoint returned 410 (dead letters: %d); to send them, run\n  %s", harmless(profileID), m.DeadLetters, command)
+	_ = o.note("profile %s has missed events since it was disabled automatically (dead letters: %d); to send them, run\n  %s", harmless(profileID), m.DeadLetters, command)
 }
 
 // noteSwitches is noteSwitch for the changes of a configuration.

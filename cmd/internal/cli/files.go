@@ -125,7 +125,7 @@ func exportPlatform(ctx context.Context, c *client.Client, to *configfile.Object
 	if model.CodeOf(err) == model.CodeNotFound {
 		return nil
 	}
-	if defaults != (client.ProfileDefaults{Routing: defaults.Routing}) {
+	if defaults != (client.ProfileDefaults{Routing: defaults.Routing, DisableAfterDays: defaults.DisableAfterDays}) {
 		// Else a profile that is older than the defaults would take them on another cluster.
 		for i, p := range to.Profiles {
 			to.Profiles[i] = p.Explicit()

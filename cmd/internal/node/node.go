@@ -338,8 +338,8 @@ func (n *Node) openStores(keyFile keyring.File) error {
 	n.stats = stats.New(stats.Options{Now: n.time.Now, Agreed: n.time.Agreed, Registerer: n.reg, MaxBytes: sizing.StatsBytes(sizing.Memory()), Created: func(account, id string) uint64 {
 		return observe.Created(n.store.AppliedIndex, n.resolver.Profile, account, id)
 	}, FailingSince: func(account, id string) (since, keptFrom time.Time) {
-		return observe.FailingSince(n.outboxes, n.resolver.Profile, account, id)
-	}})
+		return observe.FailingSince(n.outboxes, n.resolver.Profile, account, id, n.time.Now())
+	}, Decided: func() bool { return observe.Decided(n.outboxes) }})
 	n.tail = tail.New(tail.Options{})
 	store, err := fsm.Open(fsm.Options{
 		Path:   filepath.Join(n.cfg.DataDir, "config.db"),

@@ -107,6 +107,7 @@ func (n *Node) openDelivery() (err error) {
 		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Groups: n.outboxes, Attempts: wiredAttempts(n.attempts), Sender: n.sender, Resolver: wiredResolver(n.resolver),
 		Subscriptions: wiredSubscriptions(n.index), Lease: n.drainer.Guard(keyring.Lease{Next: identity.Lease{Next: n.cluster, Cluster: n.identity}, Keys: n.keys}), Ownership: n.ownership, Slot: n.ownership.Slot, OnWebhookGone: updater.DisableGone,
 		OnNotice: n.notices.Notify, Figures: n.stats, Billed: n.stats.Billed(), Tail: n.tail, Tracer: n.tracer, Processors: n.processors, Catalogue: n.store.Catalogue, NoticeSample: n.platform.Sample,
+		OnAbandoned: updater.DisableAbandoned, CheckProxy: n.sender.CheckProxy,
 		BeforeClaim: drain.Unrevoked{TakenFrom: n.ownership.TakenFrom, Level: n.store.FeatureLevel, Members: n.cluster.Members, LeaseTTL: n.cfg.LeaseTTL}.Await,
 		MaxInFlight: n.sizes.Slots, MaxInFlightBytes: n.sizes.BodyBytes, MaxIdleBytes: n.sizes.IdleBytes,
 		SettleSpacing: dispatch.SettleSpacing, ReuseRequests: true, DrainTimeout: n.cfg.DrainTimeout / inFlightShare,
@@ -143,7 +144,7 @@ func (n *Node) openDelivery() (err error) {
 	n.run("publisher", n.publisher.Run)
 	n.run("last records of the previous process", n.recoverHistory)
 	n.run("notices", func(ctx context.Context) error { return n.notices.Run(ctx, n.publisher) })
-	n.platform.Connect(n.publisher)
+	n.platform.Connect(n.publisher, n.questions.Event)
 	n.closers.add("partitions and leadership", n.handOver)
 	n.run("dispatcher", n.dispatcher.Run)
 	return nil

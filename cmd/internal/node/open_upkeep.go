@@ -35,7 +35,7 @@ func (n *Node) addUpkeep() {
 	n.cluster.Handle(upkeep.MethodPolled, query.Answer(n.temporaries.RecentPolls))
 	expiry := &upkeep.Expiry{Config: n.store, Notify: n.notices.Notify, IdempotencyWindow: n.cfg.IdempotencyWindow, Now: n.cluster.Now, Logger: n.log}
 	n.platform = upkeep.NewPlatform(upkeep.PlatformOptions{
-		Outboxes: n.outboxes, Index: n.index, Accounts: n.resolver, Account: n.store.Account, Expiry: expiry, Now: n.cluster.Now, Registerer: n.reg, Logger: n.log,
+		Outboxes: n.outboxes, Index: n.index, Accounts: n.resolver, Account: n.store.Account, Expiry: expiry, Notify: n.notices.Notify, Now: n.cluster.Now, Registerer: n.reg, Logger: n.log,
 	})
 	n.cluster.AddDuty(groupConfig, expiry)
 	n.cluster.AddDuty(groupConfig, n.platform)

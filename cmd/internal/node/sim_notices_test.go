@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -25,7 +26,7 @@ type heardNotice struct {
 	body                        string
 }
 
-// noticeSim is three nodes with webhooks for customers, at /customer, and for notices, at any other path.
+// noticeSim is some nodes with webhooks for customers, at /customer, and for notices, at any other path.
 type noticeSim struct {
 	*sim
 	api            *client.Client
@@ -39,10 +40,15 @@ type noticeSim struct {
 
 func newNoticeSim(t *testing.T, change func(*config.Config)) *noticeSim {
 	t.Helper()
-	s := &noticeSim{sim: newWholeSim(t, 3, 1, change), refuses: map[string]int{}, heard: map[string]map[string]heardNotice{}}
+	return newNoticeSimOf(t, 3, change)
+}
+
+func newNoticeSimOf(t *testing.T, nodes int, change func(*config.Config)) *noticeSim {
+	t.Helper()
+	s := &noticeSim{sim: newWholeSim(t, nodes, 1, change), refuses: map[string]int{}, heard: map[string]map[string]heardNotice{}}
 	s.customerStatus.Store(http.StatusInternalServerError)
 	s.whole.serve(s)
-	s.Wait("all nodes serve", func() bool { return s.Voters(3) && s.whole.serving() })
+	s.Wait("all nodes serve", func() bool { return s.Voters(nodes) && s.whole.serving() })
 	var urls []string
 	for _, id := range s.ids {
 		urls = append(urls, "http://"+simAddr(id, "8600"))
@@ -135,7 +141,7 @@ func (s *noticeSim) restart(after time.Duration, ids ...string) {
 	for _, id := range ids {
 		s.Start(id)
 	}
-	s.Wait("all nodes serve", func() bool { return s.Voters(3) && s.whole.serving() })
+	s.Wait("all nodes serve", func() bool { return s.Voters(len(s.ids)) && s.whole.serving() })
 }
 
 // INV node-platform-loses-nothing: 2,000 endpoints fail and recover, each with one event. The quorum is lost
@@ -218,7 +224,7 @@ func TestSim_noticesEnd(t *testing.T) {
 				t.Errorf("%s has got %v", path, got)
 			}
 		}
-		if got := s.notices("/own", ""); len(got) != 2 || strings.Contains(fmt.Sprint(got), "accountId") { // its dead letter and its disabled profile
+		if got := s.notices("/own", ""); len(got) != 3 || strings.Contains(fmt.Sprint(got), "accountId") { // its dead letter, its failing and its disabled profile
 			t.Errorf("the ordinary subscription has got %v", got)
 		}
 		if page := s.whole.call("n1", "GET", "/events/1/events?accountId=acme&channel=BELFRY", ""); strings.Contains(page, "BELFRY") {
@@ -271,6 +277,59 @@ func TestSim_noticesWhileDisabled(t *testing.T) {
 		}
 		if got := s.notices("/own", ""); len(got) != 0 {
 			t.Errorf("the ordinary subscription has got %v", got)
+		}
+	})
+}
+
+// An endpoint fails for a day, during which belfry is down for a week. It is disabled, enabled and recovered.
+func TestSim_abandonedEndpoint(t *testing.T) {
+	t.Parallel()
+	if os.Getenv("BELFRY_SIM_DAYS") == "" {
+		t.Skip("a virtual day takes minutes: make sim-days sets BELFRY_SIM_DAYS")
+	}
+	synctest.Test(t, func(t *testing.T) {
+		s := newNoticeSimOf(t, 1, func(c *config.Config) {
+			c.HeartbeatTimeout, c.ElectionTimeout, c.LeaseTTL = 5*time.Second, 5*time.Second, 30*time.Second
+		})
+		defer s.whole.stop()
+		const profile, reason = "/subscriptions/1/profiles/p0", "the endpoint had been failing for 1 day"
+		s.customer(model.DefaultAccount, 1)
+		s.listen("platform", true)
+		s.listen("own", false)
+		s.must(s.api.Catalogue().SetDefaults(t.Context(), client.ProfileDefaults{DisableAfterDays: 1}))
+		postAfter := func(d time.Duration, trouble string) {
+			t.Helper()
+			time.Sleep(d)
+			s.post(model.DefaultAccount)
+			time.Sleep(10 * time.Second)
+			if got := s.whole.call("n1", "GET", "/events/1/health", ""); !strings.Contains(got, trouble) {
+				t.Fatalf("after %v, health lacks %q: %s", d, trouble, got)
+			}
+		}
+		postAfter(0, "FAILING")
+		postAfter(time.Hour, "FAILING")
+		s.restart(7*24*time.Hour, "n1")
+		postAfter(22*time.Hour+55*time.Minute, "FAILING")
+		from := time.Now().UTC().Format(time.RFC3339)
+		postAfter(10*time.Minute, reason)
+		postAfter(0, "DISABLED")
+		if got := s.whole.call("n1", "PUT", profile, `{"enabled":true}`); !strings.Contains(got, `"deadLetters":1`) {
+			t.Errorf("the event was not kept: %s", got)
+		}
+		postAfter(time.Minute, "FAILING")
+
+		s.customerStatus.Store(http.StatusOK)
+		s.requests.Store(0)
+		s.whole.call("n1", "POST", "/events/1/profiles/p0/recover", `{"from":"`+from+`"}`)
+		time.Sleep(time.Minute)
+		if n := s.requests.Load(); n != 3 {
+			t.Errorf("%d events were recovered, want 3", n)
+		}
+		for _, path := range []string{"/platform", "/own"} {
+			got := fmt.Sprint(s.notices(path, ""))
+			if strings.Count(got, reason) != 1 || len(s.notices(path, ""))-strings.Count(got, `"deliveryId"`) != 3 {
+				t.Errorf("%s has got %s, want failing, disabled and recovered", path, got)
+			}
 		}
 	})
 }

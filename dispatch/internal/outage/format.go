@@ -4,6 +4,9 @@ import (
 	"encoding/binary"
 	"errors"
 	"maps"
+	"math"
+	"strings"
+	"time"
 
 	"example.com/belfry/dispatch/codec"
 )
@@ -12,16 +15,27 @@ import (
 const Prefix = 0xfe
 
 const (
-	rowBegan  = 'b'
-	rowCounts = 'c'
-	rowNotice = 'n'
-	rowRun    = 'r'
+	rowBegan = 'b'
+	rowRun   = 'r'
+	// These have a byte for each audience.
+	rowsCounts = "cd"
+	rowsNotice = "no"
+
+	// extended marks the Kind of a sign that has the members of feature level five.
+	extended = 0x80
+	// hostMark is followed by the Host of a Key, in the place of its ProfileID.
+	hostMark = "\x00"
+	// The flags of a Change.
+	flagReport, flagToAccounts = 1, 2
 
 	maxText   = 64 << 10
 	maxNumber = 1 << 30
 )
 
 func appendKey(b []byte, k Key) []byte {
+	if k.Host != "" {
+		k.ProfileID += hostMark + k.Host
+	}
 	return codec.AppendString(codec.AppendString(b, k.Account), k.ProfileID)
 }
 
@@ -30,7 +44,9 @@ func appendSubject(b []byte, s Subject) []byte {
 }
 
 func readSubject(r *codec.Reader) Subject {
-	return Subject{Key{r.String(maxText), r.String(maxText)}, r.Uint()}
+	k := Key{Account: r.String(maxText)}
+	k.ProfileID, k.Host, _ = strings.Cut(r.String(maxText), hostMark)
+	return Subject{k, r.Uint()}
 }
 
 func appendFailure(b []byte, f Failure) []byte {
@@ -41,25 +57,58 @@ func readFailure(r *codec.Reader) Failure {
 	return Failure{r.String(maxText), r.Int(maxNumber), r.String(maxText)}
 }
 
+func appendTicks(b []byte, d time.Duration) []byte { return codec.AppendCount(b, int(d/Tick)) }
+
+func readTicks(r *codec.Reader) time.Duration {
+	return time.Duration(r.Int(int(math.MaxInt64/Tick))) * Tick
+}
+
+func appendExtension(b []byte, w Witness, at Reading) []byte {
+	b = codec.AppendString(codec.AppendString(b, w.EventID), w.DeliveryID)
+	return appendTicks(codec.AppendUint(codec.AppendUint(b, at.Setup), at.Tenure), at.Elapsed)
+}
+
+func readExtension(r *codec.Reader) (Witness, Reading) {
+	return Witness{r.String(maxText), r.String(maxText)}, Reading{r.Uint(), r.Uint(), readTicks(r)}
+}
+
+func (s *Sign) extended() bool { return s.Witness != Witness{} || s.Reading != Reading{} }
+
+func flagIf(set bool, flag byte) byte {
+	if set {
+		return flag
+	}
+	return 0
+}
+
 // Append encodes c for a command.
 func (c *Change) Append(b []byte) []byte {
 	b = codec.AppendCount(b, len(c.Signs))
 	for i := range c.Signs {
 		s := &c.Signs[i]
-		b = codec.AppendTime(append(appendSubject(b, s.Subject), byte(s.Kind)), s.At)
+		b = codec.AppendTime(append(appendSubject(b, s.Subject), byte(s.Kind)|flagIf(s.extended(), extended)), s.At)
 		b = codec.AppendCount(appendFailure(b, s.Failure), s.Settlement)
+		if s.extended() {
+			b = appendExtension(b, s.Witness, s.Reading)
+		}
 	}
 	b = codec.AppendCount(b, len(c.Forget))
 	for _, s := range c.Forget {
 		b = appendSubject(b, s)
 	}
-	return codec.AppendUint(codec.AppendBool(b, c.Report), c.Told)
+	return codec.AppendUint(append(b, flagIf(c.Report, flagReport)|flagIf(c.ToAccounts, flagToAccounts)), c.Told)
 }
 
 // ReadChange is the inverse of Append, for a command with so many settlements. It refuses a zero Change.
 func ReadChange(r *codec.Reader, settlements int) (c Change) {
 	for n := r.Count(); n > 0 && !r.Failed(); n-- {
 		s := Sign{Subject: readSubject(r), Kind: Kind(r.Byte()), At: r.Time(), Failure: readFailure(r), Settlement: r.Int(settlements)}
+		if s.Kind&extended != 0 {
+			s.Kind &^= extended
+			if s.Witness, s.Reading = readExtension(r); !s.extended() {
+				r.Fail()
+			}
+		}
 		if c.Signs = append(c.Signs, s); s.Kind >= kinds {
 			r.Fail()
 		}
@@ -67,7 +116,9 @@ func ReadChange(r *codec.Reader, settlements int) (c Change) {
 	for n := r.Int(MaxStep); n > 0 && !r.Failed(); n-- {
 		c.Forget = append(c.Forget, readSubject(r))
 	}
-	if c.Report, c.Told = r.Bool(), r.Uint(); c.IsZero() {
+	flags := r.Byte()
+	c.Report, c.ToAccounts, c.Told = flags&flagReport != 0, flags&flagToAccounts != 0, r.Uint()
+	if c.IsZero() || flags > flagReport|flagToAccounts {
 		r.Fail()
 	}
 	return c
@@ -76,18 +127,25 @@ func ReadChange(r *codec.Reader, settlements int) (c Change) {
 func appendRun(b []byte, r *Run) []byte {
 	b = codec.AppendTime(codec.AppendTime(appendSubject(b, r.Subject), r.Since), r.At)
 	b = codec.AppendCount(appendFailure(b, r.Failure), r.failures)
-	return codec.AppendBool(codec.AppendBool(b, r.confirmed), r.reported)
+	b = codec.AppendBool(codec.AppendBool(b, r.confirmed), r.reported[toPlatform])
+	if r.Witness == (Witness{}) && r.Last.IsZero() && !r.reported[toAccounts] { // always so below feature level five
+		return b
+	}
+	b = codec.AppendTime(appendExtension(b, r.Witness, r.reading), r.Last)
+	return codec.AppendBool(appendTicks(b, r.counted), r.reported[toAccounts])
 }
 
 func readRun(r *codec.Reader) Run {
-	return Run{
-		Subject: readSubject(r), Since: r.Time(), At: r.Time(), Failure: readFailure(r),
-		failures: r.Int(minFailures), confirmed: r.Bool(), reported: r.Bool(),
+	run := Run{Subject: readSubject(r), Since: r.Time(), At: r.Time(), Failure: readFailure(r), failures: r.Int(blipFailures + 1), confirmed: r.Bool()}
+	if run.reported[toPlatform] = r.Bool(); r.More() {
+		run.Witness, run.reading = readExtension(r)
+		run.Last, run.counted, run.reported[toAccounts] = r.Time(), readTicks(r), r.Bool()
 	}
+	return run
 }
 
-func noticeKey(number uint64) []byte {
-	return binary.BigEndian.AppendUint64([]byte{Prefix, rowNotice}, number)
+func (q *Queue) noticeKey(number uint64) []byte {
+	return binary.BigEndian.AppendUint64([]byte{Prefix, rowsNotice[q.to]}, number)
 }
 
 // Capture calls put for the rows that have changed since the last call, in no order. A nil value deletes one.
@@ -104,18 +162,24 @@ func (l *Ledger) Capture(put func(key, value []byte)) {
 		put([]byte{Prefix, rowBegan}, codec.AppendTime(nil, l.began))
 		l.dirtyBegan = false
 	}
-	b := l.Backlog()
-	if b.Told == l.storedFirst && b.Last == l.storedLast {
+	for _, q := range l.queues() {
+		q.capture(put)
+	}
+}
+
+func (q *Queue) capture(put func(key, value []byte)) {
+	b := q.Backlog()
+	if b.Told == q.storedFirst && b.Last == q.storedLast {
 		return
 	}
-	for n := l.storedFirst; n < min(b.Told, l.storedLast); n++ {
-		put(noticeKey(n+1), nil)
+	for n := q.storedFirst; n < min(b.Told, q.storedLast); n++ {
+		put(q.noticeKey(n+1), nil)
 	}
-	for _, n := range l.Notices(l.storedLast, len(l.notices)) {
-		put(noticeKey(n.Number), appendRun(codec.AppendBool(nil, n.Recovered), &n.Run))
+	for _, n := range q.Notices(q.storedLast, len(q.notices)) {
+		put(q.noticeKey(n.Number), appendRun(codec.AppendBool(nil, n.Recovered), &n.Run))
 	}
-	put([]byte{Prefix, rowCounts}, codec.AppendUint(codec.AppendUint(codec.AppendUint(nil, b.Told), b.Last), b.Dropped))
-	l.storedFirst, l.storedLast = b.Told, b.Last
+	put([]byte{Prefix, rowsCounts[q.to]}, codec.AppendUint(codec.AppendUint(codec.AppendUint(nil, b.Told), b.Last), b.Dropped))
+	q.storedFirst, q.storedLast = b.Told, b.Last
 }
 
 var errRow = errors.New("a row about failing webhooks is out of place")
@@ -126,26 +190,35 @@ func (l *Ledger) Load(key, value []byte) error {
 	switch {
 	case len(key) == 2 && key[1] == rowBegan:
 		l.began = r.Time()
-	case len(key) == 2 && key[1] == rowCounts:
-		l.storedFirst, l.storedLast, l.dropped = r.Uint(), r.Uint(), r.Uint()
-		l.last = l.storedFirst
-	case string(key) == string(noticeKey(l.last+1)):
-		l.last++
-		l.notices = append(l.notices, Notice{Number: l.last, Recovered: r.Bool(), Run: readRun(r)})
+	case l.load(key, r), l.Accounts.load(key, r):
 	case len(key) > 2 && key[1] == rowRun:
 		run := readRun(r)
-		if l.runs[run.Key] = &run; run.confirmed && !run.reported {
-			l.waiting[run.Key] = &run
-		}
+		l.runs[run.Key] = &run
+		l.index(&run)
 	default:
 		return errRow
 	}
 	return r.Done()
 }
 
+// load reads a row, and reports whether it is the next of q.
+func (q *Queue) load(key []byte, r *codec.Reader) bool {
+	switch {
+	case len(key) == 2 && key[1] == rowsCounts[q.to]:
+		q.storedFirst, q.storedLast, q.dropped = r.Uint(), r.Uint(), r.Uint()
+		q.last = q.storedFirst
+	case string(key) == string(q.noticeKey(q.last+1)):
+		q.last++
+		q.notices = append(q.notices, Notice{Number: q.last, Recovered: r.Bool(), Run: readRun(r)})
+	default:
+		return false
+	}
+	return true
+}
+
 // Loaded returns an error if notices were missing among the rows.
 func (l *Ledger) Loaded() error {
-	if l.last != l.storedLast {
+	if l.last != l.storedLast || l.Accounts.last != l.Accounts.storedLast {
 		return errRow
 	}
 	return nil

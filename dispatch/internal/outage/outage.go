@@ -1,39 +1,59 @@
-// Package outage keeps the runs of failed requests to profiles, and the notices that the platform is
-// owed about them. A [Ledger] is replicated state of an event group: the outcomes of requests change it
+// Package outage decides which webhooks are failing. It keeps their runs of failed requests, and the notices
+// that are owed about them. A [Ledger] is replicated state of an event group: the outcomes of requests change it
 // in the command that settles them, so no restart or takeover comes between a failure and its notice.
 //
-// INV outage-told-in-pairs: a run is reported at most once, and its end exactly if it was reported.
+// INV outage-told-in-pairs: each Queue reports a run at most once, and its end exactly if it was reported.
 package outage
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
 	"maps"
 	"slices"
+	"strings"
 	"time"
+
+	"example.com/belfry/fsm/model"
 )
 
 // The limits are part of the replicated rules: equal on all nodes.
 const (
 	// Grace is how long a run lasts before it is reported. A busy webhook has successes within it.
 	Grace = 5 * time.Second
-	// minFailures first attempts in a row confirm a run, the last one at least Grace after the first.
+	// A blip is up to blipFailures first attempts that fail in less than blipLength.
+	blipFailures = 4
+	blipLength   = 3 * time.Second
+	// Below feature level five, minFailures first attempts confirm a run, the last one at least Grace after the first.
 	minFailures = 3
 	// MaxRuns is how many runs a ledger has. Further ones are recorded at a failure that finds room.
 	MaxRuns = 1_000_000
-	// MaxNotices is how many notices wait. Beyond it the oldest is dropped, and counted.
+	// MaxNotices is how many notices wait in a Queue. Beyond it the oldest is dropped, and counted.
 	MaxNotices = 200_000
 	// MaxStep is how many runs one Change reports, and how many it may forget.
 	MaxStep = 10_000
 )
 
-// Key names a profile or, without a ProfileID, all URLs that came with the account's events.
+// Key names a profile or, without a ProfileID, the URLs of one host that came with the account's events.
 type Key struct {
 	Account   string // its EventName
 	ProfileID string
+	// Host is a hash, which quotes no event. Below feature level five all hosts share a Key without it.
+	Host string
+}
+
+// HostOf returns the Host of a URL's Key.
+func HostOf(address string) string {
+	_, host, _ := strings.Cut(address, "//")
+	if end := strings.IndexAny(host, "/?#"); end >= 0 {
+		host = host[:end]
+	}
+	sum := sha256.Sum256([]byte(strings.ToLower(host)))
+	return hex.EncodeToString(sum[:8])
 }
 
 func (k Key) compare(o Key) int {
-	return cmp.Or(cmp.Compare(k.Account, o.Account), cmp.Compare(k.ProfileID, o.ProfileID))
+	return cmp.Or(cmp.Compare(k.Account, o.Account), cmp.Compare(k.ProfileID, o.ProfileID), cmp.Compare(k.Host, o.Host))
 }
 
 // Subject is a Key with the config index at which its profile was created, since ids can be reused.
@@ -49,6 +69,12 @@ type Failure struct {
 	ErrorClass string
 }
 
+// outcomeThrottled is the Outcome of a request whose webhook has asked for a delay.
+const outcomeThrottled = "throttled"
+
+// Witness is a delivery to an event's own URL. The history has that URL for as long as it may.
+type Witness struct{ EventID, DeliveryID string }
+
 // Kind says what a request shows of its webhook.
 type Kind uint8
 
@@ -58,7 +84,7 @@ const (
 	Quiet               // a failure that begins a run, but never leads to a notice
 	First               // a failed first attempt
 	Retry               // a failed retry
-	Final               // a dead letter, or a failure that finds the breaker open
+	Final               // a dead letter, or a failure after which nothing is tried for long
 	kinds
 )
 
@@ -71,6 +97,10 @@ type Sign struct {
 	// Settlement is the place, from 1, of the request's first settlement in the command. The sign counts
 	// only if that is applied, so once, and only from the owner. 0: it counts in any case.
 	Settlement int
+
+	// These need feature level five.
+	Witness Witness
+	Reading Reading
 }
 
 // Run is the failures of a webhook since its last success.
@@ -81,15 +111,26 @@ type Run struct {
 	At time.Time
 	Failure
 
-	failures  int  // that are not Quiet, up to minFailures
+	// From feature level five on, Witness belongs to At, and Last is within a Tick of the latest failure.
+	Witness Witness
+	Last    time.Time
+
+	failures  int  // that are not Quiet, until it is confirmed
 	confirmed bool // it is more than a blip
-	reported  bool
+	reported  [audiences]bool
+	reading   Reading       // at Last
+	counted   time.Duration // up to then: see Lasted
 }
 
-// Notice is owed to the platform.
+// Failing reports whether the webhook is failing. Notices, health and statistics have no other rule.
+func (r *Run) Failing(now time.Time) bool {
+	return r.confirmed && now.Sub(r.Since) >= Grace || r.reported[toAccounts]
+}
+
+// Notice is owed to the platform, or to the account.
 type Notice struct {
 	Number uint64 // rises from 1
-	// Recovered: it is about the end of the Run, whose At is then that of the success.
+	// Recovered: it is about the end of the Run, whose At and Witness are then those of the success.
 	Recovered bool
 	Run
 }
@@ -103,6 +144,8 @@ type Change struct {
 	Report bool
 	// Told removes the notices up to this Number.
 	Told uint64
+	// ToAccounts says that Report and Told are for the Queue of the accounts. It needs feature level five.
+	ToAccounts bool
 }
 
 // IsZero reports whether c changes nothing.
@@ -110,25 +153,32 @@ func (c *Change) IsZero() bool { return len(c.Signs)+len(c.Forget) == 0 && !c.Re
 
 // Ledger is the runs and notices of an event group. It is not safe for concurrent use.
 type Ledger struct {
-	runs    map[Key]*Run
-	waiting map[Key]*Run // confirmed and not reported
-	notices []Notice     // their numbers have no gaps
-	last    uint64       // number of a notice
-	dropped uint64
-	began   time.Time // when its first run did
+	// Queue has the notices to the platform, and Accounts those to the owners of the webhooks.
+	Queue
+	Accounts Queue
+	// Level is the feature level by which Apply goes. It is not stored.
+	Level uint64
 
-	// What the file has or lacks.
-	dirty                   map[Key]struct{}
-	dirtyBegan              bool
-	storedFirst, storedLast uint64 // it has the notices after the one up to the other
+	runs      map[Key]*Run
+	confirmed map[string]map[Key]*Run // by account
+	began     time.Time               // when its first run did
+
+	// What the file lacks.
+	dirty      map[Key]struct{}
+	dirtyBegan bool
 
 	maxRuns, maxNotices int
 }
 
 // New returns an empty Ledger.
 func New() *Ledger {
-	return &Ledger{runs: map[Key]*Run{}, waiting: map[Key]*Run{}, dirty: map[Key]struct{}{}, maxRuns: MaxRuns, maxNotices: MaxNotices}
+	return &Ledger{
+		Queue: newQueue(toPlatform), Accounts: newQueue(toAccounts),
+		runs: map[Key]*Run{}, confirmed: map[string]map[Key]*Run{}, dirty: map[Key]struct{}{}, maxRuns: MaxRuns, maxNotices: MaxNotices,
+	}
 }
+
+func (l *Ledger) queues() [audiences]*Queue { return [...]*Queue{&l.Queue, &l.Accounts} }
 
 // Apply makes a change at the time of its command. applied reports whether the settlement at an index was.
 func (l *Ledger) Apply(c *Change, now time.Time, applied func(settlement int) bool) {
@@ -142,21 +192,20 @@ func (l *Ledger) Apply(c *Change, now time.Time, applied func(settlement int) bo
 			l.remove(s.Key)
 		}
 	}
+	q := &l.Queue
+	if c.ToAccounts {
+		q = &l.Accounts
+	}
 	if c.Report {
 		n := 0
-		for _, k := range slices.SortedFunc(maps.Keys(l.waiting), Key.compare) {
-			if r := l.waiting[k]; r.due(now) && n < MaxStep {
-				l.report(r)
+		for _, k := range slices.SortedFunc(maps.Keys(q.waiting), Key.compare) {
+			if r := q.waiting[k]; r.Failing(now) && n < MaxStep {
+				l.report(q, r)
 				n++
 			}
 		}
 	}
-	for len(l.notices) > 0 && l.notices[0].Number <= c.Told {
-		l.notices = l.notices[1:]
-	}
-	if len(l.notices) == 0 {
-		l.notices = nil
-	}
+	q.remove(c.Told)
 }
 
 func (l *Ledger) note(s *Sign) {
@@ -168,7 +217,7 @@ func (l *Ledger) note(s *Sign) {
 	switch {
 	case s.Kind == Success:
 		if r != nil {
-			l.end(r, s.At)
+			l.end(r, s)
 		}
 	case r != nil:
 		l.fail(r, s)
@@ -184,50 +233,94 @@ func (l *Ledger) note(s *Sign) {
 
 // fail adds a failure to a run.
 func (l *Ledger) fail(r *Run, s *Sign) {
+	if s.Reading != r.reading {
+		r.counted, r.reading, r.Last = r.countedAt(s.Reading), s.Reading, s.At
+		l.dirty[r.Key] = struct{}{}
+	}
 	if r.confirmed || s.Kind == Quiet {
 		return
 	}
-	r.At, r.Failure, r.failures = s.At, s.Failure, min(r.failures+1, minFailures)
+	r.At, r.Failure, r.Witness = s.At, s.Failure, s.Witness
+	var lasting bool
+	if l.Level < model.LevelFive {
+		r.failures = min(r.failures+1, minFailures)
+		lasting = r.failures == minFailures && s.At.Sub(r.Since) >= Grace
+	} else {
+		if r.Since.Sub(s.At) > model.MaxClockLead { // the clocks have gone back
+			r.Since = s.At
+		}
+		r.failures = min(r.failures+1, blipFailures+1)
+		// A rate limit rejects a whole window of requests at once.
+		lasting = s.At.Sub(r.Since) >= blipLength || r.failures > blipFailures && s.Outcome != outcomeThrottled
+	}
 	// A retry that follows a success may be of an event that the webhook cannot take.
-	r.confirmed = s.Kind == Final || s.Kind == Retry && r.failures > 1 || r.failures == minFailures && s.At.Sub(r.Since) >= Grace
-	if l.dirty[r.Key] = (struct{}{}); r.confirmed {
-		l.waiting[r.Key] = r
+	r.confirmed = s.Kind == Final || r.failures > 1 && (s.Kind == Retry || lasting)
+	l.dirty[r.Key] = struct{}{}
+	l.index(r)
+}
+
+// index lists a run if it is confirmed.
+func (l *Ledger) index(r *Run) {
+	if !r.confirmed {
+		return
+	}
+	if l.confirmed[r.Account] == nil {
+		l.confirmed[r.Account] = map[Key]*Run{}
+	}
+	l.confirmed[r.Account][r.Key] = r
+	for _, q := range l.queues() {
+		if !r.reported[q.to] {
+			q.waiting[r.Key] = r
+		}
 	}
 }
 
-func (r *Run) due(now time.Time) bool {
-	return r.confirmed && !r.reported && now.Sub(r.Since) >= Grace
-}
-
-func (l *Ledger) end(r *Run, at time.Time) {
-	if r.due(at) { // nobody has asked in time
-		l.report(r)
-	}
-	if r.reported {
-		l.owe(Notice{Recovered: true, Run: Run{Subject: r.Subject, Since: r.Since, At: at}})
+func (l *Ledger) end(r *Run, success *Sign) {
+	over := Run{Subject: r.Subject, Since: r.Since, At: success.At, Failure: success.Failure, Witness: success.Witness}
+	failing := r.Failing(success.At) || r.reported[toPlatform]
+	for _, q := range l.queues() {
+		if !failing || q.to == toAccounts && l.Level < model.LevelFive {
+			continue
+		}
+		if !r.reported[q.to] { // nobody has asked in time
+			l.report(q, r)
+		}
+		q.add(Notice{Recovered: true, Run: over}, l.maxNotices)
 	}
 	l.remove(r.Key)
 }
 
-func (l *Ledger) report(r *Run) {
-	r.reported, l.dirty[r.Key] = true, struct{}{}
-	delete(l.waiting, r.Key)
-	l.owe(Notice{Run: *r})
-}
-
-func (l *Ledger) owe(n Notice) {
-	l.last++
-	n.Number = l.last
-	if l.notices = append(l.notices, n); len(l.notices) > l.maxNotices {
-		l.notices = l.notices[1:]
-		l.dropped++
-	}
+func (l *Ledger) report(q *Queue, r *Run) {
+	r.reported[q.to], l.dirty[r.Key] = true, struct{}{}
+	delete(q.waiting, r.Key)
+	q.add(Notice{Run: *r}, l.maxNotices)
 }
 
 func (l *Ledger) remove(k Key) {
 	delete(l.runs, k)
-	delete(l.waiting, k)
+	if delete(l.confirmed[k.Account], k); len(l.confirmed[k.Account]) == 0 {
+		delete(l.confirmed, k.Account)
+	}
+	for _, q := range l.queues() {
+		delete(q.waiting, k)
+	}
 	l.dirty[k] = struct{}{}
+}
+
+// Failing returns the failing webhooks of an account, or of all for "", in no order.
+func (l *Ledger) Failing(account string, now time.Time) (all []Subject) {
+	accounts := l.confirmed
+	if account != "" {
+		accounts = map[string]map[Key]*Run{account: l.confirmed[account]}
+	}
+	for runs := range maps.Values(accounts) {
+		for r := range maps.Values(runs) {
+			if r.Failing(now) {
+				all = append(all, r.Subject)
+			}
+		}
+	}
+	return all
 }
 
 // Run returns the run of a webhook; false: it has none.
@@ -248,34 +341,4 @@ func (l *Ledger) Subjects() []Subject {
 		all = append(all, r.Subject)
 	}
 	return all
-}
-
-// Due reports whether Change.Report would make a notice at that time.
-func (l *Ledger) Due(now time.Time) bool {
-	for r := range maps.Values(l.waiting) {
-		if r.due(now) {
-			return true
-		}
-	}
-	return false
-}
-
-// Backlog describes the notices of a Ledger.
-type Backlog struct {
-	// Those after Told up to Last wait.
-	Told, Last uint64
-	// Dropped counts those that were lost to MaxNotices.
-	Dropped uint64
-}
-
-// Backlog returns the current one.
-func (l *Ledger) Backlog() Backlog {
-	return Backlog{Told: l.last - uint64(len(l.notices)), Last: l.last, Dropped: l.dropped}
-}
-
-// Notices returns the first n waiting notices after a number.
-func (l *Ledger) Notices(after uint64, n int) []Notice {
-	told := l.Backlog().Told
-	rest := l.notices[min(max(after, told), l.last)-told:]
-	return slices.Clone(rest[:min(n, len(rest))])
 }

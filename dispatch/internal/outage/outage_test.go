@@ -12,12 +12,13 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"example.com/belfry/dispatch/codec"
+	"example.com/belfry/fsm/model"
 )
 
 var epoch = time.Unix(1_700_000_000, 0).UTC()
 
 func sign(profile string, k Kind, after time.Duration) Sign {
-	return Sign{Subject: Subject{Key{"acme", profile}, 7}, Kind: k, At: epoch.Add(after)}
+	return Sign{Subject: Subject{Key{Account: "acme", ProfileID: profile}, 7}, Kind: k, At: epoch.Add(after)}
 }
 
 func (l *Ledger) show(signs ...Sign) { l.Apply(&Change{Signs: signs}, epoch, nil) }
@@ -60,6 +61,7 @@ func TestLedger_rule(t *testing.T) {
 		"successes without a run say nothing": {[]step{{Success, 0}, {asked, 10 * s}}, ""},
 	} {
 		l := New()
+		l.Level = model.LevelFour
 		for _, st := range tc.steps {
 			if st.kind != asked {
 				l.show(sign("p", st.kind, st.at))
@@ -115,17 +117,27 @@ func TestLedger_model(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(20) {
 		r, l, rows := rand.New(rand.NewPCG(seed, 0)), New(), map[string][]byte{}
+		to := audience(seed % 4 / 3)
 		failing, seen := map[Key]time.Time{}, uint64(0)
 		for i := range 500 {
+			l.Level = model.LevelFour + seed%2
 			s := sign(fmt.Sprint(r.IntN(4)), Kind(r.IntN(int(kinds))), time.Duration(i)*time.Second)
 			s.Failure, s.Settlement = Failure{"temporary", 500, "status"}, r.IntN(2)
 			c := Change{Signs: []Sign{s}, Report: r.IntN(3) == 0, Told: seen * r.Uint64N(20) / 19 * r.Uint64N(2)}
+			if l.Level == model.LevelFive {
+				more := &c.Signs[0]
+				more.Host, more.Witness = HostOf("http://a")[:r.IntN(2)], Witness{"e", "d"}
+				more.Reading, c.ToAccounts = Reading{r.Uint64N(9) / 8, r.Uint64N(2), time.Duration(i) * Tick}, r.IntN(2) == 0
+				if c.ToAccounts != (to == toAccounts) {
+					c.Told = 0
+				}
+			}
 			reader := codec.NewReader(c.Append(nil))
 			if diff := cmp.Diff(c, ReadChange(reader, 1)); diff != "" || reader.Done() != nil {
 				t.Fatalf("a change is read as another: %v\n%s", reader.Done(), diff)
 			}
 			l.Apply(&c, s.At, func(int) bool { return r.IntN(4) > 0 })
-			for _, n := range l.Notices(seen, MaxNotices) {
+			for _, n := range l.queues()[to].Notices(seen, MaxNotices) {
 				if since, is := failing[n.Key]; n.Number != seen+1 || n.Recovered != is || is && !since.Equal(n.Since) {
 					t.Fatalf("seed %d: %+v after notice %d and %v", seed, n, seen, failing)
 				}
@@ -138,7 +150,7 @@ func TestLedger_model(t *testing.T) {
 			}
 		}
 		for k := range failing {
-			if run, _ := l.Run(k); !run.reported {
+			if run, _ := l.Run(k); !run.reported[to] {
 				t.Errorf("seed %d: the run of %v has ended without a notice", seed, k)
 			}
 		}
@@ -156,6 +168,7 @@ func reopen(t *testing.T, l *Ledger, rows map[string][]byte) *Ledger {
 		}
 	})
 	next := New()
+	next.Level = l.Level
 	for _, k := range slices.Sorted(maps.Keys(rows)) {
 		if err := next.Load([]byte(k), rows[k]); err != nil {
 			t.Fatalf("row %x: %v", k, err)
@@ -164,7 +177,7 @@ func reopen(t *testing.T, l *Ledger, rows map[string][]byte) *Ledger {
 	if len(next.notices) == 0 {
 		next.notices = nil
 	}
-	if diff := cmp.Diff(l, next, cmp.AllowUnexported(Ledger{}, Run{})); diff != "" || next.Loaded() != nil {
+	if diff := cmp.Diff(l, next, cmp.AllowUnexported(Ledger{}, Queue{}, Run{})); diff != "" || next.Loaded() != nil {
 		t.Fatalf("loaded: %v\n%s", next.Loaded(), diff)
 	}
 	return next
@@ -175,11 +188,92 @@ func TestLedger_missingRow(t *testing.T) {
 	l, next := New(), New()
 	l.show(sign("p", Final, 0), sign("p", Success, Grace))
 	l.Capture(func(k, v []byte) {
-		if k[1] == rowCounts {
+		if k[1] == rowsCounts[toPlatform] {
 			_ = next.Load(k, v)
 		}
 	})
-	if next.Loaded() == nil || next.Load(noticeKey(2), nil) == nil {
+	if next.Loaded() == nil || next.Load(next.noticeKey(2), nil) == nil {
 		t.Error("a gap among the notices goes unnoticed")
+	}
+}
+
+// From level five on, both queues and health say the same.
+func TestLedger_oneRule(t *testing.T) {
+	t.Parallel()
+	first, limited := sign("p", First, 0), sign("p", First, 0)
+	limited.Outcome = outcomeThrottled
+	for name, tc := range map[string]struct {
+		signs   []Sign
+		failing int
+	}{
+		"the largest blip":          {slices.Repeat([]Sign{first}, blipFailures), 0},
+		"one failure more":          {slices.Repeat([]Sign{first}, blipFailures+1), 1},
+		"a rate limit":              {slices.Repeat([]Sign{limited}, 50), 0},
+		"the longest blip":          {[]Sign{first, sign("p", First, blipLength-1)}, 0},
+		"a moment longer":           {[]Sign{first, sign("p", First, blipLength)}, 1},
+		"one failure after a 410":   {[]Sign{sign("p", Quiet, 0), sign("p", First, blipLength)}, 0},
+		"the clocks have gone back": {[]Sign{sign("p", First, time.Hour), sign("p", Retry, 0)}, 1},
+	} {
+		l := New()
+		l.Level = model.LevelFive
+		l.show(tc.signs...)
+		now := epoch.Add(Grace)
+		if len(l.Failing("", now)) != tc.failing || len(l.Failing("acme", now)) != tc.failing || l.Failing("other", now) != nil || l.Failing("", now.Add(-1)) != nil {
+			t.Errorf("%s: failing are %v", name, l.Failing("", now))
+		}
+		l.show(sign("p", Success, Grace))
+		for _, q := range l.queues() {
+			if got := q.Notices(0, 9); len(got) != 2*tc.failing || l.Failing("", now) != nil {
+				t.Errorf("%s: queue %d has %v", name, q.to, got)
+			}
+		}
+	}
+}
+
+// Level four stores what older nodes store. Afterwards, accounts hear of what is still failing.
+func TestLedger_upgrade(t *testing.T) {
+	t.Parallel()
+	l, rows := New(), map[string][]byte{}
+	l.Level = model.LevelFour
+	l.show(sign("over", Final, 0), sign("over", Success, Grace), sign("p", Final, 0))
+	l.ask(Grace)
+	l = reopen(t, l, rows)
+	if row := rows[string(appendKey([]byte{Prefix, rowRun}, sign("p", Final, 0).Key))]; len(rows) != 6 || !strings.HasSuffix(string(row), "\x01\x01\x01") {
+		t.Errorf("the rows are %x", rows)
+	}
+	l.Level = model.LevelFive
+	l.Apply(&Change{Report: true, ToAccounts: true}, epoch.Add(Grace), nil)
+	if got := l.Accounts.Notices(0, 9); len(got) != 1 || got[0].ProfileID != "p" {
+		t.Errorf("the accounts are owed %v", got)
+	}
+}
+
+// INV outage-counts-sending-time.
+func TestRun_lasted(t *testing.T) {
+	t.Parallel()
+	const h = time.Hour
+	l := New()
+	l.Level = model.LevelFive
+	for _, step := range []struct {
+		name    string
+		kind    Kind
+		at      time.Duration
+		reading Reading
+		want    time.Duration
+	}{
+		{"it begins", Final, 0, Reading{1, 1, 7 * h}, 0},
+		{"a first attempt", First, maxSilence, Reading{1, 1, 8 * h}, h},
+		{"one after a silence", First, 2*maxSilence + 1, Reading{1, 1, 9 * h}, 0},
+		{"the clock jumps", Retry, 900 * h, Reading{1, 1, 10 * h}, 3 * h},
+		{"restored much later", Retry, 9000 * h, Reading{1, 2, h}, 4 * h},
+		{"enabled again", Retry, 9001 * h, Reading{2, 2, 2 * h}, 0},
+		{"it goes on", Retry, 9002 * h, Reading{2, 2, 3 * h}, h},
+	} {
+		s := sign("p", step.kind, step.at)
+		s.Reading = step.reading
+		if run, _ := l.Run(s.Key); run.Lasted(&s) != step.want {
+			t.Errorf("%s: %v, want %v", step.name, run.Lasted(&s), step.want)
+		}
+		l.show(s)
 	}
 }

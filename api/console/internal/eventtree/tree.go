@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"example.com/belfry/api/console/internal/format"
+	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
 
@@ -23,12 +24,24 @@ type Type struct {
 	Summary string
 }
 
+// notices describes the system events.
+var notices = map[string]string{
+	event.NoticeFailing:     "An endpoint keeps failing. Sent once, until it has recovered.",
+	event.NoticeRecovered:   "An endpoint that was failing works again.",
+	event.NoticeDead:        "A delivery has failed and is no longer retried.",
+	event.NoticeDisabled:    "An endpoint was disabled automatically. Its new events are kept for recovery.",
+	event.NoticeCertificate: "A certificate expires in 30, 7 or 1 days.",
+}
+
 // Types lists the types of c that are not archived, in alphabetical order.
 func Types(c model.Channel) (out []Type) {
 	out = slices.Grow(out, len(c.Events))
 	for _, name := range c.Events {
 		if !c.Archived(name) {
 			t, _ := c.Type(name)
+			if t.Description == "" && c.Name == event.ChannelOperator {
+				t.Description = notices[name]
+			}
 			out = append(out, Type{c.Name, name, format.Summary(t.Description, summaryMost)})
 		}
 	}

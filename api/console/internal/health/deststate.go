@@ -48,7 +48,7 @@ var blockWords = map[event.BlockReason]struct{ words, tone, why string }{
 func stateOf(d event.DestinationState) destinationState {
 	s := destinationState{DestinationState: d, Words: "healthy", Tone: "ok"}
 	if d.Failed > 0 || d.Incident != nil {
-		s.Words, s.Tone = "failing", "warn"
+		s.Words, s.Tone = "last attempt failed", "warn"
 	}
 	b := d.Blocked
 	if b == nil {

@@ -16,7 +16,7 @@ import (
 type troubleWord struct{ word, tone, what, why string }
 
 var troubleWords = map[event.Trouble]troubleWord{
-	event.TroubleFailing:  {"failing", "bad", "No successful deliveries", "The last attempt failed."},
+	event.TroubleFailing:  {"failing", "bad", "No successful deliveries", "Deliveries keep failing."},
 	event.TroubleDegraded: {"degraded", "warn", "Some deliveries have failed", "Some deliveries are pending a retry or became dead letters."},
 	event.TroubleBacklog:  {"backlog", "warn", "Deliveries delayed", "No failures, but deliveries have been pending longer than usual."},
 	event.TroublePaused:   {"paused", "warn", "Deliveries paused", "Deliveries stay pending until it is resumed."},
@@ -111,7 +111,7 @@ func (w webhooks) Of(profileID string) (out verdict) {
 	case !heard: // INV console-no-false-green
 		out.Words, out.Why = "unknown", "Could not load the current status."
 	case last.Failing():
-		out.Words, out.Tone, out.Why = "last attempt failed", "bad", "Nothing was delivered since the last failure."
+		out.Words, out.Tone, out.Why = "last attempt failed", "warn", "Nothing was delivered since the last failure."
 	case last.DeliveredAt.IsZero():
 		out.Words, out.Why = "idle", "No recent deliveries."
 	default:

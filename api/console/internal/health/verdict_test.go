@@ -26,9 +26,11 @@ func TestPages_oneHealth(t *testing.T) {
 		at := fakeapi.Now.Add(-ago)
 		return event.DestinationStates{
 			Destinations: []event.DestinationState{{ProfileID: "orders", Failed: 1, Incident: &event.Incident{Since: at, At: at}}},
-			Activity:     []event.Activity{{ProfileID: "orders", FailedAt: at}},
+			Activity:     []event.Activity{{ProfileID: "orders", FailedAt: at, FailingSince: at}},
 		}
 	}
+	blip := failed(0)
+	blip.Activity[0].FailingSince = time.Time{}
 	const pages = "/profiles /profiles/orders /profiles/orders/health /destinations"
 	for name, tt := range map[string]struct {
 		health  event.Health
@@ -39,6 +41,7 @@ func TestPages_oneHealth(t *testing.T) {
 		"given up before the figures begin": {listed("acme"), event.DestinationStates{}, "/ " + pages, true},
 		"of another account":                {listed("bank"), event.DestinationStates{}, "/", true},
 		"a moment ago on another node":      {event.Health{At: fakeapi.Now}, failed(web.HealthLag - 1), pages, true},
+		"a blip":                            {event.Health{At: fakeapi.Now}, blip, "/ " + pages, false},
 		"over, but remembered":              {event.Health{At: fakeapi.Now}, failed(web.HealthLag), "/ " + pages, false},
 	} {
 		for path := range strings.FieldsSeq(tt.paths) {

@@ -25,7 +25,7 @@ type defaultsView struct {
 	Fields profileFields
 }
 
-var defaultsFields = []string{fieldScheme, fieldSignatureHeader, "retry.policy", "retry.schedule", "retry.maxAttempts", "retry.maxAge", "userAgent", "headerPrefix", "routing"}
+var defaultsFields = []string{fieldScheme, fieldSignatureHeader, "retry.policy", "retry.schedule", "retry.maxAttempts", "retry.maxAge", "userAgent", "headerPrefix", "routing", "disableAfterDays"}
 
 // fillDefaults sets the fields that the platform has defaults for.
 func fillDefaults(f *web.Form, prefix string, d client.ProfileDefaults) {
@@ -33,11 +33,15 @@ func fillDefaults(f *web.Form, prefix string, d client.ProfileDefaults) {
 	fillRetry(f, prefix, d.Retry)
 	f.Set(prefix+"userAgent", d.UserAgent)
 	f.Set(prefix+"headerPrefix", d.HeaderPrefix)
+	f.SetNumber("disableAfterDays", d.DisableAfterDays)
 	access.FillRouting(f, d.Routing)
 }
 
 func defaultsOf(f *web.Form) client.ProfileDefaults {
-	return client.ProfileDefaults{Signing: signingField(f, ""), Retry: retryOf(f, ""), UserAgent: f.Text("userAgent"), HeaderPrefix: f.Text("headerPrefix"), Routing: model.Routing(f.Text("routing"))}
+	return client.ProfileDefaults{
+		Signing: signingField(f, ""), Retry: retryOf(f, ""), UserAgent: f.Text("userAgent"), HeaderPrefix: f.Text("headerPrefix"),
+		Routing: model.Routing(f.Text("routing")), DisableAfterDays: f.Number("disableAfterDays"),
+	}
 }
 
 // profileDefaults returns the platform's defaults for new profiles. They are empty if the API
@@ -80,7 +84,7 @@ func changeDefaults(v *web.Visit) (*web.Answer, error) {
 		})
 	}
 	if err == nil {
-		return v.Done(web.At(defaultsPath), "The defaults were saved. They apply to profiles created from now on."), nil
+		return v.Done(web.At(defaultsPath), "The defaults were saved. Signing, headers and retries apply to profiles created from now on."), nil
 	}
 	a, err := v.Invalid(newDefaultsView(f), f, err, defaultsFields...)
 	if err != nil {

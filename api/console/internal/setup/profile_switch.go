@@ -25,7 +25,7 @@ type HaltCard struct {
 	Word, Effect string
 	// By names who disabled the profile. It is empty if that is unknown, and in the portal.
 	By string
-	// Missed is the number of dead letters that the profile has because its webhook answered 410.
+	// Missed is the number of dead letters that the profile has because belfry disabled it.
 	Missed int
 }
 
@@ -107,7 +107,7 @@ func profileSwitches() []bulkAction {
 	return []bulkAction{
 		{Verb: "Pause", done: "paused", Icon: "pause", Effect: "New and existing deliveries stay pending until the profiles are resumed.", do: set(client.ProfileUpdate{Paused: model.Some(true)})},
 		{Verb: "Resume", done: "resumed", Icon: "play", Effect: "Pending deliveries will be sent.", do: set(client.ProfileUpdate{Paused: model.Some(false)})},
-		{Verb: "Enable", done: "enabled", Icon: "check", Effect: "The profiles will receive new events again. You can replay events missed after a 410 from each profile's page.", do: set(client.ProfileUpdate{Enabled: model.Some(true)})},
+		{Verb: "Enable", done: "enabled", Icon: "check", Effect: "The profiles will receive new events again. You can replay events missed after an automatic disabling from each profile's page.", do: set(client.ProfileUpdate{Enabled: model.Some(true)})},
 		{Verb: "Disable", done: "disabled", Icon: "warn", Effect: health.DisabledEffect + " To keep new events, pause the profiles instead.", do: set(client.ProfileUpdate{Enabled: model.Some(false)})},
 	}
 }

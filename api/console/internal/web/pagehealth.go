@@ -56,26 +56,32 @@ func (h *PageHealth) find(account, profileID string) *event.WebhookHealth {
 	return nil
 }
 
-// Learn reconciles h with the destination states st, and may modify both. The delivering node knows of
-// a failure seconds before the health does, and still remembers it after it is over.
+// Learn reconciles h with the destination states st, and may modify both. Their Activity says that a webhook is
+// failing seconds before the health does. The delivering node also knows of a blip, and remembers what is over.
 func (h *PageHealth) Learn(account string, st *event.DestinationStates) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	incomplete := h.At.IsZero() || h.Truncated
 	for i := range st.Destinations {
 		d := &st.Destinations[i]
+		failing := slices.ContainsFunc(st.Activity, func(a event.Activity) bool { return a.ProfileID == d.ProfileID && !a.FailingSince.IsZero() })
 		switch w := h.find(account, d.ProfileID); {
 		case d.Incident == nil:
 		case d.Pending == 0 && w != nil && StoppedByPerson(*w):
 			d.Incident, d.Failed = nil, 0
 		case incomplete || d.Pending > 0 || h.At.Sub(d.Incident.At) < HealthLag:
-			h.addFailing(account, d.ProfileID, d.Pending)
+			if failing {
+				h.addFailing(account, d.ProfileID, d.Pending)
+			}
 		case w == nil:
 			d.Incident, d.Failed = nil, 0
 		}
+		if d.Incident != nil && !failing {
+			d.Incident.Since = time.Time{}
+		}
 	}
 	for _, a := range st.Activity {
-		if incomplete && a.Failing() && h.find(account, a.ProfileID) == nil {
+		if incomplete && !a.FailingSince.IsZero() && h.find(account, a.ProfileID) == nil {
 			h.addFailing(account, a.ProfileID, 0)
 		}
 	}

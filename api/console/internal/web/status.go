@@ -139,7 +139,7 @@ func (s *StatusLine) addDeliveries() {
 	s.addRefusals(h.Health, all)
 	s.addUnmatched(h.Unmatched, all)
 	if h.Disabled > 0 {
-		s.add("bad", failing, format.Plural(h.Disabled, ProfileWord(v)+" was", ProfileWord(v)+"s were")+" disabled after a 410.", "")
+		s.add("bad", failing, format.Plural(h.Disabled, ProfileWord(v)+" was", ProfileWord(v)+"s were")+" disabled automatically.", "")
 	}
 	switch {
 	case h.Failing > 0:

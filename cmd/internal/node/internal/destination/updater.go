@@ -26,15 +26,26 @@ func (u Updater) DisableGone(account, profileID string, createdIndex uint64, url
 	ctx, cancel := context.WithTimeout(context.Background(), job.Timeout)
 	defer cancel()
 	disabled, err := u.Writer.DisableGone(ctx, model.AccountOf(account), profileID, createdIndex, url)
+	u.tellDisabled(account, profileID, model.ReasonGone, disabled, err)
+}
+
+// DisableAbandoned is DisableGone for a profile that has been failing for too long.
+func (u Updater) DisableAbandoned(account string, p model.Abandoned) {
+	ctx, cancel := context.WithTimeout(context.Background(), job.Timeout)
+	defer cancel()
+	disabled, err := fsm.Defaults{Writer: u.Writer}.DisableAbandoned(ctx, model.AccountOf(account), p)
+	u.tellDisabled(account, p.ID, p.Reason(), disabled, err)
+}
+
+func (u Updater) tellDisabled(account, profileID, reason string, disabled bool, err error) {
 	if disabled {
 		u.Notify(report.Notice{
 			Account: account, Name: event.NoticeDisabled, ProfileID: profileID, ID: "disabled-" + uuid.Must(uuid.NewV7()).String(),
-			Fields: map[string]any{"profileId": profileID, "reason": model.ReasonGone},
+			Fields: map[string]any{"profileId": profileID, "reason": reason},
 		})
 	}
 	if err != nil && model.CodeOf(err) != model.CodeNotFound {
-		u.Logger.Warn("cannot disable a profile whose webhook returned 410 Gone, will retry after the next response",
-			"account", account, "profile", profileID, "error", err)
+		u.Logger.Warn("cannot disable a profile, will retry after its next failure", "account", account, "profile", profileID, "reason", reason, "error", err)
 	}
 }
 

@@ -8,10 +8,10 @@ import (
 )
 
 // FailingSince is stats.Options.FailingSince, from the outbox. It leaves out the run of an earlier profile
-// with the same id, and that of a pull profile whose events expire, which is not about requests.
-func FailingSince(outboxes *outbox.Set, profile func(account, id string) (model.Profile, error), account, id string) (since, keptFrom time.Time) {
+// with the same id and, once the outbox has Decided, one that is not failing.
+func FailingSince(outboxes *outbox.Set, profile func(account, id string) (model.Profile, error), account, id string, now time.Time) (since, keptFrom time.Time) {
 	run, group, ok := outboxes.Outage(account, id)
-	if !ok || run.Outcome == outbox.OutcomeExpired {
+	if !ok || Decided(outboxes) && !run.Failing(now) {
 		return since, keptFrom
 	}
 	if p, err := profile(account, id); err != nil || p.CreatedIndex != run.Created {
@@ -20,3 +20,6 @@ func FailingSince(outboxes *outbox.Set, profile func(account, id string) (model.
 	outboxes.Outages(group, func(l *outbox.OutageLedger) { keptFrom = l.Began() })
 	return run.Since, keptFrom
 }
+
+// Decided is stats.Options.Decided.
+func Decided(outboxes *outbox.Set) bool { return outboxes.Levels.Due() >= model.LevelFive }

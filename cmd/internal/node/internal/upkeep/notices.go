@@ -113,8 +113,7 @@ func (n *Notices) drop(x report.Notice, why string) {
 	}
 }
 
-// Run publishes notices until ctx ends. Pending ones are dropped then: the next owner
-// of a destination reports its next failure.
+// Run publishes notices until ctx ends. Pending ones are dropped then.
 func (n *Notices) Run(ctx context.Context, p Publisher) error {
 	var accounts sync.WaitGroup
 	defer accounts.Wait()
@@ -137,16 +136,13 @@ func (n *Notices) Run(ctx context.Context, p Publisher) error {
 // publish publishes one notice. Its id is an idempotency key, so that a
 // proposal whose outcome is not known may be repeated.
 func (n *Notices) publish(ctx context.Context, p Publisher, x report.Notice) error {
-	payload, err := json.Marshal(x.Fields)
-	if err != nil {
-		return fmt.Errorf("encode the payload: %w", err)
-	}
-	now := n.now().UTC()
+	now := n.now()
 	for try := 1; ; try++ {
-		_, err := p.Publish(ctx, []*event.Event{{
-			Account: x.Account, ID: x.ID, GivenID: true, Channel: event.ChannelOperator, Name: x.Name,
-			Resource: x.ProfileID, OccurredAt: now, ReceivedAt: now, Payload: payload,
-		}})
+		e, err := eventOf(x, now)
+		if err != nil {
+			return err
+		}
+		_, err = p.Publish(ctx, []*event.Event{e})
 		switch model.CodeOf(err) { //nolint:exhaustive // everything else will not change by waiting
 		case "", model.CodeConflict: // published before, with another time
 			return nil
@@ -161,4 +157,15 @@ func (n *Notices) publish(ctx context.Context, p Publisher, x report.Notice) err
 			return ctx.Err()
 		}
 	}
+}
+
+func eventOf(x report.Notice, now time.Time) (*event.Event, error) {
+	payload, err := json.Marshal(x.Fields)
+	if err != nil {
+		return nil, fmt.Errorf("encode the payload: %w", err)
+	}
+	return &event.Event{
+		Account: x.Account, ID: x.ID, GivenID: true, Channel: event.ChannelOperator, Name: x.Name,
+		Resource: x.ProfileID, OccurredAt: now.UTC(), ReceivedAt: now.UTC(), Payload: payload,
+	}, nil
 }

@@ -1,9 +1,11 @@
 package upkeep
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -14,6 +16,7 @@ import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/dispatch/report"
 	"example.com/belfry/fsm/model"
 )
 
@@ -24,6 +27,8 @@ const (
 	platformBatch = 100
 	// forgetInterval is the time between two searches for the failures of deleted profiles.
 	forgetInterval = 10 * time.Minute
+	// hostMemory is for how long the host of events' own URLs is failing after its last failure: nobody can delete it.
+	hostMemory = 72 * time.Hour
 )
 
 // Accounts reads the configuration by the EventName of an account. CodeNotFound: it or the
@@ -33,6 +38,9 @@ type Accounts interface {
 	Profile(account, profileID string) (model.Profile, error)
 }
 
+// History returns an event of an account, also one without deliveries. It is query.Service.Event.
+type History func(ctx context.Context, account, eventID string) (event.Record, error)
+
 // PlatformOptions of NewPlatform. All but Registerer are required.
 type PlatformOptions struct {
 	Outboxes *outbox.Set
@@ -41,6 +49,8 @@ type PlatformOptions struct {
 	// Account reads one by its id.
 	Account func(id string) (model.Account, error)
 	Expiry  *Expiry
+	// Notify takes the notices of accounts that are at a limit. It is Notices.Notify.
+	Notify func(report.Notice)
 	// Now is the cluster's time.
 	Now        func() time.Time
 	Registerer prometheus.Registerer
@@ -48,7 +58,7 @@ type PlatformOptions struct {
 }
 
 // Platform is the duty of the config leader to publish the notices of all accounts to the subscriptions with
-// AllAccounts, as events of those subscriptions' own accounts.
+// AllAccounts, as events of those subscriptions' own accounts. It also tells each account of its failing webhooks.
 //
 // INV node-platform-loses-nothing: each notice derives from replicated state, which gives it up only after
 // it is published. So a new leader may repeat one, under the same event id, and misses none.
@@ -57,6 +67,7 @@ type Platform struct {
 	log       hclog.Logger
 	seldom    model.Seldom[string] // lines about errors
 	publisher Publisher
+	history   History
 	connected chan struct{}
 
 	// Of one term.
@@ -79,10 +90,10 @@ func NewPlatform(o PlatformOptions) *Platform {
 	p := &Platform{opts: o, log: o.Logger.Named("notices"), seldom: model.Seldom[string]{Pause: time.Minute}, connected: make(chan struct{})}
 	metrics := promauto.With(o.Registerer)
 	metrics.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "belfry_platform_notices_pending", Help: "Notices about failing and recovered webhooks that wait to be published to subscriptions with allAccounts.",
+		Name: "belfry_platform_notices_pending", Help: "Notices about failing and recovered webhooks that wait to be published to their accounts or to subscriptions with allAccounts.",
 	}, func() float64 { pending, _ := p.backlog(); return float64(pending) })
 	metrics.NewCounterFunc(prometheus.CounterOpts{
-		Name: "belfry_platform_notices_dropped_total", Help: "Notices to subscriptions with allAccounts that the cluster dropped because too many were waiting.",
+		Name: "belfry_platform_notices_dropped_total", Help: "Notices about failing and recovered webhooks that the cluster dropped because too many were waiting.",
 	}, func() float64 { _, dropped := p.backlog(); return float64(dropped) })
 	return p
 }
@@ -90,16 +101,18 @@ func NewPlatform(o PlatformOptions) *Platform {
 func (p *Platform) backlog() (pending, dropped uint64) {
 	for g := range p.opts.Outboxes.Stores() {
 		p.opts.Outboxes.Outages(g, func(l *outbox.OutageLedger) {
-			b := l.Backlog()
-			pending, dropped = pending+b.Last-b.Told, dropped+b.Dropped
+			for _, q := range []*outbox.OutageQueue{&l.Queue, &l.Accounts} {
+				b := q.Backlog()
+				pending, dropped = pending+b.Last-b.Told, dropped+b.Dropped
+			}
 		})
 	}
 	return pending, dropped
 }
 
-// Connect gives the duty its publisher, which a node opens after the cluster. Call it once.
-func (p *Platform) Connect(to Publisher) {
-	p.publisher = to
+// Connect gives the duty its publisher and the history, which a node opens after the cluster. Call it once.
+func (p *Platform) Connect(to Publisher, history History) {
+	p.publisher, p.history = to, history
 	close(p.connected)
 }
 
@@ -118,7 +131,7 @@ func (p *Platform) Run(ctx context.Context, _ uint64) error {
 	return job.Every(ctx, platformInterval, func() error {
 		if err := p.look(ctx); err != nil && ctx.Err() == nil {
 			if _, ok := p.seldom.Turn("", 1, time.Now()); ok {
-				p.log.Warn("cannot publish notices to subscriptions with allAccounts, will retry", "error", err)
+				p.log.Warn("cannot publish notices, will retry", "error", err)
 			}
 		}
 		return nil
@@ -134,7 +147,7 @@ func (p *Platform) look(ctx context.Context) error {
 	var errs []error
 	forget := time.Since(p.forgot) >= forgetInterval
 	for g := range p.opts.Outboxes.Stores() {
-		if errs = append(errs, p.tellOutages(ctx, g, now)); forget {
+		if errs = append(errs, p.tellOutages(ctx, g, now), p.tellAccounts(ctx, g, now)); forget {
 			p.forgot = time.Now()
 			errs = append(errs, p.forgetDeleted(ctx, g))
 		}
@@ -144,7 +157,7 @@ func (p *Platform) look(ctx context.Context) error {
 	}
 	if _, dropped := p.backlog(); dropped > p.dropped {
 		if _, ok := p.seldom.Turn("dropped", 1, time.Now()); ok {
-			p.log.Warn("dropped the oldest notices to subscriptions with allAccounts: too many were waiting", "notices", dropped-p.dropped)
+			p.log.Warn("dropped the oldest notices about webhooks: too many were waiting", "notices", dropped-p.dropped)
 			p.dropped = dropped
 		}
 	}
@@ -211,12 +224,12 @@ func (p *Platform) catchUp(ctx context.Context, l *listener, group int, last uin
 	return nil
 }
 
-// forgetDeleted removes the runs of failures whose profile or account is deleted.
+// forgetDeleted removes the runs of failures whose profile or account is deleted, or whose host is no longer used.
 func (p *Platform) forgetDeleted(ctx context.Context, group int) error {
 	var all, gone []outbox.OutageSubject
 	p.opts.Outboxes.Outages(group, func(l *outbox.OutageLedger) { all = l.Subjects() })
 	for _, s := range all {
-		if _, _, err := p.subject(s.Account, s.ProfileID, s.Created); model.CodeOf(err) == model.CodeNotFound {
+		if _, _, err := p.subject(s.Account, s.ProfileID, s.Created); model.CodeOf(err) == model.CodeNotFound || p.unused(s) {
 			gone = append(gone, s)
 		}
 	}
@@ -228,6 +241,14 @@ func (p *Platform) forgetDeleted(ctx context.Context, group int) error {
 		gone = gone[n:]
 	}
 	return nil
+}
+
+func (p *Platform) unused(s outbox.OutageSubject) bool {
+	if s.ProfileID != "" || p.opts.Outboxes.Levels.Due() < model.LevelFive {
+		return false
+	}
+	run, _, ok := p.opts.Outboxes.OutageOf(s.Key)
+	return ok && p.opts.Now().Sub(cmp.Or(run.Last, run.At)) > hostMemory
 }
 
 func (p *Platform) propose(ctx context.Context, group int, c outbox.OutageChange) error {
@@ -249,12 +270,19 @@ func (p *Platform) tellDisabled(ctx context.Context, l *listener, table *index.T
 		if err != nil {
 			return err
 		}
-		n := disabledNotice(a.EventName(), gone)
+		profile, err := p.opts.Accounts.Profile(a.EventName(), gone.ProfileID)
+		if err != nil {
+			return err
+		}
+		if profile.DisabledReason == "" { // enabled this moment
+			continue
+		}
+		n := disabledNotice(a.EventName(), gone, profile.DisabledReason)
 		if recent[n.id()] = true; !l.disabled[n.id()] {
 			notices = append(notices, n)
 		}
 	}
-	if err := p.publish(ctx, l, notices); err != nil {
+	if err := p.publish(ctx, l, p.unheard(ctx, l, notices)); err != nil {
 		return err
 	}
 	l.disabled, l.switches = recent, table.Switches()
@@ -275,11 +303,25 @@ func (p *Platform) tellCertificates(ctx context.Context, l *listener, now time.T
 		n.ID += fmt.Sprint(" ", n.Fields["certificateId"], " ", n.Fields["profileId"]) // one change may create several
 		notices[i] = platformNotice{Notice: n}
 	}
-	if err := p.publish(ctx, l, notices); err != nil {
+	if err := p.publish(ctx, l, p.unheard(ctx, l, notices)); err != nil {
 		return err
 	}
 	l.certificates = now
 	return nil
+}
+
+// unheard leaves out the notices that the history has. The outbox does not know the id of one that got no
+// delivery, so a repeat would arrive beside the one that is recovered, under another webhook-id.
+func (p *Platform) unheard(ctx context.Context, l *listener, notices []platformNotice) []platformNotice {
+	ctx, cancel := context.WithTimeout(ctx, job.Timeout)
+	defer cancel()
+	return slices.DeleteFunc(notices, func(n platformNotice) bool {
+		if ctx.Err() != nil { // a repeat is better than a loss
+			return false
+		}
+		_, err := p.history(ctx, l.account, n.id())
+		return err == nil
+	})
 }
 
 // publish publishes notices in their order. It leaves out those about what is deleted by now.

@@ -55,7 +55,7 @@ func (n *platformNotice) event(to string, about *model.Account, profile *model.P
 
 func outageNotice(o *outbox.OutageNotice) platformNotice {
 	n := report.Notice{
-		Account: o.Account, ProfileID: o.ProfileID, Name: event.NoticeRecovered, ID: fmt.Sprint(o.Created, o.Since.UnixNano()),
+		Account: o.Account, ProfileID: o.ProfileID, Name: event.NoticeRecovered, ID: fmt.Sprint(o.Created, o.Since.UnixNano()) + o.Host,
 		Fields: map[string]any{"failingSince": o.Since.UTC(), "at": o.At.UTC()},
 	}
 	if !o.Recovered {
@@ -65,10 +65,10 @@ func outageNotice(o *outbox.OutageNotice) platformNotice {
 	return platformNotice{n, o.Created}
 }
 
-func disabledNotice(account string, p index.Gone) platformNotice {
+func disabledNotice(account string, p index.Gone, reason string) platformNotice {
 	return platformNotice{Notice: report.Notice{
 		Account: account, ProfileID: p.ProfileID, Name: event.NoticeDisabled, ID: fmt.Sprint(p.At.UnixNano()),
-		Fields: map[string]any{"at": p.At.UTC(), "reason": model.ReasonGone},
+		Fields: map[string]any{"at": p.At.UTC(), "reason": reason},
 	}}
 }
 
@@ -88,7 +88,7 @@ func (p *Platform) Sample(account, profileID, name string) []byte {
 		o.Outcome, o.StatusCode, o.ErrorClass = string(webhook.ClassTemporary), http.StatusServiceUnavailable, string(webhook.ErrorStatus)
 		n = outageNotice(&o)
 	case event.NoticeDisabled:
-		n = disabledNotice(id, index.Gone{ProfileID: id, At: now})
+		n = disabledNotice(id, index.Gone{ProfileID: id, At: now}, model.ReasonGone)
 	case event.NoticeCertificate:
 		c := model.Certificate{ID: id, IssuedTo: "CN=Example", SerialNumber: "1", ValidUntil: now.Add(expiryWarnings[0])}
 		n.Notice = p.opts.Expiry.warnings(now, id, &c)[0]

@@ -17,6 +17,7 @@ import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/dispatch/report"
 	"example.com/belfry/fsm/model"
 )
 
@@ -60,6 +61,10 @@ func (a platformAccounts) Profile(_, id string) (model.Profile, error) {
 	return a.profile(id), nil
 }
 
+func noHistory(context.Context, string, string) (event.Record, error) {
+	return event.Record{}, model.Errorf(model.CodeNotFound, "no such event")
+}
+
 // choosyPublisher takes few events at a time, and none for the account that is full.
 type choosyPublisher struct {
 	mu    sync.Mutex
@@ -93,7 +98,13 @@ func TestPlatform_disabledAndCertificates(t *testing.T) {
 			Now:    time.Now, Logger: hclog.NewNullLogger(),
 		})
 		to := &choosyPublisher{full: "one", taken: map[string][]*event.Event{}}
-		p.Connect(to)
+		recorded := false
+		p.Connect(to, func(ctx context.Context, account, id string) (event.Record, error) {
+			if recorded {
+				return event.Record{}, nil
+			}
+			return noHistory(ctx, account, id)
+		})
 		term := func(d time.Duration) {
 			ctx, cancel := context.WithTimeout(t.Context(), d)
 			defer cancel()
@@ -107,6 +118,10 @@ func TestPlatform_disabledAndCertificates(t *testing.T) {
 		}
 		to.full = ""
 		term(2 * time.Second)
+		recorded = true
+		if term(2 * time.Second); len(to.taken["one"]) != want {
+			t.Errorf("%d notices, though the history has the first %d", len(to.taken["one"]), want)
+		}
 		for account, es := range to.taken {
 			payloads := map[string]string{} // by id
 			for _, e := range es {
@@ -147,7 +162,7 @@ func TestPlatform_outages(t *testing.T) {
 			Expiry: &Expiry{Config: certified{}}, Now: time.Now, Logger: hclog.NewNullLogger(),
 		})
 		to := &choosyPublisher{full: "one", taken: map[string][]*event.Event{}}
-		p.Connect(to)
+		p.Connect(to, noHistory)
 		go func() { _ = p.Run(t.Context(), 1) }()
 		after := func(d time.Duration, one, two int, pending uint64) {
 			t.Helper()
@@ -182,6 +197,62 @@ func TestPlatform_outages(t *testing.T) {
 			`"host":"hooks.acme.example","outcome":"temporary","profileId":"p0","reason":"the server returned 500","statusCode":500}`
 		if got := string(to.taken["one"][0].Payload); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
+		}
+	})
+}
+
+// Accounts are told though no platform listens.
+func TestPlatform_accounts(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		groups := dispatchtest.NewGroups(t, &dispatchtest.Group{Stores: []*outbox.Store{dispatchtest.OpenOutbox(t)}})
+		groups.Must(0, &outbox.Raise{Level: model.LevelFive})
+		now, queued := time.Now(), 0
+		p := NewPlatform(PlatformOptions{
+			Outboxes: groups.Set, Index: index.New(), Accounts: platformAccounts{}, Notify: func(report.Notice) { queued++ },
+			Now: func() time.Time { return now }, Logger: hclog.NewNullLogger(),
+		})
+		to := &choosyPublisher{full: "full", taken: map[string][]*event.Event{}}
+		p.Connect(to, func(_ context.Context, _, id string) (event.Record, error) {
+			return event.Record{Event: event.Event{ID: id, Erased: id == "erased"}, Deliveries: []event.Delivery{{DeliveryID: "d", URL: "https://own/x"}}}, nil
+		})
+		look := func() {
+			p.forgot = time.Time{}
+			if err := p.look(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		now = now.Add(hostMemory)
+		for _, of := range [][3]string{{"full", "p"}, {"acme", "deleted"}, {"acme", "p"}, {"acme", "", "e"}, {"acme", "", "erased"}} {
+			var c outbox.OutageChange
+			c.Signs = slices.Grow(c.Signs, 1)[:1]
+			s := &c.Signs[0]
+			s.Account, s.ProfileID, s.Host, s.Witness.EventID, s.Witness.DeliveryID = of[0], of[1], of[2], of[2], "d"
+			s.Kind, s.At, s.Outcome, s.StatusCode = 4, time.Now(), "temporary", 500 // outage.Final
+			groups.Must(0, &outbox.Settle{At: now, Outages: c})
+			look()
+		}
+		var got []string
+		for _, e := range to.taken["acme"] {
+			got = append(got, string(e.Payload))
+		}
+		const at, why = `"at":"2000-01-01T00:00:00Z",`, `"error":"the server returned 500",`
+		want := []string{
+			`{` + at + why + `"outcome":"temporary","profileId":"p","statusCode":500}`,
+			`{"acceptedAt":"0001-01-01T00:00:00Z",` + at + `"deliveryId":"d",` + why + `"eventId":"e","outcome":"temporary","statusCode":500,"url":"https://own/x"}`,
+			`{` + at + why + `"outcome":"temporary","statusCode":500,"url":""}`,
+		}
+		if pending, _ := p.backlog(); !slices.Equal(got, want) || queued != 1 || pending != 0 {
+			t.Errorf("got %s; %d were queued and %d wait", got, queued, pending)
+		}
+		for _, runs := range []int{4, 2} { // hosts are forgotten
+			groups.Outages(0, func(l *outbox.OutageLedger) {
+				if len(l.Subjects()) != runs {
+					t.Errorf("the runs are %v, want %d", l.Subjects(), runs)
+				}
+			})
+			now = now.Add(1)
+			look()
 		}
 	})
 }
