@@ -205,7 +205,7 @@ func TestPortal_endpoint(t *testing.T) {
 	}
 }
 
-// A customer whose endpoint was disabled by a 410 gets every event once with two clicks, on both channels.
+// A customer whose endpoint was disabled by a 410 gets every event once, on both channels, and older ones by choice.
 func TestPortal_enableAndRecover(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t, 1)
@@ -243,9 +243,11 @@ func TestPortal_enableAndRecover(t *testing.T) {
 
 	c.eventually("all are counted", func() bool {
 		u.open(page+"/recover", nil)
-		return strings.Contains(u.body, "Enable and recover 3 events")
+		return strings.Contains(u.body, "Enable and recover 2 events")
 	})
-	u.sees(`count-failed">2<`, `count-never-sent">1<`)
+	u.sees("Since this endpoint was added", `count-never-sent">0<`)
+	u.submit("/recover", url.Values{"older": {"true"}})
+	u.sees("Enable and recover 3 events", `count-failed">2<`, `count-never-sent">1<`)
 	u.submit("/recover", nil)
 	c.eventually("the recovery ends", func() bool {
 		u.open(u.at.Path, nil)
