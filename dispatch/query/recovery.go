@@ -58,10 +58,25 @@ func newRecovery(ctx context.Context, w *walk) *recovery {
 	return &recovery{catchUp: w.catchUp}
 }
 
-// waiting counts the pending deliveries of the profile.
-func (c *recovery) waiting(o *Options) int {
-	_, pending := o.Outbox.PendingIn(c.account, []outbox.LaneKey{profileLane(c.account, c.profile.ID)})
-	return pending[0]
+// A count checks so many pending deliveries of each event group, or bytes of them, for deleted subscriptions.
+const waitingChecked, waitingCheckedBytes = 2000, 8 << 20
+
+// waiting counts the pending deliveries of the profile, without those that are about to be dropped.
+func (c *recovery) waiting(o *Options) (wanted int, _ error) {
+	lane, checked := profileLane(c.account, c.profile.ID), 0
+	for _, store := range o.Outbox.Of(c.account) {
+		front, err := store.Peek(lane, outbox.Position{}, waitingChecked, waitingCheckedBytes)
+		if err != nil {
+			return 0, err
+		}
+		for i := range front {
+			if checked++; o.Deliveries.Orphaned(&front[i].Delivery) == "" {
+				wanted++
+			}
+		}
+	}
+	_, pending := o.Outbox.PendingIn(c.account, []outbox.LaneKey{lane})
+	return wanted + max(0, pending[0]-checked), nil
 }
 
 // page lists all events of the range that f has, and after them the older ones whose delivery to the

@@ -197,7 +197,7 @@ func TestRecovery_selects(t *testing.T) {
 		if ids := c.sent[2].Copies[0].Target.SubscriptionIDs; !slices.Equal(ids, []string{"s", "twin"}) {
 			t.Errorf("%s is for %q", c.sent[2].Event.ID, ids)
 		}
-		if n := c.count(); n.Kinds != (event.Recovery{Waiting: 12}) {
+		if n := c.count(); n.Kinds != (event.Recovery{Waiting: 11}) {
 			t.Errorf("afterwards: %+v", n)
 		}
 	})
@@ -460,5 +460,18 @@ func TestReplays_outranked(t *testing.T) {
 	rec.Deliveries[0].Outranked = []string{"deleted too", "rest"}
 	if got, err := targetOf(&r.o, &rec, &rec.Deliveries[0]); err != nil || !slices.Equal(got.SubscriptionIDs, []string{"rest"}) || got.Outranked != nil {
 		t.Errorf("resent as %+v, %v", got, err)
+	}
+}
+
+// A delivery that is about to be dropped does not wait. Those beyond the ones that are checked all count.
+func TestRecovery_waitingObsolete(t *testing.T) {
+	t.Parallel()
+	c := newRecoverer(t, "a")
+	c.hold("obsolete", -2, -2, event.StatusRetrying, "deleted")
+	for i := 1; i <= waitingChecked; i++ {
+		c.hold(fmt.Sprint("e", i), -1, -1, event.StatusRetrying, "s")
+		if (i == 1 || i >= waitingChecked-1) && c.count().Kinds.Waiting != i {
+			t.Errorf("with %d: %+v", i, c.count())
+		}
 	}
 }

@@ -101,7 +101,10 @@ func (w *walk) count(ctx context.Context, most time.Duration) (n event.ReplayCou
 		n.AlreadySent, n.MayRepeat = c.had, n.MayRepeat || n.More && slices.ContainsFunc(w.holes, hides)
 	}
 	if c := w.recovery; c != nil {
-		n.Kinds = event.Recovery{Failed: total.failed, Waiting: c.waiting(o), NeverSent: total.deliveries - total.failed}
+		n.Kinds = event.Recovery{Failed: total.failed, NeverSent: total.deliveries - total.failed}
+		if n.Kinds.Waiting, err = c.waiting(o); err != nil {
+			return n, err
+		}
 		n.Count, n.Earlier = n.Kinds.Total(), c.earlier
 	}
 	return n, nil
