@@ -459,7 +459,7 @@ func TestDispatcher_lookupOfPending(t *testing.T) {
 		}
 		want := []event.Delivery{{
 			DeliveryID: "d0001", ProfileID: "p", SubscriptionIDs: []string{"sub-p"},
-			URL: "https://p.example.org/hook", Status: event.StatusPending, Attempts: []event.Attempt{}, Held: true,
+			URL: "https://p.example.org/hook", Status: event.StatusPending, Attempts: []event.Attempt{}, ConfigIndex: w.config.ConfigIndex(), Held: true,
 		}}
 		if diff := cmp.Diff(want, rec.Deliveries); diff != "" {
 			t.Errorf("deliveries (-want +got):\n%s", diff)

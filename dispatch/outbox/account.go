@@ -163,7 +163,7 @@ func (set *Set) DeadByDestination(account string) map[string]int {
 
 // DeadOfNamesakes counts the dead letters under a profile's id that are for earlier profiles with that
 // id. They died before its own, so a binary search finds the last.
-func (set *Set) DeadOfNamesakes(account, profileID string, createdIndex uint64) (n int, err error) {
+func DeadOfNamesakes(set *Set, account, profileID string, createdIndex uint64) (n int, err error) {
 	to := Target{ProfileID: profileID}.Destination()
 	for _, s := range set.Of(account) {
 		var rows []*row

@@ -98,3 +98,32 @@ func TestScan_deliveryIDAgain(t *testing.T) {
 		t.Errorf("found %+v, %v", x.Refs, err)
 	}
 }
+
+// Scan pages through any number of resent events. ScanResent says where its limit has stopped it.
+func TestScan_manyResent(t *testing.T) {
+	t.Parallel()
+	set, ds := openSet(t, Options{}, 1)
+	ds[0].apply(&Raise{Level: 2})
+	made := 0
+	for _, total := range []int{MaxResentScan, MaxResentScan + 1} {
+		c := &Resend{At: testEpoch, Account: "acme"}
+		for ; made < total; made++ {
+			id := fmt.Sprint(made)
+			c.Events = append(c.Events, ResentEvent{
+				Event: given(id), AcceptedAt: testEpoch.Add(-time.Duration(made)), Copies: []Copy{{Target: Target{DeliveryID: id, ProfileID: "p"}}},
+			})
+		}
+		ds[0].apply(c)
+		x, err := set.ScanResent("acme", &event.Filter{}, event.Ref{})
+		if err != nil || len(x.Refs) != MaxResentScan || x.Done != (total == MaxResentScan) {
+			t.Errorf("ScanResent has %d of %d, done: %t, %v", len(x.Refs), total, x.Done, err)
+		}
+		found := 0
+		for x = (event.Scan{}); !x.Done && err == nil; found += len(x.Refs) {
+			x, err = ds[0].s.Scan("acme", &event.Filter{}, x.Upto, 0)
+		}
+		if err != nil || found != total {
+			t.Errorf("Scan has %d of %d, %v", found, total, err)
+		}
+	}
+}

@@ -75,7 +75,7 @@ func (o *Options) disinherit(account string, p *event.ProfileStats) error {
 	if err != nil {
 		return err
 	}
-	n, err := o.Outbox.DeadOfNamesakes(account, p.ProfileID, current.CreatedIndex)
+	n, err := outbox.DeadOfNamesakes(o.Outbox, account, p.ProfileID, current.CreatedIndex)
 	p.DeadLetters = max(0, p.DeadLetters-n)
 	return err
 }
