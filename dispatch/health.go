@@ -141,7 +141,7 @@ func (h *health) show(l *lane, group int, out *outcomes, s outage.Sign) {
 		return
 	}
 	s.Subject = outage.Subject{Key: outage.Key{Account: l.key.Account, ProfileID: profileID}, Created: l.settings.created}
-	run, where, recorded := groups.OutageOf(s.Key)
+	run, where, recorded := outbox.OutageOf(groups, s.Key)
 	switch {
 	case level < model.LevelFive: // older nodes must store the same
 		if s.Witness = (outage.Witness{}); s.Kind == outage.Success {
@@ -149,7 +149,7 @@ func (h *health) show(l *lane, group int, out *outcomes, s outage.Sign) {
 		}
 	case profileID == "" && !recorded: // a run that all hosts share, from level four, ends first
 		s.Host = outage.HostOf(l.key.Destination)
-		run, where, recorded = groups.OutageOf(s.Key)
+		run, where, recorded = outbox.OutageOf(groups, s.Key)
 	}
 	if level >= model.LevelFive && s.Kind != outage.Success {
 		s.Reading = h.reading(l)

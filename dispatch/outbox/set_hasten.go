@@ -67,7 +67,7 @@ func (set *Set) Delivery(account, id string) (Delivery, bool, error) {
 
 // Woken returns when a recovery or another replay job last made a pending delivery due; zero: none
 // that is remembered has. A job that runs while the profile is resumed does so at that time.
-func (set *Set) Woken(d *Delivery, resumed time.Time) (last time.Time) {
+func Woken(set *Set, d *Delivery, resumed time.Time) (last time.Time) {
 	for _, s := range set.Of(d.Event.Account) {
 		s.mu.Lock()
 		for _, j := range s.st.replays[d.Event.Account] {

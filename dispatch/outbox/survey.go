@@ -91,11 +91,11 @@ func (l LaneSurvey) Oldest() (d Delivery, ok bool, err error) {
 // Outage returns the run of failures of a profile, and the event group that has it. That is where it
 // began, also if the account has moved on. false: there is none.
 func (set *Set) Outage(account, profileID string) (run outage.Run, group int, ok bool) {
-	return set.OutageOf(outage.Key{Account: account, ProfileID: profileID})
+	return OutageOf(set, outage.Key{Account: account, ProfileID: profileID})
 }
 
 // OutageOf is Outage for any webhook.
-func (set *Set) OutageOf(k outage.Key) (run outage.Run, group int, ok bool) {
+func OutageOf(set *Set, k outage.Key) (run outage.Run, group int, ok bool) {
 	for g := range set.Of(k.Account) {
 		if set.Outages(g, func(l *outage.Ledger) { run, ok = l.Run(k) }); ok {
 			return run, g, true

@@ -35,7 +35,7 @@ var largeTypes = map[string]int{
 	"dispatch.scheduler":             73,
 	"dispatch/outbox.Store":          86,
 	"dispatch/outbox.state":          133,
-	"dispatch/query.Service":         79,
+	"dispatch/query.Service":         78,
 	"fsm.Store":                      68,
 	"fsm.txn":                        68,
 	"fsm.Writer":                     84,

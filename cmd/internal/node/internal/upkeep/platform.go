@@ -247,7 +247,7 @@ func (p *Platform) unused(s outbox.OutageSubject) bool {
 	if s.ProfileID != "" || p.opts.Outboxes.Levels.Due() < model.LevelFive {
 		return false
 	}
-	run, _, ok := p.opts.Outboxes.OutageOf(s.Key)
+	run, _, ok := outbox.OutageOf(p.opts.Outboxes, s.Key)
 	return ok && p.opts.Now().Sub(cmp.Or(run.Last, run.At)) > hostMemory
 }
 
