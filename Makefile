@@ -37,7 +37,7 @@ TEST_LOGS := bin/.test-$(shell date +%Y%m%d-%H%M%S)
 # The long tests, as Test or Test/subtest. "make test" skips them and "make test-long" runs
 # them, with one pattern. All other targets and a plain "go test" ignore this list.
 # Further seeds and cases; at least one of each test stays in "make test".
-LONG  = TestSim_three/seed=(3|594529635) TestSim_books/seed=(3|5|19|26|32) TestNemesis/[2-4] TestResign/5_nodes.*
+LONG  = TestSim_three/seed=(3|594529635) TestSim_books/seed=(3|5|17|19|26|32) TestNemesis/[2-4] TestResign/5_nodes.*
 LONG += TestGroup_Linearize_neverStale/(nothing|applies_late|hands_over) TestStore_model/seed[1-4] TestStore_reference/seed=[2-7]
 LONG += TestSpread_anyCuts/[1-3]
 # Simulations of many nodes, many runs or a long time.

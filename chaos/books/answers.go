@@ -81,6 +81,48 @@ type listing struct {
 	NextCursor  string
 }
 
+// deliveriesOf returns those of all events with an id.
+func (l listing) deliveriesOf(id string) (ds []delivery) {
+	for _, r := range l.Events {
+		if r.EventID == id {
+			ds = append(ds, r.Deliveries...)
+		}
+	}
+	return ds
+}
+
+// plan is what a change of an endpoint does, or would do.
+type plan struct {
+	Changes []struct{ DroppedDeliveries int }
+}
+
+func (p plan) dropped() (n int) {
+	for _, c := range p.Changes {
+		n += c.DroppedDeliveries
+	}
+	return n
+}
+
+// figures are the statistics of a profile.
+type figures struct {
+	ProfileID                    string
+	Delivered, Dead, DeadLetters int
+}
+
+// trouble is a webhook in the health of an account.
+type trouble struct{ ProfileID, Trouble string }
+
+// count is what a job would do.
+type count struct {
+	kinds
+	coverage
+
+	Count, Unrecoverable int
+	Skipped              skips
+}
+
+type skips struct{ Retention, Erased, NotKept, Deleted int }
+
 // job is a replay, a catch-up or a recovery.
 type job struct {
 	coverage
@@ -91,10 +133,10 @@ type job struct {
 		ProfileID, SubscriptionID, Status string
 		Recover                           bool
 	}
-	Recovered kinds
-	Replayed  int
-	Skipped   struct{ Retention, Erased, NotKept int }
-	MayRepeat bool
+	Recovered       kinds
+	Total, Replayed int
+	Skipped         skips
+	MayRepeat       bool
 }
 
 // lacksHistory reports whether the job is incomplete for another reason than what it counts as skipped.

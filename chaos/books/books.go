@@ -8,6 +8,7 @@ package books
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"net/http"
 	"sync"
 	"time"
@@ -31,6 +32,13 @@ type Options struct {
 	Durable time.Duration
 	// Limited says that the limits of the backlog and of dead letters are within reach.
 	Limited bool
+	// Editors is how many customers keep changing their configuration, and how many more watch
+	// their notices. Their models know no limits, so there are none if Limited is set.
+	Editors int
+	// IDWindow is the nodes' idempotency window, if Audit is to wait for it and reuse event ids.
+	IDWindow time.Duration
+	// NoUnmatched says that the nodes keep no unmatched events. Only editors and watchers work then.
+	NoUnmatched bool
 	// Log gets a line for each answer and each request to a webhook. It may be nil.
 	Log func(line string)
 }
@@ -65,6 +73,10 @@ const (
 	Erased     Rule = "erased"     // an erased event is neither shown nor sent
 	Whole      Rule = "whole"      // every other event has its payload
 	Served     Rule = "served"     // valid requests are served, and jobs end
+	Routed     Rule = "routed"     // an event goes to the endpoints whose subscriptions win it, and to no other
+	Foretold   Rule = "foretold"   // a preview, count or dry run says what the operation then does
+	Fresh      Rule = "fresh"      // an endpoint that is made again starts empty
+	Told       Rule = "told"       // the customer, the platform and health agree on when an endpoint fails
 )
 
 // customers is how many accounts a Checker uses.
@@ -76,18 +88,44 @@ type Checker struct {
 	o         Options
 	world     *world
 	customers []*customer
+	actors    map[string]actor // all customers, editors and watchers, by name
+	platform  *tenant          // nil without editors
 	mux       *http.ServeMux
+}
+
+// actor works during the faults, and audits after them.
+type actor interface {
+	run(ctx context.Context, stop <-chan struct{}) error
+	close(ctx context.Context) error
 }
 
 // New makes a Checker. It sends nothing yet.
 func New(o Options) *Checker {
 	c := &Checker{o: o, world: &world{seed: o.Seed, began: time.Now(), limited: o.Limited, transit: o.Transit, durable: o.Durable}, mux: http.NewServeMux()}
-	for i := range customers {
+	c.actors = map[string]actor{}
+	for i := 0; i < customers && !o.NoUnmatched; i++ {
 		cu := newCustomer(&c.o, c.world, i)
-		c.customers = append(c.customers, cu)
+		c.customers, c.actors[cu.name] = append(c.customers, cu), cu
 		c.mux.Handle("POST /"+cu.name+"/{profile}", cu.webhooks)
 	}
+	if o.Editors > 0 && !o.Limited {
+		c.addEditors()
+	}
 	return c
+}
+
+func (c *Checker) addEditors() {
+	webhooks, stream := newInbox(c.o.Log), uint64(3*customers) // the streams before it are the customers'
+	c.mux.Handle("POST "+inboxPath+"{path...}", webhooks)
+	next := func() *tenant {
+		stream++
+		return &tenant{client: client{o: &c.o, rng: rand.New(rand.NewPCG(c.o.Seed, stream))}, world: c.world, inbox: webhooks} //nolint:gosec // must be repeatable
+	}
+	c.platform = next()
+	for i := range c.o.Editors {
+		e, w := &editor{tenant: *next(), name: fmt.Sprintf("edits-%c", 'a'+i)}, &watcher{tenant: *next(), account: fmt.Sprintf("watches-%c", 'a'+i)}
+		c.actors[e.name], c.actors[w.account] = e, w
+	}
 }
 
 // ServeHTTP is the webhooks.
@@ -100,13 +138,16 @@ func (c *Checker) SetUp(ctx context.Context) error {
 			return err
 		}
 	}
-	return nil
+	if c.platform == nil {
+		return nil
+	}
+	return c.platform.open(ctx, platform)
 }
 
 // Run has the customers work until stop is closed. Each then finishes its operation, for which it
 // may need a cluster without faults, unless ctx ends.
 func (c *Checker) Run(ctx context.Context, stop <-chan struct{}) {
-	c.each(func(cu *customer) error { return cu.run(ctx, stop) })
+	c.each(func(a actor) error { return a.run(ctx, stop) })
 }
 
 // Fault says that a fault begins; cuts, that it may keep a running node from hearing of an erasure.
@@ -116,10 +157,17 @@ func (c *Checker) Fault(cuts bool) (over func()) {
 	return func() { c.world.end(s, time.Now()) }
 }
 
+// ClockReached says that the clock of a node has shown a time. If that is ahead, belfry may date events and
+// resent deliveries with it until the other clocks get there.
+func (c *Checker) ClockReached(at time.Time) {
+	defer c.world.lock()()
+	c.world.reached = latest(c.world.reached, at)
+}
+
 // Audit lets all work end and compares everything that the API says with the model. Then it
 // resends and catches up, and compares again. No fault may be in force.
 func (c *Checker) Audit(ctx context.Context) {
-	c.each(func(cu *customer) error { return cu.close(ctx) })
+	c.each(func(a actor) error { return a.close(ctx) })
 }
 
 // CheckArchive compares the files in the folders of the archive with the last audit. The nodes must
@@ -142,14 +190,14 @@ func (c *Checker) Findings() (found []Finding, judged int) {
 	return append(found, c.world.findings...), c.world.judged
 }
 
-// each runs f for all customers at once. An error ends only its customer, and is a finding.
-func (c *Checker) each(f func(*customer) error) {
+// each runs f for all actors at once. An error ends only its actor, and is a finding.
+func (c *Checker) each(f func(actor) error) {
 	var wg sync.WaitGroup
-	for _, cu := range c.customers {
+	for name, a := range c.actors {
 		wg.Go(func() {
-			if err := f(cu); err != nil {
+			if err := f(a); err != nil {
 				defer c.world.lock()()
-				c.world.find(Served, cu.name, "%v", err)
+				c.world.find(Served, name, "%v", err)
 			}
 		})
 	}

@@ -8,8 +8,10 @@ import (
 	"io"
 	"math/rand/v2"
 	"net/http"
+	"net/http/httptrace"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 )
 
@@ -53,7 +55,9 @@ type answer struct {
 	request
 
 	asked, answered time.Time
-	status          int // 0: none came
+	status          int    // 0: none came
+	code            string // of an error
+	unsent          bool   // no connection was made
 	text            []byte
 }
 
@@ -68,7 +72,12 @@ func (a answer) unavailable() bool { return a.status == 0 || a.status == http.St
 
 // unknown reports whether the request may have taken effect without saying so, or may yet.
 func (a answer) unknown() bool {
-	return a.status == 0 || a.status == http.StatusServiceUnavailable && bytes.Contains(a.text, []byte("unknown_outcome"))
+	return a.status == 0 || a.status == http.StatusServiceUnavailable && a.code == "unknown_outcome"
+}
+
+// exists reports whether the id of a new object is taken.
+func (a answer) exists() bool {
+	return bytes.Contains(a.text, []byte("already exists")) || bytes.Contains(a.text, []byte("already in use"))
 }
 
 // into decodes the answer, which must be a success or have one of these statuses. v may be nil.
@@ -91,9 +100,10 @@ func (c *client) try(ctx context.Context, r request) answer {
 		r.node = pick(c.rng, c.o.Nodes()...)
 	}
 	a := answer{request: r, asked: time.Now()}
-	var err error
-	if a.status, a.text, err = c.exchange(ctx, r); err != nil {
-		a.status, a.text = 0, []byte(err.Error())
+	var connected atomic.Bool
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }})
+	if err := c.exchange(ctx, &a); err != nil {
+		a.status, a.text, a.unsent = 0, []byte(err.Error()), !connected.Load()
 	}
 	if a.answered = time.Now(); c.o.Log != nil {
 		c.o.Log(fmt.Sprintf("%s %s%s %v: %d %s", r.method, r.node, r.path, r.body, a.status, bytes.TrimSpace(a.text)))
@@ -101,16 +111,18 @@ func (c *client) try(ctx context.Context, r request) answer {
 	return a
 }
 
-func (c *client) exchange(ctx context.Context, r request) (status int, text []byte, err error) {
+// exchange makes the request of a, and fills in the response.
+func (c *client) exchange(ctx context.Context, a *answer) (err error) {
+	r := a.request
 	var body []byte
 	if r.body != nil {
 		if body, err = json.Marshal(r.body); err != nil {
-			return 0, nil, err
+			return err
 		}
 	}
 	req, err := http.NewRequestWithContext(ctx, r.method, r.node+r.path, bytes.NewReader(body))
 	if err != nil {
-		return 0, nil, err
+		return err
 	}
 	req.Header.Set("Authorization", "App "+c.key)
 	req.Header.Set("Content-Type", "application/json")
@@ -119,11 +131,12 @@ func (c *client) exchange(ctx context.Context, r request) (status int, text []by
 	}
 	resp, err := c.o.Client.Do(req)
 	if err != nil {
-		return 0, nil, err
+		return err
 	}
 	defer resp.Body.Close()
-	text, err = io.ReadAll(resp.Body)
-	return resp.StatusCode, text, err
+	a.status, a.code = resp.StatusCode, resp.Header.Get("Belfry-Error-Code")
+	a.text, err = io.ReadAll(resp.Body)
+	return err
 }
 
 // insist repeats a request until a node serves it or ctx ends, and counts the tries with an unknown outcome.
@@ -147,7 +160,7 @@ func (c *client) do(ctx context.Context, r request, v any, also ...int) error {
 // create makes an object, unless it exists.
 func (c *client) create(ctx context.Context, r request) error {
 	a, _ := c.insist(ctx, r)
-	if bytes.Contains(a.text, []byte("already exists")) {
+	if a.exists() {
 		return nil
 	}
 	return a.into(nil)

@@ -95,6 +95,14 @@ type operation struct {
 	do     func(context.Context) error
 }
 
+func draw(rng *rand.Rand, ops []operation) operation {
+	var urn []operation
+	for _, op := range ops {
+		urn = append(urn, slices.Repeat([]operation{op}, op.weight)...)
+	}
+	return pick(rng, urn...)
+}
+
 func (c *customer) operations() []operation {
 	ops := []operation{
 		{30, c.postNew},
@@ -125,16 +133,10 @@ func (c *customer) operations() []operation {
 
 func (c *customer) run(ctx context.Context, stop <-chan struct{}) error {
 	for !c.left && pause(ctx, time.Duration(c.rng.Int64N(int64(2*c.o.Pace)))) {
-		select {
-		case <-stop:
+		if stopped(stop) {
 			return nil
-		default:
 		}
-		var urn []operation
-		for _, op := range c.operations() {
-			urn = append(urn, slices.Repeat([]operation{op}, op.weight)...)
-		}
-		if err := pick(c.rng, urn...).do(ctx); err != nil {
+		if err := draw(c.rng, c.operations()).do(ctx); err != nil {
 			return err
 		}
 	}
@@ -173,9 +175,9 @@ func (c *customer) postFor(ctx context.Context, apps ...string) error {
 	return err
 }
 
-// postAgain repeats an event with deliveries. One without would be a new event.
+// postAgain repeats an event with deliveries. One without would be a new event, and so would one whose id is forgotten.
 func (c *customer) postAgain(ctx context.Context) (err error) {
-	if len(c.matched) > 0 {
+	if len(c.matched) > 0 && (c.o.IDWindow == 0 || time.Since(c.model.began) < c.o.IDWindow/2) {
 		_, err = c.post(ctx, []event{recent(c.rng, c.matched)})
 	}
 	return err
@@ -232,10 +234,14 @@ func (c *customer) lookUpAt(ctx context.Context, node, id string) (r record, err
 	return r, err
 }
 
-// list reads all pages. The answer is that of the first.
-func (c *customer) list(ctx context.Context, node, path, query string) (all listing, first answer, err error) {
+func (c *customer) list(ctx context.Context, node, path, query string) (listing, answer, error) {
+	return readPages(path, query, func(r request) answer { return c.ask(ctx, r.at(node)) })
+}
+
+// readPages reads all pages of a list. The answer is that of the first.
+func readPages(path, query string, ask func(request) answer) (all listing, first answer, err error) {
 	for cursor := ""; ; {
-		a := c.ask(ctx, get(path+"?limit=200"+query+cursor).at(node))
+		a := ask(get(path + "?limit=200" + query + cursor))
 		var page listing
 		if err := a.into(&page); err != nil {
 			return all, first, err

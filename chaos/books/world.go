@@ -16,6 +16,7 @@ type world struct {
 
 	mu       sync.Mutex
 	faults   []*faultSpan
+	reached  time.Time // the latest that the clock of a node has shown
 	findings []Finding
 	judged   int
 }
@@ -46,6 +47,12 @@ func (w *world) begin(cuts bool, at time.Time) *faultSpan {
 func (w *world) end(s *faultSpan, at time.Time) {
 	defer w.lock()()
 	s.to = at
+}
+
+// lasts reports whether a fault that had begun at a time is still in force.
+func (w *world) lasts(at time.Time) bool {
+	defer w.lock()()
+	return slices.ContainsFunc(w.faults, func(s *faultSpan) bool { return s.to.IsZero() && !s.from.After(at) })
 }
 
 // The methods below need the lock.

@@ -23,6 +23,7 @@ const (
 	// booksDurable is more than the 5 s within which a record is synced and copied.
 	booksDurable = 6 * time.Second
 	booksPace    = 100 * time.Millisecond
+	booksEditors = 2
 	booksTimeout = 5 * time.Second
 )
 
@@ -70,7 +71,7 @@ func (b *bookkeeper) SetUp(ctx context.Context) error {
 	b.client = &http.Client{Timeout: booksTimeout, Transport: &http.Transport{}}
 	b.Checker = books.New(books.Options{
 		Seed: b.o.Seed, Client: b.client, AdminKey: adminKey, Webhooks: "http://" + l.Addr().String(),
-		Pace: booksPace, Transit: booksTransit, Durable: booksDurable, Limited: b.o.limited(),
+		Pace: booksPace, Transit: booksTransit, Durable: booksDurable, Limited: b.o.limited(), Editors: booksEditors,
 		Nodes: func() (urls []string) {
 			for _, n := range b.o.cluster.Nodes() {
 				urls = append(urls, n.URL())

@@ -1,24 +1,29 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"net/http"
 	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"example.com/belfry/chaos/books"
 	"example.com/belfry/config"
+	"example.com/belfry/fsm/model"
 )
 
 const (
 	// envSimRange names the seeds of TestSim_books, as in 1-200.
 	envSimRange = "BELFRY_SIM_RANGE"
 
-	booksRounds = 3
+	booksRounds  = 3
+	booksEditors = 2
 	// longestHold of a fault is enough to be away from the log.
 	longestHold = 12 * time.Second
 	// booksPatience bounds a whole run, in virtual time.
@@ -35,6 +40,10 @@ type booksPlan struct {
 	faults, limited bool
 	groups          int
 	waits           bool // for the archive; a stop has it written at once, which costs less
+	editors         int
+	idWindow        time.Duration // short enough for event ids to be reused, or 0
+	losesAnswers    bool          // before the other faults
+	noUnmatched     bool          // are kept
 	// story takes the place of the seed's faults; it may be nil.
 	story func(booksStory)
 }
@@ -42,6 +51,14 @@ type booksPlan struct {
 // Of every eight seeds one has neither faults nor limits, and one has only limits.
 func newBooksPlan(seed uint64) booksPlan {
 	p := booksPlan{nodes: 3, faults: seed%4 != 1, limited: seed%8 == 5 || seed%8 == 2, groups: 1, waits: seed%7 == 5}
+	p.losesAnswers = seed%4 == 3
+	if !testing.Short() && !p.limited {
+		p.editors = booksEditors
+	}
+	if p.editors > 0 && seed%5 == 4 {
+		p.idWindow = time.Minute
+	}
+	p.noUnmatched = p.editors > 0 && seed%24 == 17
 	if seed%3 == 0 {
 		p.groups = 3
 	}
@@ -55,7 +72,7 @@ func newBooksPlan(seed uint64) booksPlan {
 // webhooks saw. The rules are those of chaos/books.
 func TestSim_books(t *testing.T) {
 	t.Parallel()
-	for _, seed := range booksSeeds(t, 1, 3, 5, 19, 26, 32) { // 26 loses a disk; 32 needs the copies of history
+	for _, seed := range booksSeeds(t, 1, 3, 5, 17, 19, 26, 32) { // 17 keeps no unmatched events; 19 reuses ids; 26 loses a disk; 32 needs the copies of history
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) { checkBooks(t, seed, newBooksPlan(seed)) })
@@ -85,6 +102,10 @@ func checkBooks(t *testing.T, seed uint64, plan booksPlan) {
 		if plan.limited {
 			c.MaxAccountBacklog, c.MaxDeadLetters = 12, 8
 		}
+		if plan.noUnmatched {
+			c.UnmatchedBytes = 0
+		}
+		c.IdempotencyWindow = cmp.Or(plan.idWindow, c.IdempotencyWindow)
 		if plan.story != nil {
 			c.MinFreeDisk = storyReserve
 		}
@@ -97,7 +118,8 @@ func checkBooks(t *testing.T, seed uint64, plan booksPlan) {
 		urls = append(urls, "http://"+simAddr(id, "8600"))
 	}
 	client := s.whole.client()
-	client.Timeout = 5 * time.Second
+	loser := &answerLoser{RoundTripper: client.Transport, s: s}
+	client.Timeout, client.Transport = 5*time.Second, loser
 	var log func(string)
 	if s.log.IsDebug() {
 		log = func(line string) { s.log.Debug(line) }
@@ -105,6 +127,7 @@ func checkBooks(t *testing.T, seed uint64, plan booksPlan) {
 	checker := books.New(books.Options{
 		Seed: seed, Nodes: func() []string { return urls }, Client: client, AdminKey: testKey, Webhooks: "http://" + simWebhookAddr,
 		Pace: 400 * time.Millisecond, Transit: simUserLatency, Durable: time.Second, Limited: plan.limited, Log: log,
+		Editors: plan.editors, IDWindow: plan.idWindow, NoUnmatched: plan.noUnmatched,
 	})
 	began := time.Now()
 	s.whole.serve(checker)
@@ -133,6 +156,9 @@ func checkBooks(t *testing.T, seed uint64, plan booksPlan) {
 		rounds = nil
 		plan.story(booksStory{s, checker})
 	}
+	if plan.losesAnswers {
+		loser.inflict(checker)
+	}
 	for i, r := range rounds {
 		time.Sleep(r.Before)
 		if i == 1 && plan.groups > 1 {
@@ -144,6 +170,11 @@ func checkBooks(t *testing.T, seed uint64, plan booksPlan) {
 		}
 		from, over := time.Since(began), checker.Fault(slices.ContainsFunc(r.Faults, cuts))
 		s.inflict(r)
+		for _, id := range s.ids {
+			if at := s.wallClock(id)(); time.Until(at) <= time.Minute { // nodes do not follow a longer jump
+				checker.ClockReached(at)
+			}
+		}
 		s.heal()
 		s.Wait("all nodes serve", func() bool { s.supervise(); return s.Voters(plan.nodes) && s.whole.serving() })
 		over()
@@ -161,6 +192,38 @@ func checkBooks(t *testing.T, seed uint64, plan booksPlan) {
 	if err := checker.CheckArchive(s.whole.archives()...); err != nil {
 		t.Fatal(err)
 	}
+}
+
+// answerLoser breaks the connection between a node and the leader of the events just after the node has
+// passed on a post. The command is committed, and the node repeats it. Random faults rarely hit that moment.
+type answerLoser struct {
+	http.RoundTripper
+	s      *sim
+	leader atomic.Pointer[string] // nil: no answer is lost
+}
+
+func (l *answerLoser) inflict(checker *books.Checker) {
+	const lasts = 6 * time.Second
+	defer checker.Fault(true)()
+	leader := l.s.WaitLeader(model.EventGroupName(0))
+	l.s.did = append(l.s.did, fmt.Sprintf("for the first %v, answers of %s to posts are lost", lasts, leader))
+	l.leader.Store(&leader)
+	time.Sleep(lasts)
+	l.leader.Store(nil)
+	time.Sleep(time.Second) // for the connections to come back
+}
+
+func (l *answerLoser) RoundTrip(r *http.Request) (*http.Response, error) {
+	// A hop between nodes takes 1 to 2 ms. The command needs one to arrive, and its answer three more.
+	const passedOn = simUserLatency + 3*time.Millisecond
+	if leader := l.leader.Load(); leader != nil && r.Method == http.MethodPost && r.URL.Path == "/events/1/events" {
+		for _, id := range l.s.ids {
+			if id != *leader && r.URL.Host == simAddr(id, "8600") {
+				time.AfterFunc(passedOn, func() { l.s.Net.Break(id, *leader) })
+			}
+		}
+	}
+	return l.RoundTripper.RoundTrip(r)
 }
 
 // copiesDelay lets a replaced node get its copies before the next fault.

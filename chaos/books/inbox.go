@@ -1,0 +1,134 @@
+package books
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"slices"
+	"sync"
+)
+
+// inboxPath is before the path of each webhook of the inbox.
+const inboxPath = "/inbox/"
+
+// inbox is the webhooks of editors, of the watcher and of the platform. It records, and judges nothing.
+type inbox struct {
+	log func(line string) // may be nil
+
+	mu       sync.Mutex
+	refusals map[string]int               // the status for events, by path; 0: they are taken
+	visits   map[string]map[string]visits // by mark and path
+	notices  map[string][]notice          // by path, without repeats
+}
+
+// visits are the requests that have brought one event to one webhook.
+type visits struct {
+	taken, refused int
+	stamp          int // of the last
+}
+
+// marked is a payload as it arrives.
+type marked struct {
+	Mark  string
+	Stamp int
+}
+
+// notice is a system event.
+type notice struct {
+	AccountID, ProfileID string
+
+	id, name string
+}
+
+func newInbox(log func(string)) *inbox {
+	return &inbox{log: log, refusals: map[string]int{}, visits: map[string]map[string]visits{}, notices: map[string][]notice{}}
+}
+
+// ServeHTTP takes every notice, also at a webhook that refuses events. A 503 asks for a day's patience.
+func (h *inbox) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	text, err := io.ReadAll(r.Body)
+	if err != nil {
+		return // its node has died
+	}
+	var body struct {
+		notice
+
+		Results []marked
+	}
+	if json.Unmarshal(text, &body) != nil {
+		w.WriteHeader(http.StatusBadRequest)
+		return
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	path := r.PathValue("path")
+	refusal := h.refusals[path]
+	if h.log != nil {
+		h.log(fmt.Sprintf("webhook %s %s %s: refuses with %d", path, r.Header.Get("Belfry-Event"), text, refusal))
+	}
+	if len(body.Results) == 0 {
+		body.id, body.name = r.Header.Get("Belfry-Event-Id"), r.Header.Get("Belfry-Event")
+		if !slices.Contains(h.notices[path], body.notice) {
+			h.notices[path] = append(h.notices[path], body.notice)
+		}
+		return
+	}
+	for _, e := range body.Results {
+		h.record(path, e)
+	}
+	if refusal == http.StatusServiceUnavailable {
+		w.Header().Set("Retry-After", "86400")
+	}
+	if refusal != 0 {
+		w.WriteHeader(refusal)
+	}
+}
+
+// record needs the lock.
+func (h *inbox) record(path string, e marked) {
+	if h.visits[e.Mark] == nil {
+		h.visits[e.Mark] = map[string]visits{}
+	}
+	v := h.visits[e.Mark][path]
+	if v.stamp = e.Stamp; h.refusals[path] == 0 {
+		v.taken++
+	} else {
+		v.refused++
+	}
+	h.visits[e.Mark][path] = v
+}
+
+// polled records an event of a poll like one of a request.
+func (h *inbox) polled(path string, e marked) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.record(path, e)
+}
+
+// refuse has a webhook answer events with a status, or with 0 take them.
+func (h *inbox) refuse(path string, status int) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.refusals[path] = status
+}
+
+// visitsOf returns those of an event, by path.
+func (h *inbox) visitsOf(mark string) map[string]visits {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return maps.Clone(h.visits[mark])
+}
+
+// told returns the names of the notices that a webhook has about a profile. A customer's own name no account.
+func (h *inbox) told(path, account, profile string) (names []string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, n := range h.notices[path] {
+		if n.ProfileID == profile && (n.AccountID == "" || n.AccountID == account) {
+			names = append(names, n.name)
+		}
+	}
+	return names
+}

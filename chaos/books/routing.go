@@ -1,0 +1,222 @@
+package books
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// This file is docs/routing.md as a model. It shares no code with belfry's matching.
+
+const (
+	report  = "DELIVERY"
+	inbound = "INBOUND_MESSAGE"
+	// defaultGroup is that of subscriptions without a group, with the routing BEST.
+	defaultGroup = "(default)"
+)
+
+// message is an event of an editor. Several may have one id.
+type message struct {
+	id, mark                    string // mark is in its payload, and in no other
+	name, application, resource string
+	word                        string // the first of its text
+	amount                      int
+	ownURL                      bool
+	accepted                    time.Time
+	parcels                     []*parcel
+}
+
+// body is the event without its id, as a preview takes it.
+func (m *message) body() object {
+	return object{
+		"channel": "SMS", "event": m.name, "applicationId": m.application, "resource": m.resource,
+		"payload": object{"mark": m.mark, "text": m.word + " please", "amount": m.amount},
+	}
+}
+
+// endpoint is a profile from its creation to its deletion. One that is made again is another endpoint.
+type endpoint struct {
+	id, path                  string // path is that of its webhook, which no other endpoint has
+	paused, disabled, deleted bool
+	down                      bool      // its webhook refuses events
+	brittle                   bool      // a delivery has one attempt
+	ages                      bool      // it has maxAge
+	pulls                     bool      // it is polled, unless it is down
+	stamp                     int       // what its transform adds to payloads; it only rises
+	switched                  time.Time // when it was last enabled or disabled
+}
+
+func (p *endpoint) halted() bool { return p.paused || p.disabled }
+
+// route is the path of one of its operations in the API.
+func (p *endpoint) route(operation string) string {
+	return "/events/1/profiles/" + p.id + "/" + operation
+}
+
+// conditions are what an edit of a subscription can change. Zero values take everything.
+type conditions struct {
+	group, name, application, resource, keyword string
+	above                                       int // the filter takes greater amounts
+}
+
+// subscription is one from its creation to its deletion.
+type subscription struct {
+	conditions
+
+	id      string
+	to      *endpoint
+	edited  time.Time // or made
+	deleted bool
+}
+
+func (s *subscription) body() object {
+	o := object{"events": []string{}, "profile": object{"profileId": s.to.id}}
+	for field, value := range map[string]string{"events": s.name, "resources": s.resource, "keywords": s.keyword} {
+		if value != "" {
+			o[field] = []string{value}
+		}
+	}
+	if s.group != "" {
+		o["subscriptionGroupId"] = s.group
+	}
+	if s.application != "" {
+		o["criteria"] = []object{{"applicationId": s.application}}
+	}
+	if s.above > 0 {
+		o["filter"] = fmt.Sprintf("payload.amount > %d", s.above)
+	}
+	return o
+}
+
+func (s *subscription) matches(m *message) bool {
+	fits := func(want, got string) bool { return want == "" || want == got }
+	return !m.ownURL && !s.to.disabled && m.amount > s.above &&
+		fits(s.name, m.name) && fits(s.application, m.application) && fits(s.resource, m.resource) &&
+		(m.name != inbound || fits(s.keyword, strings.ToUpper(strings.Trim(m.word, "!,"))))
+}
+
+// rank is higher for the better of two subscriptions that match.
+func (s *subscription) rank(m *message) (rank int) {
+	for _, by := range []bool{s.keyword != "" && m.name == inbound, s.resource != "", s.application != "", s.above > 0, s.name != ""} {
+		if rank *= 2; by {
+			rank++
+		}
+	}
+	return rank
+}
+
+// routing is the configuration of an account.
+type routing struct {
+	best          bool
+	rerouted      time.Time // when best was last set
+	endpoints     []*endpoint
+	subscriptions []*subscription // oldest first
+}
+
+// groupOf is empty for a subscription that competes with none.
+func (r *routing) groupOf(s *subscription) string {
+	if s.group == "" && r.best {
+		return defaultGroup
+	}
+	return s.group
+}
+
+func (r *routing) matching(m *message) []*subscription {
+	return only(r.subscriptions, func(s *subscription) bool { return s.matches(m) })
+}
+
+// winners returns the subscriptions that get an event.
+func (r *routing) winners(m *message) []*subscription {
+	matching, leading := r.matching(m), map[string]*subscription{}
+	for _, s := range matching {
+		if rival := leading[r.groupOf(s)]; rival == nil || s.rank(m) > rival.rank(m) {
+			leading[r.groupOf(s)] = s
+		}
+	}
+	return only(matching, func(s *subscription) bool { return r.groupOf(s) == "" || leading[r.groupOf(s)] == s })
+}
+
+// route returns the delivery that an endpoint would get of an event now, or nil.
+func (r *routing) route(m *message, to *endpoint) *parcel {
+	own := func(s *subscription) bool { return s.to == to }
+	d := &parcel{of: m, to: to, keepers: only(r.matching(m), own), won: map[*subscription]string{}, status: pending}
+	for _, s := range only(r.winners(m), own) {
+		if d.won[s] = r.groupOf(s); d.won[s] != "" {
+			d.rivals = append(d.rivals, only(r.matching(m), func(x *subscription) bool { return r.groupOf(x) == d.won[s] })...)
+		}
+	}
+	if len(d.won) == 0 {
+		return nil
+	}
+	return d
+}
+
+// parcel is a delivery of a message.
+type parcel struct {
+	of       *message
+	to       *endpoint
+	won      map[*subscription]string // its subscriptions, with the groups that they had then
+	keepers  []*subscription          // all of its endpoint that matched
+	rivals   []*subscription          // all in its groups that matched
+	original bool                     // no job has made it
+	// id and status are as last listed.
+	id, status string
+	// Of when it last became pending: the time, the endpoint's stamp, and the requests that had come before.
+	since  time.Time
+	stamp  int
+	before visits
+}
+
+func (d *parcel) String() string { return d.of.mark + " to " + d.to.path }
+
+// wanted reports whether it can still be sent.
+func (d *parcel) wanted() bool {
+	return d.of.ownURL || !d.to.deleted && slices.ContainsFunc(d.keepers, func(s *subscription) bool { return !s.deleted })
+}
+
+func (d *parcel) waits() bool { return !isEnd(d.status) && d.wanted() }
+
+// doomed reports whether it is about to be dropped.
+func (d *parcel) doomed() bool { return !isEnd(d.status) && !d.wanted() }
+
+// standing returns the delivery that has brought an event to an endpoint or still can, or nil.
+func (m *message) standing(to *endpoint) *parcel {
+	for _, d := range m.parcels {
+		if d.to == to && (d.status == delivered || d.wanted()) {
+			return d
+		}
+	}
+	return nil
+}
+
+// servedElsewhere reports whether each group that has a new delivery has given its event to another
+// endpoint. That is open if the subscription that got it has since been deleted, moved or regrouped,
+// unless the one that lost to it is still as it was.
+func (r *routing) servedElsewhere(fresh *parcel) (surely, maybe bool) {
+	sure, possible, lost := map[string]bool{}, map[string]bool{}, map[*subscription]bool{}
+	for _, d := range fresh.of.parcels {
+		if d.to == fresh.to || d.status != delivered && !d.waits() {
+			continue
+		}
+		for _, s := range d.rivals {
+			lost[s] = lost[s] || d.original
+		}
+		for s, then := range d.won {
+			possible[then], possible[r.groupOf(s)] = true, true
+			sure[then] = sure[then] || !s.deleted && s.to == d.to && r.groupOf(s) == then
+		}
+	}
+	surely, maybe = true, true
+	for s, group := range fresh.won {
+		steady := latest(s.edited, s.to.switched, r.rerouted).Before(fresh.of.accepted)
+		surely = surely && group != "" && (sure[group] || steady && lost[s])
+		maybe = maybe && (group != "" && possible[group] || lost[s])
+	}
+	return surely, maybe
+}
+
+// only returns those of all that fit, in a new slice.
+func only[T any](all []T, fits func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(all), func(x T) bool { return !fits(x) })
+}

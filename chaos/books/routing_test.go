@@ -1,0 +1,112 @@
+package books
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+func helpMessage() *message {
+	return &message{mark: "m", name: inbound, application: "shop", resource: "North", word: "Help!", amount: 3, accepted: time.Now()}
+}
+
+func TestRouting_winners(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		best         bool
+		older, newer conditions
+		want         string
+	}{
+		"without groups":          {false, conditions{}, conditions{resource: "North"}, "older newer"},
+		"two groups":              {true, conditions{}, conditions{group: "g"}, "older newer"},
+		"age":                     {false, conditions{group: "g"}, conditions{group: "g"}, "older"},
+		"keyword over resource":   {true, conditions{resource: "North", application: "shop"}, conditions{keyword: "HELP"}, "newer"},
+		"application over filter": {true, conditions{above: 2}, conditions{application: "shop"}, "newer"},
+		"filter over type":        {true, conditions{name: inbound}, conditions{above: 2}, "newer"},
+		"no match":                {true, conditions{above: 3}, conditions{keyword: "STOP"}, ""},
+	} {
+		r := routing{best: c.best, subscriptions: []*subscription{
+			{conditions: c.older, id: "older", to: &endpoint{}}, {conditions: c.newer, id: "newer", to: &endpoint{}},
+		}}
+		var got []string
+		for _, s := range r.winners(helpMessage()) {
+			got = append(got, s.id)
+		}
+		if strings.Join(got, " ") != c.want {
+			t.Errorf("%s: %v win, want %s", name, got, c.want)
+		}
+	}
+}
+
+func TestRouting_deletedWinner(t *testing.T) {
+	t.Parallel()
+	p := &endpoint{}
+	winner, loser := &subscription{to: p}, &subscription{to: p}
+	r := routing{best: true, subscriptions: []*subscription{winner, loser, {to: &endpoint{}}}}
+	d := r.route(helpMessage(), p)
+	if winner.deleted = true; !d.waits() {
+		t.Error("the loser of the same endpoint does not keep the delivery")
+	}
+	if loser.deleted = true; !d.doomed() {
+		t.Error("the loser of another endpoint keeps the delivery")
+	}
+}
+
+func TestRouting_servedElsewhere(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		status, group   string // of the rival's delivery; ours
+		deleted, edited bool   // the rival; ours
+		surely, maybe   bool
+	}{
+		"delivered":     {status: delivered, group: "g", edited: true, surely: true, maybe: true},
+		"pending":       {status: pending, group: "g", edited: true, surely: true, maybe: true},
+		"dead":          {status: dead, group: "g", edited: true},
+		"another group": {status: delivered, group: "h", edited: true},
+		"rival deleted": {status: delivered, group: "g", deleted: true, surely: true, maybe: true},
+		"both changed":  {status: delivered, group: "g", deleted: true, edited: true, maybe: true},
+	} {
+		m, rival := helpMessage(), &subscription{conditions: conditions{group: "g"}, to: &endpoint{}}
+		ours := &subscription{conditions: conditions{group: c.group}, to: &endpoint{}}
+		r := routing{subscriptions: []*subscription{rival, ours}}
+		d := r.route(m, rival.to)
+		m.parcels, d.status, d.original, rival.deleted = []*parcel{d}, c.status, true, c.deleted
+		if r.subscriptions = []*subscription{ours}; c.edited {
+			ours.edited = m.accepted.Add(time.Second)
+		}
+		if surely, maybe := r.servedElsewhere(r.route(m, ours.to)); surely != c.surely || maybe != c.maybe {
+			t.Errorf("%s: surely %t, maybe %t", name, surely, maybe)
+		}
+	}
+}
+
+// A job is for one delivery, and skips another.
+func TestShop_judgeJob(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		arrives, gap               bool
+		counted, replayed, skipped int
+		want                       Rule
+	}{
+		"right":             {true, false, 1, 1, 1, ""},
+		"nothing arrives":   {false, false, 1, 1, 1, Resent},
+		"says more":         {true, false, 2, 2, 1, Resent},
+		"skips in silence":  {true, false, 1, 1, 0, Resent},
+		"has no gap":        {true, true, 1, 1, 1, Resent},
+		"counted otherwise": {true, false, 2, 1, 1, Foretold},
+	} {
+		s := &shop{tenant: tenant{client: client{o: &Options{}}, world: &world{}, inbox: newInbox(nil)}}
+		d, skipped := &parcel{of: helpMessage(), to: &endpoint{path: "p"}}, skips{Deleted: c.skipped}
+		if s.queue(d); c.arrives {
+			s.inbox.polled("p", marked{Mark: "m"})
+		}
+		x := &errand{must: []*parcel{d}, deleted: bounds{1, 1}, gap: c.gap}
+		var got Rule
+		if s.judgeJob(x, count{Count: c.counted, Skipped: skipped}, job{State: "DONE", Total: c.replayed, Replayed: c.replayed, Skipped: skipped}, false) != nil {
+			got = s.world.findings[0].Rule
+		}
+		if got != c.want {
+			t.Errorf("%s: %v, want the rule %q", name, s.world.findings, c.want)
+		}
+	}
+}
