@@ -139,5 +139,11 @@ func foundInDispatch() []Mutant {
 			Edits:   []Edit{{Part: "expr", New: always}},
 			Killers: []Killer{whole("TestSim_books/seed=26$", `counted: \S+ accepted`)},
 		},
+		{
+			Name:    "tally-counted-twice",
+			Bug:     "a Tally that is repeated after its answer was lost is counted twice",
+			Edits:   []Edit{{Part: "expr", New: always}},
+			Killers: []Killer{whole("TestSim_books/seed=(3|19)$", `counted: .* accepted`)},
+		},
 	}
 }

@@ -65,6 +65,7 @@ func (c *Tally) apply(st *state) any {
 	if st.level < model.LevelFour {
 		return model.Errorf(model.CodeConflict, "events are counted in the log once all servers run this version")
 	}
+	//mutant:tally-counted-twice
 	if st.clock(c.At); st.senders.Advance(c.Sender, c.Number) {
 		st.dirtySenders = true
 		for _, e := range c.Entries {
