@@ -174,7 +174,7 @@ func (c *recovery) need(ctx context.Context, w *walk, listed *event.Record) (nee
 		switch held, ok, err := o.Outbox.Delivery(c.account, d.DeliveryID); {
 		case err != nil:
 			return need{}, err
-		case !ok && d.Held && d.Status == event.StatusDead:
+		case !ok && d.Held && d.Status == event.StatusDead && !listed.Erased:
 			return need{letter: &outbox.Delivery{ID: d.DeliveryID}, failed: true, stale: true}, nil
 		case !ok || held.Status != event.StatusDead || !held.AcceptedAt.Equal(listed.AcceptedAt):
 		case o.Deliveries.Orphaned(&held) == "":

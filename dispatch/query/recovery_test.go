@@ -475,3 +475,19 @@ func TestRecovery_waitingObsolete(t *testing.T) {
 		}
 	}
 }
+
+// An erasure removes dead letters while a count reads them: the list still has them, and the outbox does not.
+func TestRecovery_countDuringErasure(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newRecoverer(t, "a")
+		for id, at := range map[string]time.Time{"earlier": c.since.Add(-time.Minute), "covered": c.since.Add(time.Minute)} {
+			c.keep(id, accepted(at), forgotten(event.StatusDead, at, "s"), func(r *event.Record) {
+				r.Erased, r.Deliveries[len(r.Deliveries)-1].Held = true, true
+			})
+		}
+		if n := c.count(); n.Count != 0 || n.Skipped != (event.Skipped{Erased: 1}) {
+			t.Errorf("count: %+v", n)
+		}
+	})
+}
