@@ -30,8 +30,12 @@ const (
 // whose last failure is oldest is evicted.
 const maxFailing = 10_000
 
-// maxBriefPause is for how long a webhook may hold back all requests and not be failing.
-const maxBriefPause = time.Minute
+// One failure is a blip only if the next request follows soon: within maxBriefPause if the webhook
+// holds back all requests, and within maxBriefRetry by the retry policy.
+const (
+	maxBriefPause = time.Minute
+	maxBriefRetry = 2 * time.Minute
+)
 
 // health keeps the consecutive failed attempts of each destination, to show them, and to log
 // when one begins to fail and when it works again. Lanes cannot do that, because an idle
@@ -125,6 +129,8 @@ func signOf(a *attempt) outage.Sign {
 		s.Kind = outage.Final
 	case first.Attempt > first.Base:
 		s.Kind = outage.Retry
+	case a.settlements[0].NextAt.Sub(res.Started.Add(res.Duration)) > maxBriefRetry:
+		s.Kind = outage.Final
 	}
 	return s
 }

@@ -338,3 +338,14 @@ func TestIncident_outlived(t *testing.T) {
 		t.Error("without a retention, it goes only if it had outlived an earlier one")
 	}
 }
+
+func TestOutages_lateRetry(t *testing.T) {
+	t.Parallel()
+	for wait, want := range map[time.Duration]outage.Kind{maxBriefRetry: outage.First, maxBriefRetry + 1: outage.Final} {
+		a := &attempt{request: request{deliveries: make([]outbox.Delivery, 1)}, result: webhook.Result{Class: webhook.ClassTemporary, Started: time.Now()}}
+		a.settlements = []outbox.Settlement{{Status: event.StatusRetrying, NextAt: a.result.Started.Add(wait)}}
+		if got := signOf(a).Kind; got != want {
+			t.Errorf("a retry after %v gives the kind %d, want %d", wait, got, want)
+		}
+	}
+}

@@ -26,8 +26,8 @@ type reader struct {
 // notText are the members of requests that are numbers or true and false, with [] behind a
 // list of them. All others are text, also when they look like something else.
 var notText = withProfileNumbers(map[string]bool{
-	"enabled": true, "paused": true, "temporary": true, "allAccounts": true, "schedule[]": true, "maxAttempts": true, "maxAge": true, "maxAgeSeconds": true,
-	"embedded": true, "createAccount": true, "disabled": true, "requestRate": true, "expiresInSeconds": true, "payloadRetentionSeconds": true, "count": true, "notify": true, "rate": true, "all": true, "recover": true,
+	"enabled": true, "paused": true, "temporary": true, "allAccounts": true, "schedule[]": true, "maxAttempts": true, "maxAge": true, "maxAgeSeconds": true, "disableAfterDays": true,
+	"embedded": true, "createAccount": true, "disabled": true, "requestRate": true, "expiresInSeconds": true, "payloadRetentionSeconds": true, "count": true, "notify": true, "rate": true, "all": true, "recover": true, "sinceCreation": true,
 	"accounts": true, "subscriptions": true, "profiles": true, "securitySettings": true, "certificates": true, "keys": true, "users": true, "totalSubscriptions": true,
 	"hidden": true, "archived": true, "batched": true, "validate": true, "merge": true, "builtIn": true, HideBuiltInChannels: true, memberAllowArchived: true,
 })

@@ -36,6 +36,7 @@ func TestBrowser_supportRole(t *testing.T) {
 	u.postsIn("acme", "/events/1/events", map[string]any{"eventId": "order-7", "channel": "SMS", "event": "DELIVERY", "payload": map[string]any{"messageId": "m-4711"}})
 	c.do(u.node, http.MethodDelete, "/subscriptions/1/subscription/SMS/reports", nil, "Belfry-Account", "bank")
 	u.getsReports("bank", 5)
+	u.awaitsFailing(2)
 	u.signsInAs("default", "nadia", "events:read", "admin:events")
 
 	u.See("2 webhooks are failing.")

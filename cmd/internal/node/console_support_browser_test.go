@@ -68,7 +68,7 @@ func (u consoleUser) hasWebhook(account, profile string) {
 	u.c.tb.Helper()
 	u.postsIn(account, "/subscriptions/1/subscription/SMS", map[string]any{
 		"subscriptionId": profile, "events": []string{"DELIVERY"},
-		"profile": map[string]any{"profileId": profile, "webhook": map[string]any{"notifyUrl": u.hook.URL + "/" + account}},
+		"profile": map[string]any{"profileId": profile, "webhook": map[string]any{"notifyUrl": u.hook.URL + "/" + account}, "retry": map[string]any{"policy": "custom", "schedule": []int{3600}}},
 	})
 }
 
@@ -77,6 +77,14 @@ func (u consoleUser) getsReports(account string, n int) {
 	for range n {
 		u.postsIn(account, "/events/1/events", map[string]any{"channel": "SMS", "event": "DELIVERY", "payload": map[string]any{}})
 	}
+}
+
+// awaitsFailing waits until so many webhooks have failed for long enough to be failing.
+func (u consoleUser) awaitsFailing(n int) {
+	u.c.tb.Helper()
+	u.c.eventually("the webhooks are failing", func() bool {
+		return strings.Contains(string(u.c.must(u.node, http.MethodGet, "/events/1/health?allAccounts=true", nil).body), `"failing":`+strconv.Itoa(n))
+	})
 }
 
 // Acme calls at night: no delivery reports have come for hours. Support, who knows nothing but
@@ -96,6 +104,7 @@ func TestBrowser_supportAtNight(t *testing.T) {
 	u.postsIn("default", "/accounts/1/accounts/default/users", map[string]any{
 		"username": "nadia", "password": "correct horse battery", "scopes": []string{"admin:accounts", "subscriptions:read", "events:read", "events:write"},
 	})
+	u.awaitsFailing(2)
 	u.Fill("#f-username", "nadia")
 	u.Fill("#f-password", "correct horse battery")
 	u.Until(`!!(sessionStorage.before = history.length)`)

@@ -263,6 +263,6 @@ func (u consoleUser) hasMany(t *testing.T) {
 	u.c.must(u.node, http.MethodPost, "/events/1/events", map[string]any{"channel": "SMS", "event": "DELIVERY", "payload": map[string]any{}})
 	u.c.eventually("both webhooks have answered", func() bool {
 		got := string(u.c.must(u.node, http.MethodGet, "/events/1/destinations?profileId=store-1&profileId=store-2", nil).body)
-		return strings.Contains(got, "lastFailedAt") && strings.Contains(got, "lastDeliveredAt")
+		return strings.Contains(got, "failingSince") && strings.Contains(got, "lastDeliveredAt")
 	})
 }

@@ -27,7 +27,7 @@ type Type struct {
 // notices describes the system events.
 var notices = map[string]string{
 	event.NoticeFailing:     "An endpoint keeps failing. Sent once, until it has recovered.",
-	event.NoticeRecovered:   "An endpoint that was failing works again.",
+	event.NoticeRecovered:   "An endpoint works again.",
 	event.NoticeDead:        "A delivery has failed and is no longer retried.",
 	event.NoticeDisabled:    "An endpoint was disabled automatically. Its new events are kept for recovery.",
 	event.NoticeCertificate: "A certificate expires in 30, 7 or 1 days.",

@@ -20,7 +20,7 @@ import (
 func ShopActivity() event.DestinationStates {
 	return event.DestinationStates{Activity: []event.Activity{
 		{ProfileID: "orders-hook", DeliveredAt: Now, FailedAt: Now.Add(-time.Hour)},
-		{ProfileID: "calls", DeliveredAt: Now.Add(-time.Hour), FailedAt: Now},
+		{ProfileID: "calls", DeliveredAt: Now.Add(-time.Hour), FailedAt: Now, FailingSince: Now},
 	}}
 }
 

@@ -28,7 +28,7 @@ func TestStateOf(t *testing.T) {
 		why         string
 	}{
 		"well":      {event.DestinationState{Breaker: event.BreakerClosed}, "healthy", "ok", false, ""},
-		"failing":   {event.DestinationState{Failed: 1}, "failing", "warn", false, "1 attempt failed in a row."},
+		"failing":   {event.DestinationState{Failed: 1}, "last attempt failed", "warn", false, "1 attempt failed in a row."},
 		"half-open": {event.DestinationState{Breaker: event.BreakerHalfOpen, BreakerUntil: &at, Failed: 7, Unanswered: 5}, "circuit open", "bad", false, "7 attempts failed in a row, the last 5 without a response."},
 		"open":      {event.DestinationState{Breaker: event.BreakerOpen, BreakerUntil: &at, Failed: 20}, "circuit open", "bad", true, "20 attempts failed in a row."},
 		"held":      {event.DestinationState{Breaker: event.BreakerOpen, BreakerUntil: &fakeapi.Now, HeldUntil: &at, Failed: 3}, "throttled", "warn", true, "The endpoint requested a delay (Retry-After)."},

@@ -20,10 +20,12 @@ func inIncident(status int, response string) func(*fakeapi.API) {
 	return func(f *fakeapi.API) {
 		healthFixtures()[0].API(f)
 		d := event.DestinationState{ProfileID: "orders", Pending: 141, Blocked: &event.Blocked{Reason: event.BlockedRetryLater, Until: new(fakeapi.Now.Add(time.Minute))}}
+		activity := event.Activity{ProfileID: "orders"}
 		if status != 0 {
+			activity.FailingSince = fakeapi.Now.Add(-time.Hour)
 			d.Incident = &event.Incident{Since: fakeapi.Now.Add(-time.Hour), At: fakeapi.Now, URL: "https:" + "//example.com/wrong/sms", StatusCode: status, ErrorClass: "status", Response: response}
 		}
-		f.Set("GET /events/1/destinations", event.DestinationStates{Destinations: []event.DestinationState{d}})
+		f.Set("GET /events/1/destinations", event.DestinationStates{Destinations: []event.DestinationState{d}, Activity: []event.Activity{activity}})
 		f.Set("GET /events/1/events/ev-7", event.Record{Deliveries: []event.Delivery{{ProfileID: "orders", Attempts: []event.Attempt{{At: fakeapi.Now, StatusCode: 502, ErrorClass: "status"}}}}})
 	}
 }

@@ -76,7 +76,7 @@ func (h *PageHealth) Learn(account string, st *event.DestinationStates) {
 		case w == nil:
 			d.Incident, d.Failed = nil, 0
 		}
-		if d.Incident != nil && !failing {
+		if w := h.find(account, d.ProfileID); d.Incident != nil && !failing && (w == nil || w.Trouble != event.TroubleFailing) {
 			d.Incident.Since = time.Time{}
 		}
 	}
