@@ -67,6 +67,7 @@ func newReference(l limits) *reference {
 		map[string]model.Quotas{},
 		map[string]refJoin{},
 		map[string]refLink{},
+		0,
 		"",
 		map[[2]string]string{},
 		map[[2]string]string{},
