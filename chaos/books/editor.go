@@ -171,7 +171,9 @@ func (s *shop) post(ctx context.Context, m *message) error {
 	return s.hold(ok, Routed, "want the deliveries %v: %v", m.parcels, a)
 }
 
+// preview needs no quorum, so a fault may leave it with an older configuration.
 func (s *shop) preview(ctx context.Context, m *message) error {
+	began := time.Now()
 	var preview struct {
 		Matched []struct{ SubscriptionID, ProfileID string }
 	}
@@ -185,7 +187,7 @@ func (s *shop) preview(ctx context.Context, m *message) error {
 	for _, x := range s.winners(m) {
 		want = append(want, x.id+" of "+x.to.id)
 	}
-	return s.hold(sameSet(got, want), Foretold, "the preview of %s has %v, want %v", m.mark, got, want)
+	return s.hold(sameSet(got, want) || s.disturbed(began), Foretold, "the preview of %s has %v, want %v", m.mark, got, want)
 }
 
 func sameSet(a, b []string) bool { return len(lacking(a, b))+len(lacking(b, a)) == 0 }
