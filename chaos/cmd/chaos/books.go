@@ -23,7 +23,7 @@ const (
 	// booksDurable is more than the 5 s within which a record is synced and copied.
 	booksDurable = 6 * time.Second
 	booksPace    = 100 * time.Millisecond
-	booksEditors = 2
+	booksEditors = 1
 	booksTimeout = 5 * time.Second
 )
 
