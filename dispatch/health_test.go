@@ -14,7 +14,7 @@ import (
 func TestHealth_keepsEntriesInUse(t *testing.T) {
 	bubble(t, func(w *world) {
 		w.start()
-		h := newScheduler(w.t.Context(), w.d, &settlers{d: w.d, ctx: w.t.Context()}).health
+		h := &newScheduler(w.t.Context(), w.d, &settlers{d: w.d, ctx: w.t.Context()}).health
 		fail := func(k outbox.LaneKey) {
 			h.answered(&attempt{
 				lane: &lane{key: k}, request: request{deliveries: deliveriesOf(event.Event{Account: k.Account})},

@@ -232,6 +232,7 @@ func TestOutages_loneSignsLimit(t *testing.T) {
 }
 
 func TestOutages_retryAfter(t *testing.T) {
+	t.Parallel()
 	for wait, want := range map[time.Duration]string{maxBriefPause: "", maxBriefPause + 1: "p failing(throttled 503) 0"} {
 		t.Run(wait.String(), func(t *testing.T) {
 			bubble(t, func(w *world) {
@@ -279,6 +280,7 @@ func (r abandoning) Defaults() (model.ProfileDefaults, error) {
 
 // INV outage-counts-sending-time. An event fails every hour, and something happens after the tenth.
 func TestOutages_abandoned(t *testing.T) {
+	t.Parallel()
 	for name, tc := range map[string]struct {
 		days, events int
 		happens      func(w *world, proxyDown *atomic.Bool)

@@ -22,7 +22,7 @@ func agesInAnHour(p *model.Profile) {
 }
 
 // INV dispatch-woken-is-sent: the delivery gets the attempts that fit into another maxAge, and no more.
-func TestDispatcher_jobRestartsAge(t *testing.T) { //nolint:tparallel // bubble does
+func TestDispatcher_jobRestartsAge(t *testing.T) {
 	t.Parallel()
 	recovery := event.DeadFilter{Recover: true, ProfileID: "p"}
 	for name, tc := range map[string]struct {
