@@ -68,7 +68,6 @@ func (s *shop) catchUp(ctx context.Context) error {
 		if m.standing(sub.to) == nil && slices.Contains(s.winners(m), sub) {
 			d := s.route(m, sub.to)
 			maps.DeleteFunc(d.won, func(other *subscription, _ string) bool { return other != sub })
-			d.keepers = only(d.keepers, func(other *subscription) bool { return other == sub || !slices.Contains(s.winners(m), other) })
 			x.must = append(x.must, d)
 		}
 	}

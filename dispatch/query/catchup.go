@@ -152,7 +152,7 @@ func (c *catchUp) give(ctx context.Context, w *walk, rec *event.Record, subs []*
 		e.Event.Counted = !rec.Declared && event.HasCounts(rec.Channel, rec.Name)
 	}
 	if w.level() >= model.LevelFive && !bare(rec) {
-		if t.Outranked, err = c.outranked(ctx, &w.s.o, &rec.Event); len(t.Outranked) > 0 {
+		if t.Outranked, err = c.outranked(ctx, &w.s.o, &rec.Event, t.SubscriptionIDs); len(t.Outranked) > 0 {
 			e.ConfigIndex = max(e.ConfigIndex, c.table.ConfigIndex())
 		}
 	}
@@ -166,12 +166,13 @@ func (c *catchUp) give(ctx context.Context, w *walk, rec *event.Record, subs []*
 // bare reports whether an event was read without its payload.
 func bare(rec *event.Record) bool { return len(rec.Payload) == 0 || string(rec.Payload) == "null" }
 
-// outranked returns the subscriptions of the profile that match an event and lose in their groups.
-func (c *catchUp) outranked(ctx context.Context, o *Options, e *event.Event) (ids []string, _ error) {
+// outranked returns the subscriptions of the profile that match an event, besides those for which a job sends it.
+func (c *catchUp) outranked(ctx context.Context, o *Options, e *event.Event, winners []string) (ids []string, _ error) {
 	filters := index.Filters{Work: o.Processors.Begin(ctx, c.account, expr.ForPeople)}
 	for _, t := range c.table.MatchWith(nil, e, &filters) {
 		if t.ProfileID == c.profile.ID {
-			ids = t.Outranked
+			ids = slices.DeleteFunc(slices.Concat(t.SubscriptionIDs, t.Outranked), func(id string) bool { return slices.Contains(winners, id) })
+			slices.Sort(ids)
 		}
 	}
 	return ids, filters.Work.End()

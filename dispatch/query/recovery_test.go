@@ -491,3 +491,20 @@ func TestRecovery_countDuringErasure(t *testing.T) {
 		}
 	})
 }
+
+// A subscription that wins an event keeps its delivery as one that loses does, also if the job is not for it.
+func TestReplays_otherWinner(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newRecoverer(t, "a")
+		c.groups.Must(0, &outbox.Raise{Level: model.LevelFive})
+		c.job.Filter = event.DeadFilter{Channel: "SMS", SubscriptionID: "s", From: c.since}
+		c.keep("e")
+		c.start("j")
+		c.lead(t, 0, time.Minute)
+		made := c.sent[0].Copies[0].Target
+		if !slices.Equal(made.SubscriptionIDs, []string{"s"}) || !slices.Equal(made.Outranked, []string{"twin"}) {
+			t.Errorf("caught up as %+v", made)
+		}
+	})
+}
