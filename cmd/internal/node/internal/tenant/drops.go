@@ -15,21 +15,40 @@ const (
 	maxDropTime  = 3 * time.Second
 )
 
+// maxDropWait is how long a count waits for this node's replicas before it takes them as they are.
+// It is half of the time that the warning of a single deletion has.
+const maxDropWait = 125 * time.Millisecond
+
 // Drops implements api.Drops with the replicas of this node.
 type Drops struct {
 	Config        Accounts
 	Outboxes      *outbox.Set
 	Subscriptions *index.Index
+	// CatchUp returns when this node has applied what an event group has committed.
+	CatchUp func(ctx context.Context, group int) error
 }
 
 // Drops counts what the deletions among changes would drop.
 func (t Drops) Drops(ctx context.Context, account string, changes []model.ObjectOutcome) (each []int, all bool) {
 	ctx, cancel := context.WithTimeout(ctx, maxDropTime)
 	defer cancel()
+	name := eventName(t.Config, account)
+	t.catchUp(ctx, name)
 	return t.Outboxes.Drops(ctx, outbox.Plan{
-		Account: eventName(t.Config, account), Changes: changes, MaxLooks: maxDropLooks,
+		Account: name, Changes: changes, MaxLooks: maxDropLooks,
 		Alive: func(channel, id string, matchedAt uint64) bool {
 			return t.Subscriptions.AliveAt(account, channel, []string{id}, matchedAt)
 		},
 	})
+}
+
+// catchUp gets the posts and confirmations that other nodes have acknowledged.
+func (t Drops) catchUp(ctx context.Context, account string) {
+	ctx, cancel := context.WithTimeout(ctx, maxDropWait)
+	defer cancel()
+	for group := range t.Outboxes.Of(account) {
+		if t.CatchUp(ctx, group) != nil {
+			return
+		}
+	}
 }
