@@ -80,8 +80,12 @@ func TestHint_term(t *testing.T) {
 		if known, err := s.config(now).SendHintForTest(third, s.config(now).Term(), index+100, term+1); err != nil || known {
 			t.Errorf("a hint of an entry that is not there: %v, %v", known, err)
 		}
-		// What the new leader itself writes may arrive meanwhile.
-		if after, committed := s.config(third).AppliedIndex(), s.config(now).AppliedIndex(); after > committed {
+		// What the new leader itself writes may arrive meanwhile, and it may apply that later than a follower.
+		after := s.config(third).AppliedIndex()
+		if err := s.config(now).Linearize(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if committed := s.config(now).AppliedIndex(); after > committed {
 			t.Errorf("it applied up to %d on the word of a hint, of %d that are committed", after, committed)
 		}
 		s.propose(third, "config", "y")
