@@ -18,7 +18,7 @@ import (
 const examplePlatform = "../../docs/examples/platform"
 
 // Inside the example application, on three nodes: a customer adds an endpoint, it fails, the platform
-// gets the notice, and the customer repairs it and recovers every event with two clicks.
+// gets the notice, and the customer repairs it and recovers every event, also one from before the endpoint.
 func TestBrowser_examplePlatform(t *testing.T) {
 	t.Parallel()
 	if out, err := exec.CommandContext(t.Context(), "../../.ci/interop", "python3").CombinedOutput(); err != nil {
@@ -74,6 +74,9 @@ func TestBrowser_examplePlatform(t *testing.T) {
 			broken.Kill()
 			repaired := p.startCustomer(t, secret)
 			u.Press("a#recover")
+			arrive("Recover 3 events", "4-offer")
+			u.Tick(`[name="older"]`)
+			u.Press(`button[value="count"]`)
 			arrive("Recover 4 events", "4-counts")
 			u.Press("button#start-recovery")
 			arrive("All events are on their way", "5-progress")
