@@ -24,6 +24,7 @@ type client struct {
 	o   *Options
 	rng *rand.Rand
 	key string
+	who string // in the log
 }
 
 // request is a request to the API; an empty node is any.
@@ -106,7 +107,7 @@ func (c *client) try(ctx context.Context, r request) answer {
 		a.status, a.text, a.unsent = 0, []byte(err.Error()), !connected.Load()
 	}
 	if a.answered = time.Now(); c.o.Log != nil {
-		c.o.Log(fmt.Sprintf("%s %s%s %v: %d %s", r.method, r.node, r.path, r.body, a.status, bytes.TrimSpace(a.text)))
+		c.o.Log(fmt.Sprintf("%s: %s %s%s %v: %d %s", c.who, r.method, r.node, r.path, r.body, a.status, bytes.TrimSpace(a.text)))
 	}
 	return a
 }

@@ -54,9 +54,10 @@ type resendee struct {
 
 func newCustomer(o *Options, w *world, i int) *customer {
 	stream := func(n int) *rand.Rand { return rand.New(rand.NewPCG(o.Seed, uint64(3*i+n))) } //nolint:gosec // must be repeatable
+	name := fmt.Sprintf("books-%c", 'a'+i)
 	c := &customer{
-		client: client{o: o, rng: stream(0)}, admin: client{o: o, rng: stream(1), key: o.AdminKey},
-		name: "books-" + string(rune('a'+i)), erases: i > 0, retains: i == 2, leaves: i == 3, //nolint:gosec // a few letters
+		client: client{o: o, rng: stream(0), who: name}, admin: client{o: o, rng: stream(1), key: o.AdminKey, who: name},
+		name: name, erases: i > 0, retains: i == 2, leaves: i == 3,
 		recovers: (o.Seed%2 == 0) == (i%2 == 0),
 	}
 	c.model = newModel(w, c.name)

@@ -47,7 +47,7 @@ func (t *tenant) url(path string) string { return t.o.Webhooks + inboxPath + pat
 
 // open makes the account, with a webhook of its name for notices: its own, or for the platform those of all.
 func (t *tenant) open(ctx context.Context, name string) error {
-	t.name, t.opened = name, time.Now()
+	t.name, t.who, t.opened = name, name, time.Now()
 	scopes := []string{"subscriptions:manage", "events:write", "events:read", "events:erase"}
 	s := object{"subscriptionId": notices, "events": []string{failing, recovered}, "profile": object{
 		"profileId": notices, "webhook": object{"notifyUrl": t.url(name)}, "ordering": "STRICT",

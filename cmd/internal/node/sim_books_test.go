@@ -13,6 +13,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"example.com/belfry/chaos/books"
 	"example.com/belfry/config"
 	"example.com/belfry/fsm/model"
@@ -120,13 +122,9 @@ func checkBooks(t *testing.T, seed uint64, plan booksPlan) {
 	client := s.whole.client()
 	loser := &answerLoser{RoundTripper: client.Transport, s: s}
 	client.Timeout, client.Transport = 5*time.Second, loser
-	var log func(string)
-	if s.log.IsDebug() {
-		log = func(line string) { s.log.Debug(line) }
-	}
 	checker := books.New(books.Options{
 		Seed: seed, Nodes: func() []string { return urls }, Client: client, AdminKey: testKey, Webhooks: "http://" + simWebhookAddr,
-		Pace: 400 * time.Millisecond, Transit: simUserLatency, Durable: time.Second, Limited: plan.limited, Log: log,
+		Pace: 400 * time.Millisecond, Transit: simUserLatency, Durable: time.Second, Limited: plan.limited, Log: trafficLog(t, s.log),
 		Editors: plan.editors, IDWindow: plan.idWindow, NoUnmatched: plan.noUnmatched,
 	})
 	began := time.Now()
@@ -192,6 +190,28 @@ func checkBooks(t *testing.T, seed uint64, plan booksPlan) {
 	if err := checker.CheckArchive(s.whole.archives()...); err != nil {
 		t.Fatal(err)
 	}
+}
+
+// trafficLog returns the checker's log, whose file stays if the test fails. Goroutines take turns
+// differently in each run, so the seed may not bring a finding back.
+func trafficLog(t *testing.T, debug hclog.Logger) func(string) {
+	t.Helper()
+	if debug.IsDebug() {
+		return func(line string) { debug.Debug(line) }
+	}
+	f, err := os.CreateTemp("", "belfry-books-*.log")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if f.Close(); t.Failed() {
+			t.Logf("all requests and answers are in %s", f.Name())
+		} else if err := os.Remove(f.Name()); err != nil {
+			t.Error(err)
+		}
+	})
+	log := hclog.New(&hclog.LoggerOptions{Output: f})
+	return func(line string) { log.Info(line) }
 }
 
 // answerLoser breaks the connection between a node and the leader of the events just after the node has
