@@ -328,6 +328,27 @@ func TestOutages_abandoned(t *testing.T) {
 	}
 }
 
+func TestOutages_abandonedPull(t *testing.T) {
+	bubble(t, func(w *world) {
+		watch(w, nil)
+		var got atomic.Pointer[model.Abandoned]
+		w.opts.Resolver = abandoning{w.opts.Resolver, 1}
+		w.opts.OnAbandoned = func(_ string, p model.Abandoned) { got.Store(&p) }
+		w.startPulling()
+		w.profile("p", func(p *model.Profile) { pulls(p); p.Retry = &model.Retry{MaxAgeSeconds: 90} })
+		for hour := range 25 {
+			if got.Load() != nil {
+				t.Fatalf("it is abandoned after %d hours", hour)
+			}
+			w.accept("p", flatEvent(`{}`))
+			pass(time.Hour)
+		}
+		if p, err := w.opts.Resolver.Profile("acme", "p"); err != nil || got.Load() == nil || !got.Load().Is(&p) {
+			t.Errorf("%+v is abandoned, want %+v: %v", got.Load(), p, err)
+		}
+	})
+}
+
 func TestIncident_outlived(t *testing.T) {
 	t.Parallel()
 	o := incident{Incident: event.Incident{At: time.Now()}}
