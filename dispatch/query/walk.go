@@ -216,10 +216,10 @@ func (w *walk) selected(ctx context.Context, rec *event.Record) (m match, _ erro
 		switch deleted, err := targetDeleted(&w.s.o, rec, d); {
 		case err != nil:
 			return m, err
-		case deleted, rec.Erased, !d.Held && (!f.Walks() || !hasPayloadOf(rec, d)):
-			if err := w.skipDelivery(rec, d, &m.skipped); err != nil {
-				return m, err
-			}
+		case deleted:
+			w.skipDeleted(rec, d, &m.skipped)
+		case rec.Erased, !d.Held && (!f.Walks() || !hasPayloadOf(rec, d)):
+			w.skip(rec, &m.skipped)
 		default:
 			m.deliveryIDs = append(m.deliveryIDs, d.DeliveryID)
 			// A backup has dead letters that were replayed after it was made, and a gap may hide a replay too.

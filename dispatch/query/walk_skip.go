@@ -79,10 +79,10 @@ func (w *walk) skipDelivery(rec *event.Record, d *event.Delivery, to *event.Skip
 	switch deleted, err := targetDeleted(&w.s.o, rec, d); {
 	case err != nil:
 		return err
-	case !deleted:
+	case deleted:
+		w.skipDeleted(rec, d, to)
+	default:
 		w.skip(rec, to)
-	case !w.ofPredecessor(rec, d):
-		to.Deleted++
 	}
 	return nil
 }
@@ -98,10 +98,11 @@ func targetDeleted(o *Options, rec *event.Record, d *event.Delivery) (bool, erro
 	return err != nil, unless(unless(err, model.CodeConflict), model.CodeNotFound)
 }
 
-// ofPredecessor reports whether the job is for one profile, and a delivery for an earlier one with its id.
-func (w *walk) ofPredecessor(rec *event.Record, d *event.Delivery) bool {
-	p, err := w.s.o.currentProfile(w.job.Account, w.job.Filter.ProfileID)
-	return err == nil && namesake(&p, rec, d)
+// skipDeleted counts such a delivery, unless the job is for one profile, and it for an earlier one with that id.
+func (w *walk) skipDeleted(rec *event.Record, d *event.Delivery, to *event.Skipped) {
+	if p, err := w.s.o.currentProfile(w.job.Account, w.job.Filter.ProfileID); err != nil || !namesake(&p, rec, d) {
+		to.Deleted++
+	}
 }
 
 // madeUpFor reports whether the event of a dead letter that is gone has reached its profile by a
