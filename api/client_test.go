@@ -329,6 +329,9 @@ func clientNode(t *testing.T, c *client.Client, m tried) {
 	if f, ok := errors.AsType[*model.Error](err); !ok || len(f.Fields) != 1 || f.Fields[0].Field != "/1/event" {
 		t.Errorf("a wrong event: %v", err)
 	}
+	if r := answerOf[event.Record](t, m, "EventAt")(c.EventAt(ctx, e.EventID, time.Now())); r.ID != e.EventID {
+		t.Errorf("EventAt: %+v", r)
+	}
 	if _, err := c.Event(ctx, "none"); model.CodeOf(err) != model.CodeNotFound {
 		t.Errorf("an event that is not there: %v", err)
 	}

@@ -3,6 +3,7 @@ package api
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"errors"
 	"mime"
 	"net/http"
@@ -420,14 +421,32 @@ func checkOverride(r *request, urls URLPolicy, e *event.Event) (*event.Error, er
 	return nil, nil
 }
 
+// DatedEvents tells events with the same id apart. An Events may implement it; otherwise an id has one event.
+type DatedEvents interface {
+	// EventAt is Events.Event for the event that was accepted at a time; zero: any.
+	EventAt(ctx context.Context, account string, at event.Ref) (event.Record, error)
+}
+
+func eventAt(ctx context.Context, events Events, account string, at event.Ref) (event.Record, error) {
+	if dated, ok := events.(DatedEvents); ok {
+		return dated.EventAt(ctx, account, at)
+	}
+	return events.Event(ctx, account, at.EventID)
+}
+
 // getEvent shows an event with its deliveries and their attempts.
 func (h *eventHandler) getEvent(r *request) error {
 	id := r.param("eventId")
 	if msg := event.CheckID(id); msg != "" {
 		return model.Invalid("eventId", "%s", msg)
 	}
+	var v model.Violations
+	at := event.Ref{EventID: id, AcceptedAt: r.timeFilter("acceptedAt", &v)}
+	if err := v.Err(); err != nil {
+		return err
+	}
 	account := r.caller.account
-	rec, err := h.events.Event(r.ctx(), account, id)
+	rec, err := eventAt(r.ctx(), h.events, account, at)
 	if _, explained := errors.AsType[*event.NotInHistoryError](err); explained {
 		return err
 	} else if err != nil {

@@ -394,6 +394,7 @@ func TestGetEvent(t *testing.T) {
 		t.Errorf("an event without deliveries: %s", bare)
 	}
 
+	scenario{method: "GET", url: url + "?acceptedAt=noon", key: keyFull, status: 400, has: []string{"acceptedAt", "RFC 3339"}}.on(t, h)
 	none := scenario{method: "GET", url: eventsPath + "/none", key: keyFull, status: 404, has: []string{"there is no such event, or it is no longer kept"}}.on(t, h)
 	h.addKey(t, "reader-of-the-other-account", model.Key{Account: accOther, Scopes: []model.Scope{model.ScopeEventsRead}})
 	other := h.must(t, "GET", url, "reader-of-the-other-account", "", 404)

@@ -44,6 +44,7 @@ type (
 	eventSummary struct {
 		bareEvent
 		AcceptedAt time.Time         `json:"acceptedAt,omitzero"`
+		IDReused   bool              `json:"idReused,omitempty"`
 		Deliveries []deliverySummary `json:"deliveries"`
 	}
 	deliverySummary struct {
@@ -149,7 +150,7 @@ func eventCells(e *event.Event) []string {
 }
 
 func summaryWire(rec event.Record) eventSummary {
-	out := eventSummary{bareEvent: bareEvent{Event: rec.Event}, AcceptedAt: rec.AcceptedAt, Deliveries: make([]deliverySummary, 0, len(rec.Deliveries))}
+	out := eventSummary{bareEvent: bareEvent{Event: rec.Event}, AcceptedAt: rec.AcceptedAt, IDReused: rec.IDReused, Deliveries: make([]deliverySummary, 0, len(rec.Deliveries))}
 	for _, d := range rec.Deliveries {
 		sum := deliverySummary{
 			DeliveryID: d.DeliveryID, ProfileID: d.ProfileID, SubscriptionIDs: d.SubscriptionIDs, URL: d.URL, Status: d.Status, Attempts: len(d.Attempts),

@@ -163,7 +163,11 @@ func (h *evaluateHandler) withPayloads(r *request, account string, listed []even
 	whole, errs := make([]event.Record, len(listed)), make([]error, len(listed))
 	var all sync.WaitGroup // a node that hangs is waited for once
 	for i := range listed {
-		all.Go(func() { whole[i], errs[i] = h.events.Event(r.ctx(), account, listed[i].ID) })
+		at := event.Ref{EventID: listed[i].ID}
+		if listed[i].IDReused {
+			at.AcceptedAt = listed[i].AcceptedAt
+		}
+		all.Go(func() { whole[i], errs[i] = eventAt(r.ctx(), h.events, account, at) })
 	}
 	all.Wait()
 	for _, err := range errs {

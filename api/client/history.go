@@ -30,6 +30,8 @@ type EventSummary struct {
 	AcceptedAt time.Time `json:"acceptedAt,omitzero"`
 	// Deliveries summarizes the event's deliveries, one for each destination.
 	Deliveries []DeliverySummary `json:"deliveries"`
+	// IDReused reports whether other events have had its id. Read such an event with [Client.EventAt].
+	IDReused bool `json:"idReused,omitempty"`
 }
 
 // DeliverySummary is the state of one delivery, without the details of its attempts.
@@ -73,7 +75,19 @@ func (c *Client) SearchEvents(ctx context.Context, f event.Filter, p Part) (Even
 //
 // It calls GET /events/1/events/{eventId} and requires the scope events:read.
 func (c *Client) Event(ctx context.Context, id string) (event.Record, error) {
-	return get[event.Record](ctx, c, path(eventsPath, id), nil)
+	return c.EventAt(ctx, id, time.Time{})
+}
+
+// EventAt is [Client.Event] for an id that was used more than once. It returns the event that a
+// list shows with this time of acceptance, or any of them if the time is zero.
+//
+// It calls GET /events/1/events/{eventId} and requires the scope events:read.
+func (c *Client) EventAt(ctx context.Context, id string, acceptedAt time.Time) (event.Record, error) {
+	q := url.Values{}
+	if !acceptedAt.IsZero() {
+		q.Set("acceptedAt", acceptedAt.UTC().Format(time.RFC3339Nano))
+	}
+	return get[event.Record](ctx, c, path(eventsPath, id), q)
 }
 
 // SentBody returns the request body of one attempt, byte for byte as it was signed.

@@ -325,6 +325,10 @@ func methods() map[string]method {
 			r, err := c.Event(ctx, "e/1")
 			return r.ID + r.Unreachable[0], err
 		}, "GET /events/1/events/e%2F1", "", `{"eventId":"e/1","unreachableNodes":["n3"]}`, "e/1n3"},
+		"EventAt": {func(ctx context.Context, c *Client) (any, error) {
+			r, err := c.EventAt(ctx, "e", time.Unix(0, 5))
+			return r.IDReused, err
+		}, "GET /events/1/events/e?acceptedAt=1970-01-01T00%3A00%3A00.000000005Z", "", `{"idReused":true}`, true},
 		"ForAccount": {func(ctx context.Context, c *Client) (any, error) {
 			r, err := c.ForAccount("a&b").Publish(ctx, Event{EventID: "e", Channel: "SMS", Event: "DELIVERY"}, Event{EventID: "f", AccountID: "c"})
 			return len(r), err

@@ -47,7 +47,8 @@ type record struct {
 	coverage
 
 	EventID, Channel string
-	Erased           bool
+	AcceptedAt       string
+	Erased, IDReused bool
 	Payload          payload
 	Deliveries       []delivery
 }

@@ -216,5 +216,5 @@ func (s *shop) reuseIDs(ctx context.Context) error {
 			return err
 		}
 	}
-	return inTurn(ctx, s.browse, s.recoverEvents, s.addSubscription, s.catchUp)
+	return inTurn(ctx, s.browse, s.resend, s.recoverEvents, s.addSubscription, s.catchUp)
 }

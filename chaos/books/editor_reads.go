@@ -3,6 +3,7 @@ package books
 import (
 	"context"
 	"fmt"
+	"net/url"
 	"slices"
 	"time"
 )
@@ -189,15 +190,22 @@ func (s *shop) browse(ctx context.Context) error {
 	return s.search(pick(s.rng, s.messages...))(ctx)
 }
 
-// search returns the step that must find an event by its mark.
+// search returns the step that must find an event by its mark, and read it if its id is reused.
 func (s *shop) search(m *message) func(context.Context) error {
 	return func(ctx context.Context) error {
 		l, err := s.list(ctx, eventsPath, "&search="+m.mark)
 		if err != nil || l.Incomplete && s.disturbed(s.opened) {
 			return err
 		}
-		found := slices.ContainsFunc(l.Events, func(r record) bool { return r.EventID == m.id })
-		return s.hold(found, Found, "a search for %s does not find its event %s", m.mark, m.id)
+		found := only(l.Events, func(r record) bool { return r.EventID == m.id })
+		if err := s.hold(len(found) > 0, Found, "a search for %s does not find its event %s", m.mark, m.id); err != nil || !found[0].IDReused {
+			return err
+		}
+		var read struct{ Payload marked }
+		if err := s.do(ctx, get(eventsPath+"/"+m.id+"?acceptedAt="+url.QueryEscape(found[0].AcceptedAt)), &read); err != nil {
+			return err
+		}
+		return s.hold(read.Payload.Mark == m.mark, Whole, "the event that a search for %s finds has the payload of %q", m.mark, read.Payload.Mark)
 	}
 }
 

@@ -9,6 +9,8 @@ type Record struct {
 	// every node. Of an event without deliveries, or after the clocks have gone back, it is ReceivedAt.
 	AcceptedAt time.Time  `json:"acceptedAt,omitzero"`
 	Deliveries []Delivery `json:"deliveries"`
+	// IDReused: other events have had its id, so only AcceptedAt tells it from them.
+	IDReused bool `json:"idReused,omitempty"`
 	// Unmatched is set for an event without deliveries.
 	Unmatched *Unmatched `json:"unmatched,omitempty"`
 	// Unreachable names the nodes that did not answer. Coverage says whether that matters.

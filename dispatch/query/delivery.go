@@ -38,6 +38,9 @@ func (q *inquiry) findDelivery(ctx context.Context, account, deliveryID, eventID
 	if err == nil && eventID != "" {
 		rec, err = q.event(ctx, account, eventID)
 	}
+	if d := deliveryOf(&rec, deliveryID); d != nil && !hasPayloadOf(&rec, d) {
+		rec, err = q.eventOf(ctx, &rec, deliveryID)
+	}
 	switch d := deliveryOf(&rec, deliveryID); {
 	case err != nil || d != nil:
 		return rec, d, err
@@ -86,9 +89,9 @@ func timeInID(deliveryID string) (time.Time, bool) {
 // events under one payload, and only the times in their ids tell them apart.
 func hasPayloadOf(rec *event.Record, d *event.Delivery) bool {
 	made, ok := timeInID(d.DeliveryID)
-	return !ok || !slices.ContainsFunc(rec.Deliveries, func(other event.Delivery) bool {
+	return !ok || made.Sub(rec.ReceivedAt).Abs() <= reuseAfter || !slices.ContainsFunc(rec.Deliveries, func(other event.Delivery) bool {
 		at, ok := timeInID(other.DeliveryID)
-		return ok && at.Sub(rec.ReceivedAt).Abs() < made.Sub(rec.ReceivedAt).Abs()-time.Second
+		return ok && at.Sub(rec.ReceivedAt).Abs() < made.Sub(rec.ReceivedAt).Abs()-reuseAfter
 	})
 }
 

@@ -19,9 +19,20 @@ type lookupQuery struct {
 // attempts from the logs of all members. CodeNotFound, with an *event.NotInHistoryError
 // as its cause: nobody that answered knows the event.
 func (s *Service) Event(ctx context.Context, account, eventID string) (event.Record, error) {
+	return s.EventAt(ctx, account, event.Ref{EventID: eventID})
+}
+
+// EventAt is Event for the event that was accepted at a time. Without a time, a reused id shows one
+// of its events with the deliveries of all.
+func (s *Service) EventAt(ctx context.Context, account string, at event.Ref) (event.Record, error) {
 	q := s.inquiry()
 	q.catchUp(ctx, account)
-	rec, err := q.event(ctx, account, eventID)
+	rec, err := q.event(ctx, account, at.EventID)
+	rec.IDReused = slices.ContainsFunc(rec.Deliveries, func(d event.Delivery) bool { return !hasPayloadOf(&rec, &d) })
+	if err == nil && !at.AcceptedAt.IsZero() && mayMix(&rec, at) {
+		rec, err = q.eventAt(ctx, &rec, at)
+		rec = q.shown(rec)
+	}
 	if err != nil {
 		return event.Record{}, err
 	}

@@ -123,9 +123,9 @@ type suspect struct {
 
 // losses reads the dead letters of each account once.
 type losses struct {
-	outbox *outbox.Set
-	now    time.Time
-	held   map[string]map[string]int // by account and destination
+	o    *Options
+	now  time.Time
+	held map[string]map[string]int // by account and destination
 }
 
 // has reports false if the deliveries that a webhook has lost lately are known to be recovered.
@@ -134,15 +134,17 @@ func (l losses) has(w stats.Webhook) bool {
 		return true
 	}
 	if l.held[w.Account] == nil {
-		l.held[w.Account] = l.outbox.DeadByDestination(w.Account)
+		l.held[w.Account] = l.o.Outbox.DeadByDestination(w.Account)
 	}
-	return l.held[w.Account][profileLane(w.Account, w.ProfileID).Destination] > 0 || l.outbox.DeadCut(w.Account, l.now.Add(-event.HealthWindow))
+	p := event.ProfileStats{ProfileID: w.ProfileID, DeadLetters: l.held[w.Account][profileLane(w.Account, w.ProfileID).Destination]}
+	err := l.o.disinherit(w.Account, &p)
+	return err != nil || p.DeadLetters > 0 || l.o.Outbox.DeadCut(w.Account, l.now.Add(-event.HealthWindow))
 }
 
 // suspects returns them worst first.
 func (s *Service) suspects(account string) []*suspect {
 	latest, found := s.o.Stats.Latest(account), map[stats.Webhook]*suspect{}
-	dead := losses{s.o.Outbox, s.o.Now(), map[string]map[string]int{}}
+	dead := losses{&s.o, s.o.Now(), map[string]map[string]int{}}
 	decided := outboxDecides(s.o.Outbox)
 	for k, l := range latest {
 		if lost := l.Dead > 0 && dead.has(k); lost || !decided && l.Failing() {

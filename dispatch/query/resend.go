@@ -85,7 +85,7 @@ func (s *Service) resendCopy(ctx context.Context, rec *event.Record, d *event.De
 	if level < model.LevelTwo {
 		return false, outbox.ErrLevelTwo()
 	}
-	e := s.resentEvent(rec)
+	e := s.o.resentEvent(rec)
 	if err := s.addCopy(&e, rec, d); err != nil {
 		return false, err
 	}
@@ -106,10 +106,10 @@ func (s *Service) resendCopy(ctx context.Context, rec *event.Record, d *event.De
 	return done, err
 }
 
-func (s *Service) resentEvent(rec *event.Record) outbox.ResentEvent {
+func (o *Options) resentEvent(rec *event.Record) outbox.ResentEvent {
 	e := rec.Event
 	e.ConfigIndex = 0 // each of its deliveries has its own on record
-	return outbox.ResentEvent{Event: e, AcceptedAt: rec.AcceptedAt, ConfigIndex: s.o.Index.ConfigIndex()}
+	return outbox.ResentEvent{Event: e, AcceptedAt: rec.AcceptedAt, ConfigIndex: o.Index.ConfigIndex()}
 }
 
 // addCopy adds a delivery of the history to its event. CodeConflict: it cannot be resent.

@@ -57,7 +57,26 @@ func (q *inquiry) eventAt(ctx context.Context, all *event.Record, at event.Ref) 
 	ask(ctx, q, methodOccurrence, x, func(other event.Record) { mergeRecord(&rec, other) })
 	rec.AcceptedAt = at.AcceptedAt
 	rec.Deliveries = slices.DeleteFunc(slices.Clone(all.Deliveries), func(d event.Delivery) bool { return deliveryOf(&rec, d.DeliveryID) == nil })
+	rec.IDReused = !rec.ReceivedAt.Equal(all.ReceivedAt) || len(rec.Deliveries) < len(all.Deliveries)
 	err = q.s.o.hide(&rec)
+	return rec, err
+}
+
+// eventOf returns the event of a delivery in the record of a reused id, or that record if no node knows it.
+func (q *inquiry) eventOf(ctx context.Context, all *event.Record, deliveryID string) (event.Record, error) {
+	made, _ := timeInID(deliveryID)
+	span := locateSpans[len(locateSpans)-1]
+	refs, err := q.uses(ctx, scanQuery{Account: all.Account, Filter: event.Filter{EventID: all.ID, From: made.Add(-span), To: made.Add(span)}, Limit: walkPage})
+	if refs = slices.DeleteFunc(refs, func(r event.Ref) bool { return r.EventID != all.ID }); len(refs) == 0 || err != nil {
+		return *all, err
+	}
+	nearest := slices.MinFunc(refs, func(a, b event.Ref) int {
+		return cmp.Compare(a.AcceptedAt.Sub(made).Abs(), b.AcceptedAt.Sub(made).Abs())
+	})
+	rec, err := q.eventAt(ctx, all, nearest)
+	if deliveryOf(&rec, deliveryID) == nil {
+		return *all, err
+	}
 	return rec, err
 }
 

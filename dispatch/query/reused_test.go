@@ -11,6 +11,7 @@ import (
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/dispatch/stats"
 	"example.com/belfry/fsm/model"
 )
 
@@ -146,6 +147,37 @@ func TestService_Search_reusedID(t *testing.T) {
 	}
 }
 
+func TestService_EventAt(t *testing.T) {
+	t.Parallel()
+	l := newLister(t)
+	l.dead(l.numbered(1, "x", "SMS"), "p")
+	l.delivered(0, l.numbered(2, "x", "SMS"), "p")
+	l.delivered(1, l.numbered(3, "x", "SMS"), "p")
+	l.delivered(0, l.numbered(4, "y", "SMS"), "p")
+	page, err := l.Search(t.Context(), "a", event.Filter{}, event.Ref{}, 10)
+	if err != nil || len(page.Records) != 4 {
+		t.Fatal(page, err)
+	}
+	for _, listed := range page.Records {
+		payload, reused := `{"to":"person-`+listed.User+`"}`, listed.ID == "x"
+		rec, err := l.EventAt(t.Context(), "a", refOf(&listed))
+		if err != nil || string(rec.Payload) != payload || len(rec.Deliveries) != 1 || rec.IDReused != reused || listed.IDReused != reused {
+			t.Errorf("%+v is read as %+v: %v", listed, rec, err)
+		}
+		if rec, err = l.Event(t.Context(), "a", listed.ID); err != nil || rec.IDReused != reused {
+			t.Errorf("the id %s alone shows %+v: %v", listed.ID, rec, err)
+		}
+		if rec, _, err = l.inquiry().findDelivery(t.Context(), "a", listed.Deliveries[0].DeliveryID, ""); err != nil || string(rec.Payload) != payload {
+			t.Errorf("a resend of %s has %s: %v", payload, rec.Payload, err)
+		}
+	}
+	for _, id := range []string{"x", "y", "z"} {
+		if _, err := l.EventAt(t.Context(), "a", event.Ref{EventID: id, AcceptedAt: l.since}); model.CodeOf(err) != model.CodeNotFound {
+			t.Errorf("%s at another time: %v", id, err)
+		}
+	}
+}
+
 // INV query-not-inherited.
 func TestService_recreatedProfile(t *testing.T) {
 	t.Parallel()
@@ -176,6 +208,9 @@ func TestService_recreatedProfile(t *testing.T) {
 		page, err := l.DeadLetters(t.Context(), "a", event.DeadFilter{ProfileID: "p"}, time.Time{}, 10)
 		if err != nil || len(page.DeadLetters) != tc.dead {
 			t.Errorf("created at %d: %d dead letters, want %d: %v", tc.created, len(page.DeadLetters), tc.dead, err)
+		}
+		if lost := (losses{&l.o, time.Now(), map[string]map[string]int{}}).has(stats.Webhook{Account: "a", ProfileID: "p"}); lost != (tc.dead > 0) {
+			t.Errorf("created at %d: health finds dead letters: %t", tc.created, lost)
 		}
 		figures := event.ProfileStats{ProfileID: "p", DeadLetters: 3}
 		if err := l.o.disinherit("a", &figures); err != nil || figures.DeadLetters != tc.dead {

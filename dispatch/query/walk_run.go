@@ -316,7 +316,7 @@ func (r *runner) waitsFor(ctx context.Context, why string) {
 
 // add puts deliveries of an event into a step, each as it is now.
 func (r *runner) add(x *step, rec *event.Record, ds []event.Delivery) error {
-	e := r.s.resentEvent(rec)
+	e := r.s.o.resentEvent(rec)
 	for i := range ds {
 		d := &ds[i]
 		held, ok, err := r.s.o.Outbox.Delivery(rec.Account, d.DeliveryID)
@@ -324,9 +324,7 @@ func (r *runner) add(x *step, rec *event.Record, ds []event.Delivery) error {
 		case err != nil:
 			return err
 		case ok && r.s.o.Deliveries.Orphaned(&held) != "": // since its page was read
-			if err := r.skipDelivery(rec, d, &x.Step.Skipped); err != nil {
-				return err
-			}
+			r.skipDeleted(rec, d, &x.Step.Skipped)
 			continue
 		case sentSince(d, r.job.CreatedAt): // for example in the request of another
 		case ok && held.Status == event.StatusDead:

@@ -74,6 +74,9 @@ func (r *remote) showEvent(out io.Writer, e *event.Record, blocked map[string]ev
 			_ = about.row(name, value) // flush has the error
 		}
 	}
+	if e.IDReused {
+		add("ID reused", "the payload is that of one event, and the deliveries are those of all; \"belfry search\" lists each")
+	}
 	add("Type", strings.TrimSpace(e.Channel+" "+e.Name+" "+e.Format))
 	add("Accepted", r.showTime(cmp.Or(e.AcceptedAt, e.ReceivedAt)))
 	add("Occurred", r.showTime(e.OccurredAt))

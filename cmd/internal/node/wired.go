@@ -33,6 +33,7 @@ type (
 	}
 	wiredEvents interface {
 		api.Events
+		api.DatedEvents
 		api.RepeatFinder
 	}
 	wiredResender interface {

@@ -93,7 +93,7 @@ func phasesOf(a *event.Attempt) []phase {
 
 func showAttempt(v *web.Visit) (*web.Answer, error) {
 	id, delivery := v.Param("id"), v.Param("delivery")
-	rec, err := v.API.Event(v.Ctx(), id)
+	rec, err := eventWith(v, id, delivery)
 	if err != nil {
 		return nil, err
 	}
@@ -108,7 +108,7 @@ func showAttempt(v *web.Visit) (*web.Answer, error) {
 	if i+1 < len(d.Attempts) {
 		view.Next = attemptAddress(id, d, i+1)
 	}
-	return v.Show(view).Titled("Attempt %d", d.Attempts[i].Attempt).Under("Events", web.At("/events")).Under(id, web.At("/events/{}", id)), nil
+	return v.Show(view).Titled("Attempt %d", d.Attempts[i].Attempt).Under("Events", web.At("/events")).Under(id, eventAddress(id, rec.IDReused, rec.AcceptedAt)), nil
 }
 
 func (view *attemptView) addRequest(v *web.Visit, e *event.Event, d *event.Delivery, a *event.Attempt) {

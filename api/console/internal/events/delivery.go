@@ -27,7 +27,7 @@ type DeliveryView struct {
 // selects the last. The attempts link to the visit's page, with the query parameters event, delivery and
 // attempt.
 func DeliveryOf(v *web.Visit, eventID, deliveryID, position string) (*DeliveryView, error) {
-	rec, err := v.API.Event(v.Ctx(), eventID)
+	rec, err := eventWith(v, eventID, deliveryID)
 	if err != nil {
 		return nil, err
 	}

@@ -25,8 +25,10 @@ type eventView struct {
 	Why string
 	// Suppressed reports whether the event was published with a request not to deliver it.
 	Suppressed bool
-	Incidents  health.IncidentList
-	History    History
+	// Mixed reports whether the deliveries are those of several events with this id.
+	Mixed     bool
+	Incidents health.IncidentList
+	History   History
 }
 
 // fanOut is one delivery of an event.
@@ -51,11 +53,12 @@ type attemptRow struct {
 
 func showEvent(v *web.Visit) (*web.Answer, error) {
 	id := v.Param("id")
-	rec, err := v.API.Event(v.Ctx(), id)
+	rec, err := addressedEvent(v)
 	if err != nil {
 		return nil, err
 	}
 	view := eventView{Record: rec, At: acceptedAt(&rec.Event, rec.AcceptedAt), Why: matchAddress(&rec.Event), Suppressed: rec.Suppressed()}
+	view.Mixed = rec.IDReused && v.Query(paramAccepted) == ""
 	view.History = HistoryOf(rec.Coverage, rec.Unreachable)
 	slowest := int64(1)
 	counts := map[event.Status]int{}

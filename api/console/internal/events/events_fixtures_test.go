@@ -66,6 +66,24 @@ var sampleMatch = client.MatchReport{
 	More: true,
 }
 
+const secondUse = "/events/twice?acceptedAt=2026-11-26T12%3A00%3A00.000000005Z"
+
+// usedTwice has two events with one id, and lists the second.
+func usedTwice(f *fakeapi.API) {
+	listed := fakeapi.SummaryOf("twice", "second person")
+	listed.IDReused, listed.AcceptedAt = true, fakeapi.Now.Add(5)
+	f.Set("GET /events/1/events", client.EventList{Events: []client.EventSummary{listed}})
+	f.Set("GET /events/1/events/twice", func(r *http.Request) any {
+		rec := fakeapi.SampleRecord("twice", "first person")
+		if r.URL.Query().Get("acceptedAt") == listed.AcceptedAt.Format(time.RFC3339Nano) {
+			rec = fakeapi.SampleRecord("twice", "second person")
+			rec.AcceptedAt = listed.AcceptedAt
+		}
+		rec.IDReused = true
+		return rec
+	})
+}
+
 func eventFixtures() []consoletest.Fixture {
 	return slices.Concat(searchFixtures(), oneEventFixtures(), coverageFixtures(), deadFixtures(), replayFixtures(), testEventFixtures())
 }
@@ -132,6 +150,10 @@ func oneEventFixtures() []consoletest.Fixture {
 		{Screen: "/events/{id}", Path: "/events/order-1", Kind: "one", API: record("shop"), Want: []string{
 			"1 dead, 1 retrying, 1 pending, 1 delivered", "Attempt 2", "34 s later", "Next attempt", `name="deliveryId" value="d-3"`, "connection refused", "blf-poll", "n3",
 		}},
+		{Screen: "/events/{id}", Path: "/events/twice", Kind: "id-reused", API: usedTwice, Want: []string{"first person", "the deliveries of all", "/events?q=twice"}},
+		{Screen: "/events/{id}", Path: secondUse, Kind: "second-use", API: usedTwice, Want: []string{"second person", "several events", `name="back"`}, Not: []string{"first person", "deliveries of all"}},
+		{Screen: "/events", Path: "/events", Kind: "id-reused", API: usedTwice, Want: []string{secondUse}},
+		{Screen: attempt, Path: "/events/twice/deliveries/d-1/1", Kind: "second-use", API: usedTwice, Want: []string{"second person", secondUse}, Not: []string{"first person"}},
 		{Screen: "/events/{id}", Path: "/events/lonely", Kind: "empty", API: bare, Want: []string{"No subscription matched", "/match?applicationId=shop"}, Not: []string{"blf-poll"}},
 		{Screen: "/events/{id}", Path: "/events/order-1", Kind: "unicode", API: record(fakeapi.TextUnicode)},
 		{Screen: "/events/{id}", Path: "/events/order-1", Kind: "rtl", API: record(fakeapi.TextRTL)},

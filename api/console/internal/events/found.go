@@ -58,7 +58,7 @@ func SearchResults(v *web.Visit, found *client.SearchResults) []SearchResult {
 		row := EventRowOf(f.Event)
 		out = append(out, resultIn(v, f.AccountID, SearchResult{
 			Kind: "Event", Label: web.ChannelName(row.Channel) + " " + row.Name + " · " + cmp.Or(countWords(v, row.Counts), row.Without()),
-			Detail: row.ID, Href: web.At("/events/{}", row.ID), At: row.At,
+			Detail: row.ID, Href: row.Href(), At: row.At,
 		}))
 	}
 	return out

@@ -22,6 +22,11 @@ func (q Queries) Event(ctx context.Context, account, eventID string) (event.Reco
 	return q.Service.Event(ctx, q.name(account), eventID)
 }
 
+// EventAt implements api.DatedEvents.
+func (q Queries) EventAt(ctx context.Context, account string, at event.Ref) (event.Record, error) {
+	return q.Service.EventAt(ctx, q.name(account), at)
+}
+
 // Search implements api.Archive.
 func (q Queries) Search(ctx context.Context, account string, f event.Filter, after event.Ref, limit int) (event.Page, error) {
 	return q.Service.Search(ctx, q.name(account), f, after, limit)
