@@ -253,10 +253,12 @@ func (c *catchUp) hiddenBy(g event.Gap) bool {
 // INV query-no-record-no-proof: in a gap, a catch-up sends no event that is known to have been sent, and
 // says of the others that they may be repeated.
 func (c *catchUp) wasGiven(ctx context.Context, o *Options, s *subscriber, rec *event.Record) bool {
-	if rec.Unmatched != nil || c.knows(rec) || !since(s.steady, rec) {
+	// A wrong yes loses the event, so the clocks must agree: in the outbox a resent delivery has a later index.
+	after := func(m model.Moment) bool { return since(m, rec) && rec.ReceivedAt.After(m.At) }
+	if rec.Unmatched != nil || c.knows(rec) || !after(s.steady) {
 		return false
 	}
-	if since(s.taking, rec) {
+	if after(s.taking) {
 		return true
 	}
 	_, made, remembered := o.Outbox.RememberedBefore(model.MaxEventGroups, c.account, rec.ID, time.Time{})

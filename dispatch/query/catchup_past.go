@@ -35,18 +35,20 @@ func matchedAt(rec *event.Record) (index uint64) {
 	return index
 }
 
-// since reports whether an event was matched after a change that is not zero. Its config index overrules
-// a clock that was ahead.
+// since reports whether an event was matched after a change that is not zero. The clocks decide only
+// if a config index is unknown.
 func since(c model.Moment, rec *event.Record) bool {
-	index := matchedAt(rec)
-	return !c.At.IsZero() && rec.ReceivedAt.After(c.At) && (index == 0 || index >= c.Index)
+	if index := matchedAt(rec); index != 0 && c.Index != 0 {
+		return index >= c.Index
+	}
+	return !c.At.IsZero() && rec.ReceivedAt.After(c.At)
 }
 
 // skipped reports whether a person may have had the profile disabled when an event was matched.
 func (c *catchUp) skipped(rec *event.Record) bool {
 	x := c.profile.Skipped()
 	switch {
-	case rec.ReceivedAt.Before(x.From.At) && matchedAt(rec) < x.From.Index:
+	case !x.From.At.IsZero() && !since(x.From, rec):
 		return false
 	case c.profile.Intake() == model.IntakeSkip:
 		return true

@@ -110,6 +110,48 @@ func TestRecovery_groups(t *testing.T) {
 	}
 }
 
+// The configuration is older than the event, but its clock was ahead.
+func TestRecovery_configDatedAhead(t *testing.T) {
+	t.Parallel()
+	c, x := withPast(t, []edit{otherDeleted, subEdited, wasDisabled, func(x *past) { x.sub.UpdatedIndex = x.after.Index }})
+	for id, index := range map[string]uint64{"missed": x.before.Index, "went elsewhere": x.after.Index} {
+		c.keep(id, x.delivery, func(r *event.Record) { r.Deliveries[0].ConfigIndex = index })
+	}
+	if n := c.count(); n.Count != 1 {
+		t.Errorf("counted %+v, want one event", n)
+	}
+}
+
+// The winner is one of two deleted subscriptions, and only one of these has delivered.
+func TestRecovery_winnerUnknown(t *testing.T) {
+	t.Parallel()
+	c, x := withPast(t, []edit{otherDeleted})
+	c.keep("e", x.delivery, func(r *event.Record) {
+		r.Deliveries = append(r.Deliveries, event.Delivery{DeliveryID: "d", ProfileID: "r", SubscriptionIDs: []string{"third"}, Status: event.StatusDropped})
+	})
+	if n := c.count(); n.Count != 1 {
+		t.Errorf("counted %+v, want the event", n)
+	}
+}
+
+// INV query-resend-same-profile, where the clocks say the opposite of the config indexes.
+func TestResend_namesakeByIndex(t *testing.T) {
+	t.Parallel()
+	const matched = 5
+	for want, made := range map[model.Code]model.Meta{
+		"":                 {CreatedIndex: matched, CreatedAt: time.Now().Add(time.Minute)},
+		model.CodeConflict: {CreatedIndex: matched + 1},
+	} {
+		c, _ := withPast(t, []edit{func(x *past) { x.sub.Meta = made }})
+		c.keep("e", func(r *event.Record) {
+			r.Deliveries = []event.Delivery{{DeliveryID: "d", ProfileID: "p", SubscriptionIDs: []string{"s"}, Status: event.StatusDelivered, ConfigIndex: matched}}
+		})
+		if _, err := c.Resend(t.Context(), "a", "d", "e"); model.CodeOf(err) != want {
+			t.Errorf("for a subscription of index %d: %v, want the code %q", made.CreatedIndex, err, want)
+		}
+	}
+}
+
 // An endpoint that has missed nothing lacks neither the erased events of others, nor expired unmatched ones.
 func TestRecovery_nothingMissed(t *testing.T) {
 	t.Parallel()

@@ -70,9 +70,9 @@ func (q *inquiry) records(ctx context.Context, account string, ids []string) (ma
 	})
 }
 
-// shown returns a record without what nodes only tell each other, unless it is for a job.
+// shown returns a record without what nodes only tell each other, unless the inquiry is internal.
 func (q *inquiry) shown(rec event.Record) event.Record {
-	if q.ofJob {
+	if q.internal {
 		return rec
 	}
 	if rec.Outlived = false; rec.Unmatched != nil {

@@ -16,10 +16,10 @@ import (
 // inquiry is one question to the history, which may take several rounds of peer calls. It waits
 // for no node twice, and says at the end what its answer may lack.
 type inquiry struct {
-	s      *Service
-	silent []string // in order
-	behind bool     // this node's outbox may lack events
-	ofJob  bool     // its records keep what nodes only tell each other, since no client sees them
+	s        *Service
+	silent   []string // in order
+	behind   bool     // this node's outbox may lack events
+	internal bool     // its records keep what nodes only tell each other, since no client sees them
 	// matchesFor is the profile of a catch-up or recovery, which leaves out an event that only repeats
 	// another with its id.
 	matchesFor string

@@ -23,7 +23,9 @@ const (
 // Resend sends a waiting delivery now, and a delivered or dead one again. It returns when
 // that is on the disks of a quorum. eventID may be empty; it saves a search.
 func (s *Service) Resend(ctx context.Context, account, deliveryID, eventID string) (event.Resent, error) {
-	for q, look := s.inquiry(), 1; ; look++ {
+	q := s.inquiry()
+	q.internal = true
+	for look := 1; ; look++ {
 		erasures := s.o.Outbox.ErasuresOf(account)
 		rec, d, err := q.findDelivery(ctx, account, deliveryID, eventID)
 		if err != nil {

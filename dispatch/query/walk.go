@@ -273,7 +273,7 @@ func (w *walk) page(ctx context.Context, after event.Ref) (page event.Page, err 
 
 func (w *walk) inquiry() *inquiry {
 	q := w.s.inquiry()
-	if q.ofJob = true; w.catchUp != nil {
+	if q.internal = true; w.catchUp != nil {
 		q.matchesFor = w.catchUp.profile.ID
 	}
 	return q
