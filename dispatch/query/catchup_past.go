@@ -97,6 +97,7 @@ func (c *catchUp) wentElsewhere(o *Options, s *subscriber, rec *event.Record) bo
 		switch rival, changed := c.rivalry(o, s, rec, d); {
 		case rival && arrives:
 			return true
+		case caughtUp(d.DeliveryID): // a job made it later, so s has not lost to it
 		case rival, changed:
 			sent, failed = sent || arrives, failed || !arrives
 		}

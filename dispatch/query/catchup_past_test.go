@@ -134,6 +134,27 @@ func TestRecovery_winnerUnknown(t *testing.T) {
 	}
 }
 
+// A job has sent the event for a subscription that is deleted now. That says nothing of its first routing.
+func TestRecovery_afterOthersJob(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		original, want int
+		ofJob          event.Status
+	}{
+		"it was unmatched":        {0, 1, event.StatusDelivered},
+		"the winner delivered it": {1, 0, event.StatusDropped},
+	} {
+		c, x := withPast(t, []edit{otherDeleted})
+		c.keep("e", x.delivery, func(r *event.Record) {
+			later := event.Delivery{DeliveryID: catchUpID(&r.Event, &model.Profile{}, 0), ProfileID: "r", SubscriptionIDs: []string{"third"}, Status: tc.ofJob}
+			r.Deliveries = append(r.Deliveries[:tc.original], later)
+		})
+		if n := c.count(); n.Count != tc.want {
+			t.Errorf("%s: counted %+v, want %d", name, n, tc.want)
+		}
+	}
+}
+
 // INV query-resend-same-profile, where the clocks say the opposite of the config indexes.
 func TestResend_namesakeByIndex(t *testing.T) {
 	t.Parallel()
