@@ -34,6 +34,7 @@ type (
 	deadLettersOut struct {
 		DeadLetters []deadLetterOut[bareEvent] `json:"deadLetters"`
 		NextCursor  string                     `json:"nextCursor,omitempty"`
+		event.Coverage
 	}
 	// deadLetterOut is a dead letter; E is event.Event, or bareEvent in a list.
 	deadLetterOut[E event.Event | bareEvent] struct {
@@ -97,7 +98,7 @@ func (h *deadLetterHandler) listDeadLetters(r *request) error {
 	if err != nil {
 		return err
 	}
-	out := deadLettersOut{DeadLetters: make([]deadLetterOut[bareEvent], 0, len(page.DeadLetters))}
+	out := deadLettersOut{DeadLetters: make([]deadLetterOut[bareEvent], 0, len(page.DeadLetters)), Coverage: page.Coverage}
 	for _, d := range page.DeadLetters {
 		out.DeadLetters = append(out.DeadLetters, deadLetterWire(d, bareEvent{Event: d.Event}))
 	}
@@ -122,7 +123,7 @@ func exportOfDead(form exportForm, before time.Time, look func(context.Context, 
 					d.Failure.Outcome, number(d.Failure.StatusCode), d.Failure.Error,
 				}, eventCells(&d.Event))}})
 			}
-			before = page.Next
+			before, out.gaps = page.Next, page.Gaps
 			if out.more = !before.IsZero(); out.more {
 				out.cursor = writeCursor(cursorDead, before, "")
 			}

@@ -49,6 +49,8 @@ type DeadLetterList struct {
 	// NextCursor is the Part.Cursor for the next page, or empty on the last page. A page may be
 	// short although more follow.
 	NextCursor string `json:"nextCursor"`
+	// Coverage is incomplete if the node may lack the newest dead letters.
+	event.Coverage
 }
 
 // DeadLetters returns a page of the dead letters that match f, newest first.

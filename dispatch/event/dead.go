@@ -80,6 +80,8 @@ type DeadPage struct {
 	// Next is the DeadAt after which the list goes on (only older ones follow);
 	// zero: it ends here. A page may be short and the list go on all the same.
 	Next time.Time
+	// Coverage is incomplete if the node could not catch up with the others.
+	Coverage
 }
 
 // ReplayState is the state of a ReplayJob.

@@ -10,8 +10,9 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// DeadLetters lists from this node's replica.
-func (s *Service) DeadLetters(_ context.Context, account string, f event.DeadFilter, before time.Time, limit int) (event.DeadPage, error) {
+// DeadLetters lists from this node's replica, which catches up first.
+func (s *Service) DeadLetters(ctx context.Context, account string, f event.DeadFilter, before time.Time, limit int) (event.DeadPage, error) {
+	current := replicasCurrent(ctx, &s.o, account, catchUpTime)
 	profile, err := s.o.currentProfile(account, f.ProfileID)
 	if err != nil {
 		return event.DeadPage{}, err
@@ -26,13 +27,19 @@ func (s *Service) DeadLetters(_ context.Context, account string, f event.DeadFil
 			return event.DeadPage{}, unshown
 		}
 	}
-	page.DeadLetters = shown
+	if page.DeadLetters = shown; !current {
+		page.Add(event.Gap{Reason: event.GapUnreachable, To: s.o.Now().UTC()})
+	}
 	return page, err
 }
 
-// DeadLetter reads from this node's replica.
-func (s *Service) DeadLetter(_ context.Context, account, deliveryID string) (event.DeadLetter, error) {
+// DeadLetter reads from this node's replica, which catches up if it has none.
+func (s *Service) DeadLetter(ctx context.Context, account, deliveryID string) (event.DeadLetter, error) {
 	d, _, err := s.o.Outbox.DeadLetter(account, deliveryID)
+	_, isID := timeInID(deliveryID) // a search asks with any text
+	if model.CodeOf(err) == model.CodeNotFound && isID && replicasCurrent(ctx, &s.o, account, catchUpTime) {
+		d, _, err = s.o.Outbox.DeadLetter(account, deliveryID)
+	}
 	if err == nil {
 		err = s.judge(&d)
 	}

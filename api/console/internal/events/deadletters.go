@@ -33,6 +33,7 @@ type deadLettersView struct {
 	Within         []web.Option
 	Letters        []deadRow
 	Pager          web.Pager
+	History        History
 	More, Filtered bool
 	// Bulk is the URL of the form that replays all matching dead letters.
 	Bulk string
@@ -70,6 +71,7 @@ func listDeadLetters(v *web.Visit) (*web.Answer, error) {
 	for _, d := range list.DeadLetters {
 		view.Letters = append(view.Letters, deadRowOf(d))
 	}
+	view.History = HistoryOf(list.Coverage, nil)
 	view.Pager, view.Bulk, view.Export = v.CursorPager(list.NextCursor), bulkAddress(filter), web.ExportLinks("dead-letters", f, deadNames)
 	return v.Show(&view), nil
 }

@@ -181,6 +181,9 @@ func deadFixtures() []consoletest.Fixture {
 		{Screen: "/dead-letters", Path: "/dead-letters?profileId=orders&channel=SMS", Kind: "one", API: list(7, "orders"), Want: []string{
 			"d-6", "Retries exhausted", "/new-replay?filter.channel=SMS&filter.profileId=orders", "/dead-letters/d-0/replay",
 		}},
+		{Screen: "/dead-letters", Path: "/dead-letters", Kind: "behind", Want: []string{"Results may be incomplete"}, API: func(f *fakeapi.API) {
+			f.Set("GET /events/1/dead-letters", client.DeadLetterList{Coverage: event.Coverage{Incomplete: true, Gaps: []event.Gap{{Reason: event.GapUnreachable, To: fakeapi.Now}}}})
+		}},
 		{Screen: "/dead-letters", Path: "/dead-letters", Kind: "many", API: list(10_000, "orders"), Want: []string{"cursor=50"}},
 		{Screen: "/dead-letters", Path: "/dead-letters", Kind: "unicode", API: list(2, fakeapi.TextUnicode)},
 		{Screen: "/dead-letters", Path: "/dead-letters", Kind: "rtl", API: list(2, fakeapi.TextRTL)},

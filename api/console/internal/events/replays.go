@@ -212,7 +212,7 @@ func countDead(v *web.Visit, filter event.DeadFilter) string {
 	switch {
 	case err != nil:
 		return ""
-	case list.NextCursor != "":
+	case list.NextCursor != "", list.Incomplete:
 		return "At least " + format.Plural(len(list.DeadLetters), "matching dead letter", "matching dead letters") + "."
 	case len(list.DeadLetters) == 0:
 		return "No matching dead letters."
