@@ -248,6 +248,7 @@ func (m *Memory) sync(ctx context.Context) {
 	_ = o.History.Sync() // its own next sync reports the error
 	if o.Unmatched != nil {
 		m.settleOwn(o)
+		m.settleUnfound(o)
 		_ = o.Unmatched.Sync() // likewise
 	}
 }

@@ -133,6 +133,18 @@ func (t *tallies) own(node string, starting bool) (counts []count) {
 	return counts
 }
 
+// unfound returns the counts of ended processes that a check could not find while nodes were away.
+func (t *tallies) unfound() (counts []count) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, s := range t.of {
+		if s.ended && s.lack != nil {
+			counts = append(counts, s.lack.missing...)
+		}
+	}
+	return counts
+}
+
 // settleOwn notes as lost what this node's log lacks of its previous processes, unless a check has settled
 // that. It asks nobody, so another node may have a copy.
 //
@@ -142,6 +154,14 @@ func (m *Memory) settleOwn(o *Options) {
 		if _, found, _ := o.Unmatched.Lookup(c.Account, c.Last); !found { // unreadable is as good as lost
 			o.Unmatched.AddLosses(attemptlog.Loss{Account: c.Account, Gap: c.gap(event.GapLost)})
 		}
+	}
+}
+
+// settleUnfound notes these as lost, although a node that is away may have a copy. Their own node does
+// not know them if it has come back through a snapshot, and after a flush this one's restart forgets them.
+func (m *Memory) settleUnfound(o *Options) {
+	for _, c := range m.tallies.unfound() {
+		o.Unmatched.AddLosses(attemptlog.Loss{Account: c.Account, Gap: c.gap(event.GapLost)})
 	}
 }
 

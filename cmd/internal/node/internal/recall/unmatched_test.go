@@ -71,6 +71,23 @@ func TestMemory_ownUnmatchedBeforeAFlush(t *testing.T) {
 	})
 }
 
+// No check can settle the previous process of n2, and this node may be the last that knows its counts.
+func TestMemory_unfoundUnmatchedBeforeAFlush(t *testing.T) {
+	watch(t, 0, func(r *replica) {
+		r.partial = true
+		r.tally("n2", 1, true)
+		r.tally("n2", 1, false)
+		r.wantGaps([]string{"n2", "n3"}, 1)
+		r.flush()
+		r.want(0, 0)
+		r.restart("n2")
+		r.wantGaps([]string{"n2", "n3"}, 1)
+		r.want(0, 0)
+		r.flush()
+		r.want(0, 1)
+	})
+}
+
 func TestMemory_unmatchedOfANodeThatWasOnlyAway(t *testing.T) {
 	watch(t, 0, func(r *replica) {
 		r.tally("n2", 1, false)
