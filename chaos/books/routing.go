@@ -177,6 +177,21 @@ func (d *parcel) wanted() bool {
 
 func (d *parcel) waits() bool { return !isEnd(d.status) && d.wanted() }
 
+// arrives reports whether it is delivered, or waits and cannot die.
+func (d *parcel) arrives() bool {
+	return d.status == delivered || d.waits() && !d.to.brittle && !d.to.ages
+}
+
+// rerouted reports whether one of its subscriptions was deleted or edited after its event.
+func (d *parcel) rerouted() bool {
+	for s := range d.won {
+		if s.deleted || s.edited.After(d.of.accepted) {
+			return true
+		}
+	}
+	return false
+}
+
 // doomed reports whether it is about to be dropped.
 func (d *parcel) doomed() bool { return !isEnd(d.status) && !d.wanted() }
 
@@ -192,10 +207,13 @@ func (m *message) standing(to *endpoint) *parcel {
 
 // servedElsewhere reports whether each group that has a new delivery has given its event to another
 // endpoint. That is open if the subscription that got it has since been deleted, moved or regrouped,
-// unless the one that lost to it is still as it was.
+// unless the one that lost to it is still as it was and no other can have won. It is also open if that
+// delivery may die before the job looks.
 func (r *routing) servedElsewhere(fresh *parcel) (surely, maybe bool) {
 	sure, possible, lost := map[string]bool{}, map[string]bool{}, map[*subscription]bool{}
+	winnerKnown := true
 	for _, d := range fresh.of.parcels {
+		winnerKnown = winnerKnown && (!d.original || d.arrives() || !d.rerouted())
 		if d.to == fresh.to || d.status != delivered && !d.waits() {
 			continue
 		}
@@ -204,13 +222,13 @@ func (r *routing) servedElsewhere(fresh *parcel) (surely, maybe bool) {
 		}
 		for s, then := range d.won {
 			possible[then], possible[r.groupOf(s)] = true, true
-			sure[then] = sure[then] || !s.deleted && s.to == d.to && r.groupOf(s) == then
+			sure[then] = sure[then] || d.arrives() && !s.deleted && s.to == d.to && r.groupOf(s) == then
 		}
 	}
 	surely, maybe = true, true
 	for s, group := range fresh.won {
 		steady := latest(s.edited, s.to.switched, r.rerouted).Before(fresh.of.accepted)
-		surely = surely && group != "" && (sure[group] || steady && lost[s])
+		surely = surely && group != "" && (sure[group] || steady && lost[s] && winnerKnown)
 		maybe = maybe && (group != "" && possible[group] || lost[s])
 	}
 	return surely, maybe

@@ -57,6 +57,7 @@ func TestRouting_servedElsewhere(t *testing.T) {
 	for name, c := range map[string]struct {
 		status, group   string // of the rival's delivery; ours
 		deleted, edited bool   // the rival; ours
+		ages, another   bool
 		surely, maybe   bool
 	}{
 		"delivered":     {status: delivered, group: "g", edited: true, surely: true, maybe: true},
@@ -64,13 +65,18 @@ func TestRouting_servedElsewhere(t *testing.T) {
 		"dead":          {status: dead, group: "g", edited: true},
 		"another group": {status: delivered, group: "h", edited: true},
 		"rival deleted": {status: delivered, group: "g", deleted: true, surely: true, maybe: true},
+		"about to die":  {status: pending, group: "g", edited: true, ages: true, maybe: true},
+		"one of two":    {status: delivered, group: "g", deleted: true, another: true, maybe: true},
 		"both changed":  {status: delivered, group: "g", deleted: true, edited: true, maybe: true},
 	} {
-		m, rival := helpMessage(), &subscription{conditions: conditions{group: "g"}, to: &endpoint{}}
+		m, rival := helpMessage(), &subscription{conditions: conditions{group: "g"}, to: &endpoint{ages: c.ages}}
 		ours := &subscription{conditions: conditions{group: c.group}, to: &endpoint{}}
 		r := routing{subscriptions: []*subscription{rival, ours}}
 		d := r.route(m, rival.to)
 		m.parcels, d.status, d.original, rival.deleted = []*parcel{d}, c.status, true, c.deleted
+		if c.another {
+			m.parcels = append(m.parcels, &parcel{of: m, to: &endpoint{}, won: map[*subscription]string{{deleted: true}: "h"}, original: true, status: dropped})
+		}
 		if r.subscriptions = []*subscription{ours}; c.edited {
 			ours.edited = m.accepted.Add(time.Second)
 		}
