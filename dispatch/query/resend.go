@@ -196,11 +196,17 @@ func (s *Service) wake(ctx context.Context, account string, t *outbox.Target) {
 	_, _ = s.o.Outbox.Hasten(ctx, s.o.Now, outbox.Hasten{Lane: laneOf(account, t), IDs: []string{t.DeliveryID}, Urge: outbox.UrgeWake})
 }
 
+// retryWait is how long Retry waits for this node's replicas, which is enough for an election.
+const retryWait = 5 * time.Second
+
 // Retry has the next request to a profile's webhook sent now. If that succeeds, all
 // that waits follows. It returns how many deliveries wait.
 func (s *Service) Retry(ctx context.Context, account, profileID string) (pending int, err error) {
 	if _, err := s.orderOf(account, profileID); err != nil {
 		return 0, err
+	}
+	if !replicasCurrent(ctx, &s.o, account, retryWait) { // or it would seem that nothing waits
+		return 0, model.Errorf(model.CodeUnavailable, "the pending deliveries cannot be read at the moment: try again")
 	}
 	return s.o.Outbox.Hasten(ctx, s.o.Now, outbox.Hasten{Lane: profileLane(account, profileID), Select: outbox.SelectNext, Urge: outbox.UrgeProbe})
 }
@@ -217,6 +223,7 @@ func (s *Service) release(ctx context.Context, account, profileID string) {
 		_, _ = s.servePassed(ctx, q) // the next delivery ends the incident in any case
 		gather(ctx, s, methodPassed, q, func(struct{}) {})
 	})
+	replicasCurrent(ctx, &s.o, account, catchUpTime)
 	_, _ = s.o.Outbox.Hasten(ctx, s.o.Now, outbox.Hasten{Lane: profileLane(account, profileID), Select: outbox.SelectAll, Urge: outbox.UrgeWake})
 }
 

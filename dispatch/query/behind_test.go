@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
 
@@ -26,5 +27,23 @@ func TestService_DeadLetters_replicaBehind(t *testing.T) {
 	l.o.CatchUp = func(context.Context, int) error { return errors.New("no leader") }
 	if page, err := l.DeadLetters(t.Context(), "a", event.DeadFilter{}, time.Time{}, 10); err != nil || len(page.DeadLetters) != 2 || !page.Incomplete {
 		t.Errorf("without a leader: %+v, %v", page, err)
+	}
+}
+
+func TestService_Retry_replicaBehind(t *testing.T) {
+	t.Parallel()
+	l := newLister(t)
+	l.o.Profile = func(_, id string) (model.Profile, error) { return model.Profile{ID: id}, nil }
+	l.o.CatchUp = func(context.Context, int) error { return errors.New("no leader") }
+	if _, err := l.Retry(t.Context(), "a", "p"); model.CodeOf(err) != model.CodeUnavailable {
+		t.Errorf("without a leader: %v", err)
+	}
+	l.o.CatchUp = func(context.Context, int) error {
+		to := outbox.Target{DeliveryID: "d", ProfileID: "p", Partition: profileLane("a", "p").Partition}
+		l.groups.Must(0, &outbox.Accept{At: time.Now(), Events: []outbox.AcceptedEvent{{Event: *l.numbered(1, "x", "SMS"), Targets: []outbox.Target{to}}}})
+		return nil
+	}
+	if pending, err := l.Retry(t.Context(), "a", "p"); err != nil || pending != 1 {
+		t.Errorf("%d deliveries wait: %v", pending, err)
 	}
 }
