@@ -197,6 +197,9 @@ func (s *shop) finishJob(ctx context.Context, x *errand) (j job, repeated bool, 
 	}
 	pause(ctx, retryPause)
 	err := s.await(ctx, Served, func() (amiss string, _ error) {
+		if err := s.poll(ctx); err != nil { // a job may wait for an ordered endpoint, whose events would expire
+			return "", err
+		}
 		var list struct{ Replays []job }
 		err := s.do(ctx, get(replaysPath), &list)
 		for _, listed := range list.Replays {
