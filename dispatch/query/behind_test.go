@@ -16,7 +16,7 @@ func TestService_DeadLetters_replicaBehind(t *testing.T) {
 	t.Parallel()
 	l := newLister(t)
 	e := l.numbered(1, "x", "SMS")
-	l.o.CatchUp = func(context.Context, int) error { l.dead(e, "p"); return nil }
+	l.o.CatchUp = func(context.Context, int) error { l.dead(e); return nil }
 	if page, err := l.DeadLetters(t.Context(), "a", event.DeadFilter{}, time.Time{}, 10); err != nil || len(page.DeadLetters) != 1 || page.Incomplete {
 		t.Errorf("the list: %+v, %v", page, err)
 	}

@@ -84,7 +84,8 @@ func (l *lister) delivered(node int, e *event.Event, profile string) {
 }
 
 // dead makes a dead letter of a catch-up, of which the history knows nothing.
-func (l *lister) dead(e *event.Event, profile string) (deliveryID string) {
+func (l *lister) dead(e *event.Event) (deliveryID string) {
+	const profile = "p"
 	id := catchUpID(e, &model.Profile{ID: profile}, int(e.ConfigIndex))
 	l.groups.Must(0, &outbox.Resend{At: time.Now(), Account: "a", CatchUp: time.Hour, Events: []outbox.ResentEvent{{
 		Event: *e, AcceptedAt: e.ReceivedAt, ConfigIndex: e.ConfigIndex, Copies: []outbox.Copy{{Target: outbox.Target{DeliveryID: id, ProfileID: profile}}},
@@ -122,7 +123,7 @@ func (l *lister) want(f event.Filter, want string) {
 func TestService_Search_reusedID(t *testing.T) {
 	t.Parallel()
 	l := newLister(t)
-	letter := l.dead(l.numbered(1, "x", "SMS"), "p")
+	letter := l.dead(l.numbered(1, "x", "SMS"))
 	l.nodes[0].unmatched.Keep(l.numbered(2, "x", "SMS"))
 	l.delivered(1, l.numbered(3, "x", "SMS"), "p")
 	l.delivered(1, l.numbered(4, "x", "RCS"), "q")
@@ -150,7 +151,7 @@ func TestService_Search_reusedID(t *testing.T) {
 func TestService_EventAt(t *testing.T) {
 	t.Parallel()
 	l := newLister(t)
-	l.dead(l.numbered(1, "x", "SMS"), "p")
+	l.dead(l.numbered(1, "x", "SMS"))
 	l.delivered(0, l.numbered(2, "x", "SMS"), "p")
 	l.delivered(1, l.numbered(3, "x", "SMS"), "p")
 	l.delivered(0, l.numbered(4, "y", "SMS"), "p")
@@ -185,7 +186,7 @@ func TestService_recreatedProfile(t *testing.T) {
 	l.delivered(0, l.numbered(1, "e1", "SMS"), "p")
 	var letters []string
 	for n := 2; n <= 5; n++ {
-		letters = append(letters, l.dead(l.numbered(n, fmt.Sprint("e", n), "SMS"), "p"))
+		letters = append(letters, l.dead(l.numbered(n, fmt.Sprint("e", n), "SMS")))
 	}
 	l.groups.Must(0, &outbox.Revive{At: time.Now(), Account: "a", IDs: letters[1:2]})
 	recovered := l.numbered(1, "e1", "SMS")

@@ -199,7 +199,7 @@ func trafficLog(t *testing.T, debug hclog.Logger) func(string) {
 	if debug.IsDebug() {
 		return func(line string) { debug.Debug(line) }
 	}
-	f, err := os.CreateTemp("", "belfry-books-*.log")
+	f, err := os.CreateTemp("", "belfry-books-*.log") //nolint:usetesting // it outlives a failed test
 	if err != nil {
 		t.Fatal(err)
 	}
