@@ -378,7 +378,7 @@ func (d *Dispatcher) addPending(rec *event.Record, o *outbox.Delivery) {
 	if view == nil {
 		rec.Deliveries = append(rec.Deliveries, event.Delivery{
 			DeliveryID: o.ID, ProfileID: o.Target.ProfileID, SubscriptionIDs: o.Target.SubscriptionIDs, Outranked: o.Target.Outranked,
-			URL: d.currentURL(o), Attempts: []event.Attempt{},
+			Groups: o.Target.Groups, URL: d.currentURL(o), Attempts: []event.Attempt{},
 		})
 		view = &rec.Deliveries[len(rec.Deliveries)-1]
 	}

@@ -24,7 +24,7 @@ func (w *world) acceptAs(subscription string, matchedAt uint64, n int, outranked
 		e := flatEvent(strconv.Quote(subscription))
 		e.Account, e.ID, e.OrderingKey = "acme", fmt.Sprintf("e%04d", w.next), "k"
 		c.Events = append(c.Events, outbox.AcceptedEvent{Event: e, Request: w.next, Targets: []outbox.Target{
-			{DeliveryID: fmt.Sprintf("d%04d", w.next), Partition: w.partition, ProfileID: "p", SubscriptionIDs: []string{subscription}, Outranked: outranked},
+			{DeliveryID: fmt.Sprintf("d%04d", w.next), Partition: w.partition, ProfileID: "p", SubscriptionIDs: []string{subscription}, Outranked: outranked, Groups: []string{"g"}},
 		}})
 	}
 	if _, _, err := w.group.Propose(w.t.Context(), outbox.Encode(c)); err != nil {
@@ -265,7 +265,7 @@ func TestDispatcher_deletedWinner(t *testing.T) {
 		pass(time.Minute)
 		w.wantEnd("e0001", event.StatusDelivered, "")
 		rec, _ := w.d.Lookup("acme", "e0001")
-		if d := rec.Deliveries[0]; fmt.Sprint(d.SubscriptionIDs, d.Outranked) != "[shop] [rest]" {
+		if d := rec.Deliveries[0]; fmt.Sprint(d.SubscriptionIDs, d.Outranked, d.Groups) != "[shop] [rest] [g]" {
 			w.t.Errorf("the history has %+v", d)
 		}
 	})

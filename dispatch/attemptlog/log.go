@@ -120,6 +120,7 @@ type Entry struct {
 	ProfileID       string
 	SubscriptionIDs []string
 	Outranked       []string // see outbox.Target
+	Groups          []string // likewise
 	URL             string   // stored without user info
 	// Attempt is nil when the delivery ended without one.
 	Attempt *event.Attempt

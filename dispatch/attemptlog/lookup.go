@@ -89,7 +89,8 @@ func addEntry(rec *event.Record, s *stored) {
 		}
 		d.EndedAt = e.NextAt
 	}
-	d.ProfileID, d.SubscriptionIDs, d.Outranked, d.Status = e.ProfileID, e.SubscriptionIDs, e.Outranked, e.Status
+	d.ProfileID, d.Status = e.ProfileID, e.Status
+	d.SubscriptionIDs, d.Outranked, d.Groups = e.SubscriptionIDs, e.Outranked, e.Groups
 	d.URL = cmp.Or(e.URL, d.URL) // an end without an attempt names none
 	d.Reason = e.Reason
 	d.NextAttemptAt = nil

@@ -30,7 +30,7 @@ func appendEntry(b []byte, e *Entry, headers []byte) []byte {
 		b = codec.AppendString(b, s)
 	}
 	b = codec.AppendTime(b, e.NextAt)
-	b = codec.AppendLists(b, e.SubscriptionIDs, e.Outranked)
+	b = codec.AppendLists(b, e.SubscriptionIDs, e.Outranked, e.Groups)
 	b = codec.AppendBool(b, e.Attempt != nil)
 	if a := e.Attempt; a != nil {
 		b = codec.AppendCount(b, a.Attempt)
@@ -68,7 +68,7 @@ func readEntry(r *codec.Reader) (e Entry, headers []byte) {
 	}
 	e.Status = event.Status(status)
 	e.NextAt = r.Time()
-	e.SubscriptionIDs, e.Outranked = r.Lists(maxField)
+	e.SubscriptionIDs, e.Outranked, e.Groups = r.Lists(maxField)
 	if r.Bool() {
 		a := &event.Attempt{Attempt: r.Int(maxCount), At: r.Time()}
 		a.DurationMs = int64(r.Int(maxCount))

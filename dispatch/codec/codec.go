@@ -169,26 +169,45 @@ func (r *Reader) Time() time.Time {
 	return time.Unix(sec, int64(nsec)).UTC()
 }
 
-// AppendLists appends two lists of strings that are not empty as one, with an empty string between
-// them. Without a second list, that is the form of the first alone.
-func AppendLists(b []byte, first, second []string) []byte {
-	if len(second) > 0 {
-		first = slices.Concat(first, []string{""}, second)
+// AppendLists appends three lists of strings as one, with an empty string between them. Only the third may
+// hold empty strings. Empty lists at the end take no room, so the first alone has the form of a plain list.
+func AppendLists(b []byte, first, second, third []string) []byte {
+	between := []string{""}
+	parts := [][]string{first, between, second, between, third}
+	for len(parts) > 1 && len(parts[len(parts)-1]) == 0 {
+		parts = parts[:len(parts)-2]
 	}
-	b = AppendCount(b, len(first))
-	for _, s := range first {
-		b = AppendString(b, s)
+	n := 0
+	for _, part := range parts {
+		n += len(part)
+	}
+	b = AppendCount(b, n)
+	for _, part := range parts {
+		for _, s := range part {
+			b = AppendString(b, s)
+		}
 	}
 	return b
 }
 
 // Lists is the inverse of AppendLists, for strings of at most limit bytes.
-func (r *Reader) Lists(limit int) (first, second []string) {
+func (r *Reader) Lists(limit int) (first, second, third []string) {
 	for n := r.Count(); n > 0 && !r.Failed(); n-- {
 		first = append(first, r.String(limit))
 	}
-	if i := slices.Index(first, ""); i >= 0 && i < len(first)-1 {
-		return first[:i:i], first[i+1:]
+	first, second = cutList(first)
+	second, third = cutList(second)
+	return first, second, third
+}
+
+// cutList splits a list at its first empty string, unless that is its end.
+func cutList(list []string) (before, after []string) {
+	switch i := slices.Index(list, ""); i {
+	case -1, len(list) - 1:
+		return list, nil
+	case 0:
+		return nil, list[1:]
+	default:
+		return list[:i:i], list[i+1:]
 	}
-	return first, nil
 }

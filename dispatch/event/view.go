@@ -50,6 +50,8 @@ type Delivery struct {
 	EndedAt time.Time `json:"endedAt,omitzero"`
 	// ConfigIndex is that of the Event for which it was made. It is in no response of the API.
 	ConfigIndex uint64 `json:"configIndex,omitempty"`
+	// Groups are those that its subscriptions won; "" is the default group. It is in no response of the API.
+	Groups []string `json:"groups,omitempty"`
 	// Held: this node's outbox has it, with HeldAttempts attempts, and Status is the outbox's.
 	Held         bool `json:"-"`
 	HeldAttempts int  `json:"-"`

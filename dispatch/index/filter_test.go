@@ -24,10 +24,10 @@ func TestFilters(t *testing.T) {
 	e, before := smsDelivery(), x.Snapshot()
 	e.Payload = []byte(`{"n":1}`)
 	c.commit(x, c.put(sub("true", "p", withFilter(`payload.n == 3`))), c.put(sub("missing", "q")))
-	compare(t, x.Snapshot(), e, []Target{{"p", []string{"fails"}, nil}, {"q", []string{"missing"}, nil}})
+	compare(t, x.Snapshot(), e, []Target{{"p", []string{"fails"}, nil, nil}, {"q", []string{"missing"}, nil, nil}})
 
 	var f Filters
-	if got := fmt.Sprint(before.MatchWith(nil, e, &f)); got != "[{p [fails true] []}]" || len(f.Failed) != 1 || f.Failed["fails"] == nil {
+	if got := fmt.Sprint(before.MatchWith(nil, e, &f)); got != "[{p [fails true] [] []}]" || len(f.Failed) != 1 || f.Failed["fails"] == nil {
 		t.Errorf("matched %s, failed %v", got, f.Failed)
 	}
 	for i, want := range []int{0, 0, 1, 1, 1} {
@@ -77,7 +77,7 @@ func TestFiltered_outranked(t *testing.T) {
 	e.Resource = "Shop"
 	for profile, want := range map[string][]string{"p": {"passes"}, "q": nil} {
 		x, _ := restored(winner, sub("passes", profile, grouped, withFilter("true")), sub("fails", profile, grouped, withFilter("false")))
-		compare(t, x.Snapshot(), e, []Target{{"p", []string{"winner"}, want}})
+		compare(t, x.Snapshot(), e, []Target{{"p", []string{"winner"}, want, []string{"g"}}})
 		if got := x.Snapshot().Filtered(e); got != (want != nil) {
 			t.Errorf("losers of %s: filtered is %t", profile, got)
 		}

@@ -253,5 +253,3 @@ func count[K cmp.Ordered](list []counted[K], key K, n int32) []counted[K] {
 	}
 	return list
 }
-
-func sortRecords(rs []record) { slices.SortFunc(rs, compareRecords) }

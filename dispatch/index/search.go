@@ -81,23 +81,23 @@ func (t *Table) match(dst []Target, q *search) []Target {
 	if len(refs) == 0 {
 		return dst
 	}
-	found, rivals := make([]record, 0, 8), make([]candidate, 0, 4)
+	found, rivals := make([]hit, 0, 8), make([]candidate, 0, 4)
 	for _, ref := range refs {
 		switch c := (candidate{filtered: s.records.at(ref)}); {
 		case !c.matches(e, word, short), t.off > 0 && c.id() != q.only && t.skips(account, c.record):
 		case len(refs) > 1 && (c.group != "" || s.best):
 			rivals = append(rivals, c)
 		case (q.only == "" || q.only == c.id()) && q.passes(c.filtered):
-			found = append(found, c.record)
+			found = append(found, hit{c.record, c.group})
 		}
 	}
 	if found = q.winners(found, rivals); len(found) == 0 || q.filters.asking && len(rivals) == 0 {
 		return dst
 	}
 	if len(found) > 1 {
-		sortRecords(found)
+		slices.SortFunc(found, compareHits)
 	}
-	all := targets(dst, found)
+	all := targets(dst, found, s.best)
 	if len(rivals) > 1 && q.only == "" && q.lost == nil {
 		q.addOutranked(all[len(dst):], rivals)
 	}
@@ -131,7 +131,7 @@ func (t *Table) skips(account string, r record) bool {
 }
 
 // winners appends the winner of each group.
-func (q *search) winners(found []record, rivals []candidate) []record {
+func (q *search) winners(found []hit, rivals []candidate) []hit {
 	if len(rivals) > 1 {
 		slices.SortFunc(rivals, compareCandidates)
 		rivals = slices.Compact(rivals)
@@ -147,7 +147,7 @@ func (q *search) winners(found []record, rivals []candidate) []record {
 }
 
 // winner appends the winner of a sorted group, if it has one.
-func (q *search) winner(found []record, group []candidate) []record {
+func (q *search) winner(found []hit, group []candidate) []hit {
 	if q.only != "" {
 		group = group[:slices.IndexFunc(group, func(c candidate) bool { return c.id() == q.only })+1]
 	}
@@ -161,7 +161,7 @@ func (q *search) winner(found []record, group []candidate) []record {
 				q.lost[loser.id()] = Loss{c.id(), c.score().Why(loser.score())}
 			}
 		}
-		return append(found, c.record)
+		return append(found, hit{c.record, c.group})
 	}
 	return found
 }

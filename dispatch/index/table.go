@@ -2,6 +2,7 @@ package index
 
 import (
 	"math"
+	"slices"
 	"strings"
 
 	"example.com/belfry/dispatch/event"
@@ -17,6 +18,8 @@ type Target struct {
 	// Outranked are the other subscriptions of the profile that matched, and lost in their groups. They
 	// are in alphabetical order. Preview leaves them out.
 	Outranked []string
+	// Groups are those that SubscriptionIDs have won, in their order; "" is the default group.
+	Groups []string
 }
 
 // Table is the matching table of one config state. It never changes, so any
@@ -190,29 +193,44 @@ func (s *shard) lookUp(refs []uint32, v *values, has, need, kind pattern) []uint
 	return refs
 }
 
-// targets groups sorted records by profile.
-func targets(dst []Target, found []record) []Target {
-	ids := make([]string, 0, len(found))
-	for i := 0; i < len(found); {
-		profile, first := found[i].target()
-		from := len(ids)
-		ids = append(ids, first)
-		for i++; i < len(found); i++ {
-			p, id := found[i].target()
+// hit is a subscription that gets an event.
+type hit struct {
+	record
+
+	group string
+}
+
+// targets groups sorted hits by profile. With best, those without a group are in the default one.
+func targets(dst []Target, found []hit, best bool) []Target {
+	found = slices.Compact(found)
+	n, room := len(found), len(found)
+	if best || slices.ContainsFunc(found, func(h hit) bool { return h.group != "" }) {
+		room += n
+	}
+	names := make([]string, room) // one allocation for all lists
+	ids, groups := names[:0:n], names[n:n]
+	for len(found) > 0 {
+		profile, _ := found[0].target()
+		for ; len(found) > 0; found = found[1:] {
+			p, id := found[0].target()
 			if p != profile {
 				break
 			}
-			if ids[len(ids)-1] != id {
-				ids = append(ids, id)
+			if ids = append(ids, id); best || found[0].group != "" {
+				groups = append(groups, found[0].group)
 			}
 		}
-		dst = append(dst, Target{ProfileID: profile, SubscriptionIDs: ids[from:len(ids):len(ids)]})
+		t := Target{ProfileID: profile, SubscriptionIDs: slices.Clip(ids)}
+		if len(groups) > 0 {
+			t.Groups = slices.Clip(groups)
+		}
+		dst, ids, groups = append(dst, t), ids[len(ids):], groups[len(groups):]
 	}
 	return dst
 }
 
-// compareRecords orders by profile, then by id.
-func compareRecords(a, b record) int {
+// compareHits orders by profile, then by id.
+func compareHits(a, b hit) int {
 	ap, ai := a.target()
 	bp, bi := b.target()
 	if c := strings.Compare(ap, bp); c != 0 {

@@ -246,6 +246,9 @@ func newRowHot(t *Target) *rowHot {
 	for _, s := range t.Matched() {
 		h.size += 16 + len(s)
 	}
+	for _, s := range t.Groups {
+		h.size += 16 + len(s)
+	}
 	return h
 }
 

@@ -272,7 +272,7 @@ func appendTarget(b []byte, t *Target) []byte {
 	b = codec.AppendString(b, t.ProfileID)
 	b = codec.AppendString(b, t.URL)
 	b = codec.AppendString(b, t.ContentType)
-	return codec.AppendLists(b, t.SubscriptionIDs, t.Outranked)
+	return codec.AppendLists(b, t.SubscriptionIDs, t.Outranked, t.Groups)
 }
 
 func readTarget(r *codec.Reader) Target {
@@ -283,7 +283,7 @@ func readTarget(r *codec.Reader) Target {
 		URL:         r.String(maxString),
 		ContentType: r.String(maxString),
 	}
-	t.SubscriptionIDs, t.Outranked = r.Lists(maxString)
+	t.SubscriptionIDs, t.Outranked, t.Groups = r.Lists(maxString)
 	return t
 }
 

@@ -60,6 +60,8 @@ type Target struct {
 	// Outranked are the other subscriptions of the profile that matched, and lost in their groups. It
 	// needs feature level 5.
 	Outranked []string
+	// Groups are those that its subscriptions won; "" is the default group. It needs feature level 5.
+	Groups []string
 }
 
 // Matched returns SubscriptionIDs and Outranked. The delivery is wanted while one of them exists.

@@ -23,9 +23,10 @@ func address(a *outbox.AcceptedEvent, table *index.Table, found []index.Target, 
 			a.Kept = append(a.Kept, len(a.Targets))
 		}
 		if level < model.LevelFive {
-			t.Outranked = nil
+			t.Outranked, t.Groups = nil, nil
 		}
-		a.Targets = append(a.Targets, newTarget(&a.Event, outbox.Target{ProfileID: t.ProfileID, SubscriptionIDs: t.SubscriptionIDs, Outranked: t.Outranked}))
+		to := outbox.Target{ProfileID: t.ProfileID, SubscriptionIDs: t.SubscriptionIDs, Outranked: t.Outranked, Groups: t.Groups}
+		a.Targets = append(a.Targets, newTarget(&a.Event, to))
 	}
 }
 

@@ -161,14 +161,14 @@ func TestPublish_keptInAnEarlierGroup(t *testing.T) {
 	})
 }
 
-// A node of release 0.4 would take outranked subscriptions for winners.
+// A node of release 0.4 would take outranked subscriptions and groups for winners.
 func TestAddress_outrankedNeedsLevelFive(t *testing.T) {
 	t.Parallel()
-	found := []index.Target{{ProfileID: "p", SubscriptionIDs: []string{"shop"}, Outranked: []string{"rest"}}}
-	for level, want := range map[uint64]string{model.LevelFour: "shop", model.LevelFive: "shop rest"} {
+	found := []index.Target{{ProfileID: "p", SubscriptionIDs: []string{"shop"}, Outranked: []string{"rest"}, Groups: []string{"g"}}}
+	for level, want := range map[uint64]string{model.LevelFour: "shop", model.LevelFive: "shop rest g"} {
 		var a outbox.AcceptedEvent
 		address(&a, index.New().Snapshot(), found, level)
-		if got := strings.Join(a.Targets[0].Matched(), " "); got != want {
+		if got := strings.Join(append(a.Targets[0].Matched(), a.Targets[0].Groups...), " "); got != want {
 			t.Errorf("level %d: %q, want %q", level, got, want)
 		}
 	}

@@ -195,6 +195,9 @@ func commandSize(a *outbox.AcceptedEvent) int {
 		for _, s := range t.Matched() {
 			n += stringOverhead + len(s)
 		}
+		for _, s := range t.Groups {
+			n += stringOverhead + len(s)
+		}
 	}
 	return n
 }

@@ -17,6 +17,7 @@ import (
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/partition"
 	"example.com/belfry/fsm/model"
+	"example.com/belfry/fsm/model/routing"
 )
 
 // catchUpVersion is the UUID version of the ids that a catch-up gives its deliveries.
@@ -26,7 +27,6 @@ const catchUpVersion = 8
 // Only a recovery has more than one.
 type catchUp struct {
 	account string // its EventName
-	owner   model.Account
 	subs    []subscriber
 	profile model.Profile
 	table   *index.Table
@@ -40,6 +40,8 @@ type catchUp struct {
 // subscriber is a subscription that catches up.
 type subscriber struct {
 	model.Subscription
+
+	competes bool // see routing.Group
 	// steady is since when it has matched the same events, and taking is since when its profile has
 	// also taken them for certain. Zero: a rival may have won them.
 	steady, taking model.Moment
@@ -66,12 +68,13 @@ func newCatchUp(o *Options, job *event.ReplayJob) (c *catchUp, err error) {
 	}
 	for i := range subs {
 		s := subscriber{Subscription: subs[i]}
+		_, s.competes = routing.Group(&s.Subscription, a.Routing)
 		if s.GroupID == "" && a.Routing != model.RoutingBest {
 			s.steady, s.taking = lastChange(&s.Meta), lastChange(&s.Meta, &c.profile.Meta, &a.Meta)
 		}
 		c.subs = append(c.subs, s)
 	}
-	c.owner, c.table = a, o.Index.Snapshot()
+	c.table = o.Index.Snapshot()
 	return c, nil
 }
 
@@ -146,6 +149,9 @@ func (c *catchUp) give(ctx context.Context, w *walk, rec *event.Record, subs []*
 	e = outbox.ResentEvent{Event: rec.Event, AcceptedAt: rec.AcceptedAt}
 	for _, s := range subs {
 		t.SubscriptionIDs, e.ConfigIndex = append(t.SubscriptionIDs, s.ID), max(e.ConfigIndex, s.UpdatedIndex)
+		if s.competes && w.level() >= model.LevelFive {
+			t.Groups = append(t.Groups, s.GroupID)
+		}
 	}
 	slices.Sort(t.SubscriptionIDs)
 	if len(rec.Deliveries) == 0 { // no outbox has seen it

@@ -8,10 +8,9 @@ import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/timeline"
 	"example.com/belfry/fsm/model"
-	"example.com/belfry/fsm/model/routing"
 )
 
-// This file tells from today's configuration how an event was routed when it was accepted.
+// This file tells how an event was routed when it was accepted.
 
 func lastChange(of ...*model.Meta) (c model.Moment) {
 	for _, m := range of {
@@ -66,54 +65,49 @@ func (c *catchUp) passedOver(s *subscriber, rec *event.Record) bool {
 	return !c.knows(rec) && since(s.RoutesSince(), rec) && !c.skipped(rec)
 }
 
-// rivalry says whether a delivery to another profile was for a subscription that is in the group of s, and
-// whether it was for one whose part in that group may have changed since.
-func (c *catchUp) rivalry(o *Options, s *subscriber, rec *event.Record, d *event.Delivery) (rival, changed bool) {
-	_, competes := routing.Group(&s.Subscription, c.owner.Routing)
-	mayHaveCompeted := routing.HasDefaultGroup(s.Channel) && !c.owner.UpdatedAt.IsZero() && !since(lastChange(&c.owner.Meta), rec)
-	if d.ProfileID == c.profile.ID || !competes && !mayHaveCompeted {
-		return false, false
-	}
+// remaining returns the subscriptions of a delivery that still exist.
+func remaining(o *Options, s *subscriber, rec *event.Record, d *event.Delivery) (subs []model.Subscription) {
 	for _, id := range d.SubscriptionIDs {
-		other, err := o.Subscription(s.Account, s.Channel, id)
-		exists := err == nil && !namesake(&other.Meta, rec, d)
-		together := exists && other.GroupID == s.GroupID
-		rival = rival || together && competes
-		changed = changed || together && !competes || !exists || !since(other.RoutesSince(), rec)
+		if other, err := o.Subscription(s.Account, s.Channel, id); err == nil && !namesake(&other.Meta, rec, d) {
+			subs = append(subs, other)
+		}
 	}
-	return rival, changed
+	return subs
+}
+
+// ofRival reports whether a delivery to another profile is for a subscription that was in the group of s, or is now.
+func (c *catchUp) ofRival(o *Options, s *subscriber, rec *event.Record, d *event.Delivery) bool {
+	was := slices.Contains(d.Groups, s.GroupID)
+	switch {
+	case d.ProfileID == c.profile.ID:
+		return false
+	case !s.competes: // it may have lost in the default group, while the account had one
+		return was && !caughtUp(d.DeliveryID) && c.passedOver(s, rec)
+	}
+	return was || slices.ContainsFunc(remaining(o, s, rec, d), func(other model.Subscription) bool { return other.GroupID == s.GroupID })
 }
 
 // wentElsewhere reports whether the group of a subscription has delivered an event to another profile, or is
-// about to. The history does not keep groups: a subscription that was deleted or changed counts as a rival only
-// if nothing else explains why s did not get the event.
+// about to. A pending delivery with a reason is about to be dropped.
 //
 // INV query-recovery-only-missed: a recovery leaves such an event out.
 func (c *catchUp) wentElsewhere(o *Options, s *subscriber, rec *event.Record) bool {
-	var sent, failed bool // for the subscriptions that may have been rivals
-	for i := range rec.Deliveries {
-		d := &rec.Deliveries[i]
-		arrives := !d.Status.Final() || d.SelectedBy(event.StatusDelivered)
-		switch rival, changed := c.rivalry(o, s, rec, d); {
-		case rival && arrives:
-			return true
-		case caughtUp(d.DeliveryID): // a job made it later, so s has not lost to it
-		case rival, changed:
-			sent, failed = sent || arrives, failed || !arrives
-		}
-	}
-	return sent && !failed && c.passedOver(s, rec)
+	return slices.ContainsFunc(rec.Deliveries, func(d event.Delivery) bool {
+		arrives := !d.Status.Final() && d.Reason == "" || d.SelectedBy(event.StatusDelivered)
+		return arrives && c.ofRival(o, s, rec, &d)
+	})
 }
 
-// mayHaveMatched is matching for an erased event.
+// mayHaveMatched is matching for an erased event. A subscription that was passed over may win it now, if
+// the winner of its group has changed.
 func (c *catchUp) mayHaveMatched(o *Options, s *subscriber, rec *event.Record) bool {
-	_, competes := routing.Group(&s.Subscription, c.owner.Routing)
-	ownGroup := s.GroupID == s.ProfileID || s.GroupID == s.ID // as in the portal
-	mayWinNow := func(d event.Delivery) bool {
-		_, changed := c.rivalry(o, s, rec, &d)
-		return changed
+	stands := func(other model.Subscription) bool {
+		return other.GroupID == s.GroupID && since(other.RoutesSince(), rec)
 	}
-	return s.selects(rec.Name) && (!c.passedOver(s, rec) || competes && !ownGroup && slices.ContainsFunc(rec.Deliveries, mayWinNow))
+	mayWinNow := func(d event.Delivery) bool {
+		return c.ofRival(o, s, rec, &d) && (!s.competes || !slices.ContainsFunc(remaining(o, s, rec, &d), stands))
+	}
+	return s.selects(rec.Name) && (!c.passedOver(s, rec) || slices.ContainsFunc(rec.Deliveries, mayWinNow))
 }
 
 // noteUnkept adds a gap if the subscriptions may have missed events in the range of f that matched nothing

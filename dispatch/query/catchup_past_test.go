@@ -16,7 +16,9 @@ type past struct {
 	account    model.Account
 	profile    model.Profile
 	sub, other model.Subscription // other has no ID if it was deleted
+	groups     []string           // these three are of its delivery
 	status     event.Status
+	reason     string
 	catchUp    bool
 
 	before, after model.Moment // the event
@@ -24,8 +26,11 @@ type past struct {
 
 type edit func(*past)
 
-func ungrouped(x *past)     { x.sub.GroupID, x.other.GroupID = "", "" }
-func best(x *past)          { x.account.Routing = model.RoutingBest }
+func ungrouped(x *past)     { x.sub.GroupID, x.other.GroupID, x.groups = "", "", nil }
+func best(x *past)          { x.account.Routing, x.groups = model.RoutingBest, []string{""} }
+func wasBest(x *past)       { x.groups = []string{""} }
+func belowFive(x *past)     { x.groups = nil }
+func doomed(x *past)        { x.status, x.reason = event.StatusPending, "its subscription was deleted" }
 func ownGroup(x *past)      { x.sub.GroupID = "p" }
 func accountEdited(x *past) { x.account.UpdatedAt = x.after.At }
 func subEdited(x *past)     { x.sub.UpdatedAt = x.after.At }
@@ -47,7 +52,7 @@ func there(s event.Status) edit { return func(x *past) { x.status = s } }
 func withPast(t *testing.T, edits []edit) (*recoverer, *past) {
 	t.Helper()
 	c := newRecoverer(t, "a")
-	x := &past{profile: *c.profile.Load(), sub: (*c.subs.Load())[0]}
+	x := &past{profile: *c.profile.Load(), sub: (*c.subs.Load())[0], groups: []string{"g"}}
 	x.before, x.after = model.Moment{At: c.since.Add(-time.Second), Index: 1}, model.Moment{At: c.since.Add(time.Second), Index: 2}
 	x.sub.GroupID, x.sub.UpdatedAt, x.account.UpdatedAt = "g", x.before.At, x.before.At
 	x.other = x.sub
@@ -72,7 +77,9 @@ func withPast(t *testing.T, edits []edit) (*recoverer, *past) {
 
 func (x *past) delivery(r *event.Record) {
 	status := cmp.Or(x.status, event.StatusDelivered)
-	r.Deliveries = []event.Delivery{{DeliveryID: "d-" + r.ID, ProfileID: "q", SubscriptionIDs: []string{"other"}, Status: status, Held: !status.Final()}}
+	r.Deliveries = []event.Delivery{{
+		DeliveryID: "d-" + r.ID, ProfileID: "q", SubscriptionIDs: []string{"other"}, Groups: x.groups, Status: status, Reason: x.reason, Held: !status.Final(),
+	}}
 }
 
 // INV query-recovery-only-missed, for an event with its payload and one without.
@@ -92,14 +99,22 @@ func TestRecovery_groups(t *testing.T) {
 		"the winner was deleted":      {[]edit{otherDeleted}, 0},
 		"before it was sent":          {[]edit{otherDeleted, there(event.StatusDropped)}, 1},
 		"the winner left the group":   {[]edit{otherLeft}, 0},
-		"the routing is BEST no more": {[]edit{ungrouped, accountEdited}, 0},
-		"the group is unknown":        {[]edit{wasDisabled, otherDeleted}, 1},
+		"the routing is BEST no more": {[]edit{ungrouped, wasBest}, 0},
+		"and its winner failed":       {[]edit{ungrouped, wasBest, there(event.StatusDead)}, 1},
+		"subscribed after BEST":       {[]edit{ungrouped, wasBest, subEdited}, 1},
+		"the next best was deleted":   {[]edit{wasDisabled, otherDeleted}, 0},
+		"it is about to be dropped":   {[]edit{otherDeleted, doomed}, 1},
+		"no groups are on record":     {[]edit{wasDisabled, belowFive}, 0},
+		"the group is unknown":        {[]edit{wasDisabled, otherDeleted, belowFive}, 1},
 		"a catch-up takes it":         {[]edit{otherDeleted, catchingUp}, 1},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			c, x := withPast(t, tc.edits)
 			c.keep("whole", x.delivery)
 			c.keep("erased", x.delivery, erased)
+			if x.status != "" && !x.status.Final() { // every node knows what is pending
+				c.logs[0].records = append(c.logs[0].records, c.logs[1].records...)
+			}
 			n := c.count()
 			c.start("j")
 			c.lead(t, 0, time.Second)
@@ -113,7 +128,7 @@ func TestRecovery_groups(t *testing.T) {
 // The configuration is older than the event, but its clock was ahead.
 func TestRecovery_configDatedAhead(t *testing.T) {
 	t.Parallel()
-	c, x := withPast(t, []edit{otherDeleted, subEdited, wasDisabled, func(x *past) { x.sub.UpdatedIndex = x.after.Index }})
+	c, x := withPast(t, []edit{ungrouped, wasBest, subEdited, wasDisabled, func(x *past) { x.sub.UpdatedIndex = x.after.Index }})
 	for id, index := range map[string]uint64{"missed": x.before.Index, "went elsewhere": x.after.Index} {
 		c.keep(id, x.delivery, func(r *event.Record) { r.Deliveries[0].ConfigIndex = index })
 	}
@@ -122,15 +137,29 @@ func TestRecovery_configDatedAhead(t *testing.T) {
 	}
 }
 
-// The winner is one of two deleted subscriptions, and only one of these has delivered.
-func TestRecovery_winnerUnknown(t *testing.T) {
+// Two subscriptions of different groups were deleted, and only that of g has delivered.
+func TestRecovery_twoDeletedWinners(t *testing.T) {
 	t.Parallel()
-	c, x := withPast(t, []edit{otherDeleted})
-	c.keep("e", x.delivery, func(r *event.Record) {
-		r.Deliveries = append(r.Deliveries, event.Delivery{DeliveryID: "d", ProfileID: "r", SubscriptionIDs: []string{"third"}, Status: event.StatusDropped})
-	})
-	if n := c.count(); n.Count != 1 {
-		t.Errorf("counted %+v, want the event", n)
+	for group, want := range map[string]int{"g": 0, "h": 1} {
+		c, x := withPast(t, []edit{otherDeleted, func(x *past) { x.sub.GroupID = group }})
+		c.keep("e", x.delivery, func(r *event.Record) {
+			r.Deliveries = append(r.Deliveries, event.Delivery{
+				DeliveryID: "d", ProfileID: "r", SubscriptionIDs: []string{"third"}, Groups: []string{"h"}, Status: event.StatusDropped,
+			})
+		})
+		if n := c.count(); n.Count != want {
+			t.Errorf("in the group %s: counted %+v, want %d", group, n, want)
+		}
+	}
+}
+
+// A delivery's groups are for jobs alone.
+func TestEvent_hidesGroups(t *testing.T) {
+	t.Parallel()
+	c, x := withPast(t, nil)
+	c.keep("e", x.delivery)
+	if rec, err := c.Event(t.Context(), "a", "e"); err != nil || rec.Deliveries[0].Groups != nil {
+		t.Errorf("got %+v, %v", rec, err)
 	}
 }
 
@@ -179,6 +208,7 @@ func TestRecovery_nothingMissed(t *testing.T) {
 	for name, edits := range map[string][]edit{
 		"a group of its own":         {ownGroup},
 		"beside a deleted endpoint":  {ownGroup, otherDeleted, there(event.StatusDropped)},
+		"beside a deleted group":     {func(x *past) { x.sub.GroupID = "h" }, otherDeleted},
 		"a rival that fails":         {there(event.StatusDead)},
 		"the default group":          {ungrouped, best},
 		"a renamed account":          {ungrouped, accountEdited, there(event.StatusDead)},

@@ -80,7 +80,8 @@ func (q *inquiry) shown(rec event.Record) event.Record {
 	}
 	rec.Deliveries = slices.Clone(rec.Deliveries)
 	for i := range rec.Deliveries {
-		rec.Deliveries[i].EndedAt, rec.Deliveries[i].ConfigIndex = time.Time{}, 0
+		d := &rec.Deliveries[i]
+		d.EndedAt, d.ConfigIndex, d.Groups = time.Time{}, 0, nil
 	}
 	return rec
 }
@@ -224,7 +225,7 @@ func mergeDelivery(dst *event.Delivery, src event.Delivery) {
 	}
 	dst.URL, dst.ConfigIndex = cmp.Or(dst.URL, src.URL), cmp.Or(dst.ConfigIndex, src.ConfigIndex)
 	if len(dst.SubscriptionIDs) == 0 {
-		dst.SubscriptionIDs, dst.Outranked = src.SubscriptionIDs, src.Outranked
+		dst.SubscriptionIDs, dst.Outranked, dst.Groups = src.SubscriptionIDs, src.Outranked, src.Groups
 	}
 	for _, a := range src.Attempts {
 		known := slices.ContainsFunc(dst.Attempts, func(have event.Attempt) bool {

@@ -450,15 +450,15 @@ func TestReplays_outranked(t *testing.T) {
 		c.start("j")
 		c.lead(t, 0, time.Minute)
 		made := c.sent[0].Copies[0].Target
-		if !slices.Equal(made.SubscriptionIDs, []string{"twin"}) || !slices.Equal(made.Outranked, []string{"s"}) {
+		if !slices.Equal(made.SubscriptionIDs, []string{"twin"}) || !slices.Equal(made.Outranked, []string{"s"}) || !slices.Equal(made.Groups, []string{"g"}) {
 			t.Errorf("recovered as %+v", made)
 		}
 	})
 	r := newResender(t, "a")
 	r.created = map[string]time.Time{"rest": {}}
 	rec := r.add(0, time.Now(), event.StatusDelivered, "deleted")
-	rec.Deliveries[0].Outranked = []string{"deleted too", "rest"}
-	if got, err := targetOf(&r.o, &rec, &rec.Deliveries[0]); err != nil || !slices.Equal(got.SubscriptionIDs, []string{"rest"}) || got.Outranked != nil {
+	rec.Deliveries[0].Outranked, rec.Deliveries[0].Groups = []string{"deleted too", "rest"}, []string{"g"}
+	if got, err := targetOf(&r.o, &rec, &rec.Deliveries[0]); err != nil || !slices.Equal(got.SubscriptionIDs, []string{"rest"}) || got.Outranked != nil || len(got.Groups) != 1 {
 		t.Errorf("resent as %+v, %v", got, err)
 	}
 }

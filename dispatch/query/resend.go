@@ -140,7 +140,7 @@ func (s *Service) addCopy(e *outbox.ResentEvent, rec *event.Record, d *event.Del
 // INV query-resend-same-profile: nothing is resent to a profile, or for a subscription, that
 // was created after the event was matched, although it has the same id.
 func targetOf(o *Options, rec *event.Record, d *event.Delivery) (t outbox.Target, err error) {
-	t = outbox.Target{DeliveryID: d.DeliveryID, ProfileID: d.ProfileID, SubscriptionIDs: d.SubscriptionIDs, Outranked: d.Outranked}
+	t = outbox.Target{DeliveryID: d.DeliveryID, ProfileID: d.ProfileID, SubscriptionIDs: d.SubscriptionIDs, Outranked: d.Outranked, Groups: d.Groups}
 	if w := rec.Webhook; d.ProfileID == "" && w != nil {
 		t.URL, t.ContentType = w.URL, w.ContentType
 	}

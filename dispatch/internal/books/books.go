@@ -75,7 +75,7 @@ func (k *Keeper) Note(o *outbox.Delivery, e attemptlog.Entry) {
 func (k *Keeper) record(o *outbox.Delivery, e attemptlog.Entry) {
 	if k.History != nil {
 		e.DeliveryID, e.ProfileID, e.AcceptedAt = o.ID, o.Target.ProfileID, o.AcceptedAt
-		e.SubscriptionIDs, e.Outranked = o.Target.SubscriptionIDs, o.Target.Outranked
+		e.SubscriptionIDs, e.Outranked, e.Groups = o.Target.SubscriptionIDs, o.Target.Outranked, o.Target.Groups
 		k.History.Record(&o.Event, e)
 	}
 }

@@ -371,7 +371,8 @@ func (c *check) run(ctx context.Context, r *run) (recorded, lost int, err error)
 			default:
 				recorded++
 				c.History.Record(&d.Event, attemptlog.Entry{
-					DeliveryID: d.ID, ProfileID: d.Target.ProfileID, SubscriptionIDs: d.Target.SubscriptionIDs, Outranked: d.Target.Outranked, URL: d.Target.URL,
+					DeliveryID: d.ID, ProfileID: d.Target.ProfileID, URL: d.Target.URL,
+					SubscriptionIDs: d.Target.SubscriptionIDs, Outranked: d.Target.Outranked, Groups: d.Target.Groups,
 					Status: d.Status, NextAt: d.NextAt, Reason: d.Reason(), AcceptedAt: d.AcceptedAt,
 				})
 			}
