@@ -145,7 +145,7 @@ func (s *shop) repair(ctx context.Context, endpoints ...*endpoint) error {
 
 func (s *shop) setRouting(ctx context.Context) error {
 	mode := pick(s.rng, "ALL", "BEST")
-	s.best, s.rerouted = mode == "BEST", time.Now()
+	s.best = mode == "BEST"
 	return s.changeAccount(ctx, object{"routing": mode})
 }
 

@@ -109,7 +109,6 @@ func (s *subscription) rank(m *message) (rank int) {
 // routing is the configuration of an account.
 type routing struct {
 	best          bool
-	rerouted      time.Time // when best was last set
 	endpoints     []*endpoint
 	subscriptions []*subscription // oldest first
 }
@@ -182,16 +181,6 @@ func (d *parcel) arrives() bool {
 	return d.status == delivered || d.waits() && !d.to.brittle && !d.to.ages
 }
 
-// rerouted reports whether one of its subscriptions was deleted or edited after its event.
-func (d *parcel) rerouted() bool {
-	for s := range d.won {
-		if s.deleted || s.edited.After(d.of.accepted) {
-			return true
-		}
-	}
-	return false
-}
-
 // doomed reports whether it is about to be dropped.
 func (d *parcel) doomed() bool { return !isEnd(d.status) && !d.wanted() }
 
@@ -205,31 +194,25 @@ func (m *message) standing(to *endpoint) *parcel {
 	return nil
 }
 
-// servedElsewhere reports whether each group that has a new delivery has given its event to another
-// endpoint. That is open if the subscription that got it has since been deleted, moved or regrouped,
-// unless the one that lost to it is still as it was and no other can have won. It is also open if that
-// delivery may die before the job looks.
+// servedElsewhere reports whether each group that has a new delivery has given its event to an endpoint with
+// another id. That is open if the other delivery may die before the job looks, or if its subscription has
+// joined the group since. A subscription that lost the event has not missed it, unless it has changed.
 func (r *routing) servedElsewhere(fresh *parcel) (surely, maybe bool) {
-	sure, possible, lost := map[string]bool{}, map[string]bool{}, map[*subscription]bool{}
-	winnerKnown := true
-	for _, d := range fresh.of.parcels {
-		winnerKnown = winnerKnown && (!d.original || d.arrives() || !d.rerouted())
-		if d.to == fresh.to || d.status != delivered && !d.waits() {
-			continue
-		}
-		for _, s := range d.rivals {
-			lost[s] = lost[s] || d.original
-		}
-		for s, then := range d.won {
-			possible[then], possible[r.groupOf(s)] = true, true
-			sure[then] = sure[then] || d.arrives() && !s.deleted && s.to == d.to && r.groupOf(s) == then
-		}
-	}
 	surely, maybe = true, true
 	for s, group := range fresh.won {
-		steady := latest(s.edited, s.to.switched, r.rerouted).Before(fresh.of.accepted)
-		surely = surely && group != "" && (sure[group] || steady && lost[s] && winnerKnown)
-		maybe = maybe && (group != "" && possible[group] || lost[s])
+		steady := latest(s.edited, s.to.switched).Before(fresh.of.accepted)
+		var sure, possible bool
+		for _, d := range fresh.of.parcels {
+			if d.to.id == fresh.to.id || d.status != delivered && !d.waits() {
+				continue
+			}
+			lost := d.original && slices.Contains(d.rivals, s)
+			for winner, then := range d.won {
+				sure = sure || d.arrives() && (group != "" && then == group || lost && steady)
+				possible = possible || lost || group != "" && (then == group || !winner.deleted && r.groupOf(winner) == group)
+			}
+		}
+		surely, maybe = surely && sure, maybe && possible
 	}
 	return surely, maybe
 }

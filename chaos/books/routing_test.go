@@ -66,11 +66,11 @@ func TestRouting_servedElsewhere(t *testing.T) {
 		"another group": {status: delivered, group: "h", edited: true},
 		"rival deleted": {status: delivered, group: "g", deleted: true, surely: true, maybe: true},
 		"about to die":  {status: pending, group: "g", edited: true, ages: true, maybe: true},
-		"one of two":    {status: delivered, group: "g", deleted: true, another: true, maybe: true},
-		"both changed":  {status: delivered, group: "g", deleted: true, edited: true, maybe: true},
+		"one of two":    {status: delivered, group: "g", deleted: true, another: true, surely: true, maybe: true},
+		"both changed":  {status: delivered, group: "g", deleted: true, edited: true, surely: true, maybe: true},
 	} {
 		m, rival := helpMessage(), &subscription{conditions: conditions{group: "g"}, to: &endpoint{ages: c.ages}}
-		ours := &subscription{conditions: conditions{group: c.group}, to: &endpoint{}}
+		ours := &subscription{conditions: conditions{group: c.group}, to: &endpoint{id: "ours"}}
 		r := routing{subscriptions: []*subscription{rival, ours}}
 		d := r.route(m, rival.to)
 		m.parcels, d.status, d.original, rival.deleted = []*parcel{d}, c.status, true, c.deleted
