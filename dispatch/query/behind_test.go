@@ -47,3 +47,18 @@ func TestService_Retry_replicaBehind(t *testing.T) {
 		t.Errorf("%d deliveries wait: %v", pending, err)
 	}
 }
+
+// Another node has started the job, which this replica gets when it catches up.
+func TestService_ReplayJob_replicaBehind(t *testing.T) {
+	t.Parallel()
+	r := newResender(t, "a")
+	r.job.ID, r.job.Filter = "01900000-0000-7000-8000-000000000000", event.DeadFilter{}
+	other := New(r.o)
+	r.o.CatchUp = func(ctx context.Context, _ int) error {
+		_, err := other.StartReplay(ctx, r.job)
+		return err
+	}
+	if job, err := r.ReplayJob(t.Context(), "a", r.job.ID); err != nil || job.ID != r.job.ID {
+		t.Errorf("got %+v, %v", job, err)
+	}
+}

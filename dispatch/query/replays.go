@@ -170,12 +170,15 @@ func (s *Service) Replays(_ context.Context, account string) ([]event.ReplayJob,
 	return s.jobs(account), nil
 }
 
-// ReplayJob reads from this node's replicas.
-func (s *Service) ReplayJob(_ context.Context, account, id string) (event.ReplayJob, error) {
-	for _, j := range s.jobs(account) {
-		if j.ID == id {
-			return j, nil
-		}
+// ReplayJob reads from this node's replicas, which catch up if they have none.
+func (s *Service) ReplayJob(ctx context.Context, account, id string) (event.ReplayJob, error) {
+	jobs, named := s.jobs(account), func(j event.ReplayJob) bool { return j.ID == id }
+	_, isID := timeInID(id) // a search asks with any text
+	if isID && !slices.ContainsFunc(jobs, named) && replicasCurrent(ctx, &s.o, account, catchUpTime) {
+		jobs = s.jobs(account)
+	}
+	if i := slices.IndexFunc(jobs, named); i >= 0 {
+		return jobs[i], nil
 	}
 	return event.ReplayJob{}, model.Errorf(model.CodeNotFound, "there is no replay %q", id)
 }
