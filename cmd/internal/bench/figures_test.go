@@ -28,6 +28,9 @@ const (
 	// memory depends on when the collector last ran. A few slow syncs decide a p99.
 	fleetTolerance, p99Tolerance = 0.25, 1
 	keptFile                     = "testdata/figures.json"
+	// searches is how often the check finds the highest rate. One slow second in one step can lower
+	// a search's result by a fifth.
+	searches = 3
 )
 
 var (
@@ -35,7 +38,7 @@ var (
 	update = flag.Bool("update", false, "write "+keptFile)
 	binary = flag.String("binary", "", "measure this belfry, for example an older one")
 	rival  = flag.String("rival", "", "a second belfry that takes turns in place of the reference")
-	rounds = flag.Int("rounds", 6, "of 2 s")
+	rounds = flag.Int("rounds", 10, "of 2 s")
 )
 
 // open starts nodes, and returns how to measure them. What l leaves out is as usual.
@@ -174,8 +177,14 @@ func TestFigures_check(t *testing.T) {
 		check(t, steady, got, fleetTolerance)
 	})
 	t.Run(highest, func(t *testing.T) {
-		r := measure(t, searching(openFleet(t, 1, UsualFleet(*fleetHosts), true)))
-		check(t, highest, figures{Ratio: hundredths(r.Ratio)}, fleetTolerance)
+		var ratios [searches]float64
+		for i := range ratios {
+			t.Run(strconv.Itoa(i), func(t *testing.T) { // its processes end before the next search
+				ratios[i] = measure(t, searching(openFleet(t, 1, UsualFleet(*fleetHosts), true))).Ratio
+			})
+		}
+		ratio := median(searches, func(i int) float64 { return ratios[i] })
+		check(t, highest, figures{Ratio: hundredths(ratio)}, fleetTolerance)
 	})
 }
 
