@@ -208,7 +208,11 @@ func (c *catchUp) subscribers(o *Options, rec *event.Record) (subs []*subscriber
 func (c *catchUp) matching(ctx context.Context, w *walk, rec *event.Record) (subs []*subscriber, err error) {
 	all := c.subscribers(&w.s.o, rec)
 	if w.job.Filter.Recover {
-		all = slices.DeleteFunc(all, func(s *subscriber) bool { return c.wentElsewhere(&w.s.o, s, rec) })
+		others, err := c.otherDeliveries(&w.s.o, rec, all)
+		if err != nil {
+			return nil, err
+		}
+		all = slices.DeleteFunc(all, func(s *subscriber) bool { return c.wentElsewhere(s, rec, others) })
 	}
 	reads := func(s *subscriber) bool { return c.table.ReadsPayload(s.ID, &rec.Event) }
 	if bare(rec) && !rec.Erased && slices.ContainsFunc(all, reads) {
@@ -217,7 +221,11 @@ func (c *catchUp) matching(ctx context.Context, w *walk, rec *event.Record) (sub
 		}
 	}
 	if rec.Erased {
-		return slices.DeleteFunc(all, func(s *subscriber) bool { return !c.mayHaveMatched(&w.s.o, s, rec) }), nil
+		others, err := c.otherDeliveries(&w.s.o, rec, all)
+		if err != nil {
+			return nil, err
+		}
+		return slices.DeleteFunc(all, func(s *subscriber) bool { return !c.mayHaveMatched(s, rec, others) }), nil
 	}
 	for _, s := range all {
 		filters := index.Filters{Work: w.s.o.Processors.Begin(ctx, c.account, expr.ForPeople)}

@@ -65,49 +65,61 @@ func (c *catchUp) passedOver(s *subscriber, rec *event.Record) bool {
 	return !c.knows(rec) && since(s.RoutesSince(), rec) && !c.skipped(rec)
 }
 
-// remaining returns the subscriptions of a delivery that still exist.
-func remaining(o *Options, s *subscriber, rec *event.Record, d *event.Delivery) (subs []model.Subscription) {
-	for _, id := range d.SubscriptionIDs {
-		if other, err := o.Subscription(s.Account, s.Channel, id); err == nil && !namesake(&other.Meta, rec, d) {
-			subs = append(subs, other)
-		}
-	}
-	return subs
+// otherDelivery is a delivery to another profile.
+type otherDelivery struct {
+	*event.Delivery
+
+	subs []model.Subscription // those that still exist; read only for subscribers that compete
 }
 
-// ofRival reports whether a delivery to another profile is for a subscription that was in the group of s, or is now.
-func (c *catchUp) ofRival(o *Options, s *subscriber, rec *event.Record, d *event.Delivery) bool {
+// otherDeliveries returns the deliveries of an event that may have been for rivals of the subscribers.
+func (c *catchUp) otherDeliveries(o *Options, rec *event.Record, of []*subscriber) (others []otherDelivery, err error) {
+	competing := slices.ContainsFunc(of, func(s *subscriber) bool { return s.competes })
+	for i := range rec.Deliveries {
+		d := otherDelivery{Delivery: &rec.Deliveries[i]}
+		if d.ProfileID == c.profile.ID {
+			continue
+		}
+		if competing {
+			if d.subs, err = remaining(o, rec, d.Delivery, d.SubscriptionIDs); err != nil {
+				return nil, err
+			}
+		}
+		others = append(others, d)
+	}
+	return others, nil
+}
+
+// ofRival reports whether a delivery is for a subscription that was in the group of s, or is now.
+func (c *catchUp) ofRival(s *subscriber, rec *event.Record, d otherDelivery) bool {
 	was := slices.Contains(d.Groups, s.GroupID)
-	switch {
-	case d.ProfileID == c.profile.ID:
-		return false
-	case !s.competes: // it may have lost in the default group, while the account had one
+	if !s.competes { // it may have lost in the default group, while the account had one
 		return was && !caughtUp(d.DeliveryID) && c.passedOver(s, rec)
 	}
-	return was || slices.ContainsFunc(remaining(o, s, rec, d), func(other model.Subscription) bool { return other.GroupID == s.GroupID })
+	return was || slices.ContainsFunc(d.subs, func(other model.Subscription) bool { return other.GroupID == s.GroupID })
 }
 
 // wentElsewhere reports whether the group of a subscription has delivered an event to another profile, or is
 // about to. A pending delivery with a reason is about to be dropped.
 //
 // INV query-recovery-only-missed: a recovery leaves such an event out.
-func (c *catchUp) wentElsewhere(o *Options, s *subscriber, rec *event.Record) bool {
-	return slices.ContainsFunc(rec.Deliveries, func(d event.Delivery) bool {
+func (c *catchUp) wentElsewhere(s *subscriber, rec *event.Record, others []otherDelivery) bool {
+	return slices.ContainsFunc(others, func(d otherDelivery) bool {
 		arrives := !d.Status.Final() && d.Reason == "" || d.SelectedBy(event.StatusDelivered)
-		return arrives && c.ofRival(o, s, rec, &d)
+		return arrives && c.ofRival(s, rec, d)
 	})
 }
 
 // mayHaveMatched is matching for an erased event. A subscription that was passed over may win it now, if
 // the winner of its group has changed.
-func (c *catchUp) mayHaveMatched(o *Options, s *subscriber, rec *event.Record) bool {
+func (c *catchUp) mayHaveMatched(s *subscriber, rec *event.Record, others []otherDelivery) bool {
 	stands := func(other model.Subscription) bool {
 		return other.GroupID == s.GroupID && since(other.RoutesSince(), rec)
 	}
-	mayWinNow := func(d event.Delivery) bool {
-		return c.ofRival(o, s, rec, &d) && (!s.competes || !slices.ContainsFunc(remaining(o, s, rec, &d), stands))
+	mayWinNow := func(d otherDelivery) bool {
+		return c.ofRival(s, rec, d) && (!s.competes || !slices.ContainsFunc(d.subs, stands))
 	}
-	return s.selects(rec.Name) && (!c.passedOver(s, rec) || slices.ContainsFunc(rec.Deliveries, mayWinNow))
+	return s.selects(rec.Name) && (!c.passedOver(s, rec) || slices.ContainsFunc(others, mayWinNow))
 }
 
 // noteUnkept adds a gap if the subscriptions may have missed events in the range of f that matched nothing

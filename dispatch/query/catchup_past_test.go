@@ -2,6 +2,7 @@ package query
 
 import (
 	"cmp"
+	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -150,6 +151,18 @@ func TestRecovery_twoDeletedWinners(t *testing.T) {
 		if n := c.count(); n.Count != want {
 			t.Errorf("in the group %s: counted %+v, want %d", group, n, want)
 		}
+	}
+}
+
+// A rival that cannot be read is not a deleted one, whose events would be sent again.
+func TestRecovery_rivalUnreadable(t *testing.T) {
+	t.Parallel()
+	c, x := withPast(t, []edit{wasDisabled, belowFive})
+	c.keep("e", x.delivery)
+	unreadable := errors.New("the disk has failed")
+	c.o.Subscription = func(_, _, _ string) (model.Subscription, error) { return model.Subscription{}, unreadable }
+	if n, err := c.CountReplay(t.Context(), c.job.Account, c.job.Filter); !errors.Is(err, unreadable) {
+		t.Errorf("counted %+v, %v", n, err)
 	}
 }
 

@@ -169,14 +169,14 @@ func targetOf(o *Options, rec *event.Record, d *event.Delivery) (t outbox.Target
 // sameSubscriptions returns those of a delivery that are still what the event was matched with. The
 // copy names no others, or a namesake would keep it alive. CodeConflict: there is none.
 func sameSubscriptions(o *Options, rec *event.Record, d *event.Delivery) (same, outranked []string, err error) {
-	for i, id := range slices.Concat(d.SubscriptionIDs, d.Outranked) {
-		switch sub, err := o.Subscription(model.AccountOf(rec.Account), rec.Channel, id); {
-		case model.CodeOf(err) == model.CodeNotFound, err == nil && namesake(&sub.Meta, rec, d):
-		case err != nil:
-			return nil, nil, err
-		case i < len(d.SubscriptionIDs), len(same) == 0: // one stands in for the deleted winners
+	subs, err := remaining(o, rec, d, slices.Concat(d.SubscriptionIDs, d.Outranked))
+	if err != nil {
+		return nil, nil, err
+	}
+	for i := range subs {
+		if id := subs[i].ID; slices.Contains(d.SubscriptionIDs, id) || len(same) == 0 { // one stands in for the deleted winners
 			same = append(same, id)
-		default:
+		} else {
 			outranked = append(outranked, id)
 		}
 	}
@@ -184,6 +184,20 @@ func sameSubscriptions(o *Options, rec *event.Record, d *event.Delivery) (same, 
 		return nil, nil, cannotResend("its subscriptions were deleted; the current subscriptions with these ids were created after the event was accepted")
 	}
 	return same, outranked, nil
+}
+
+// remaining reads subscriptions that a delivery names. It leaves out those that were deleted, or made again.
+func remaining(o *Options, rec *event.Record, d *event.Delivery, ids []string) (subs []model.Subscription, _ error) {
+	for _, id := range ids {
+		switch sub, err := o.Subscription(model.AccountOf(rec.Account), rec.Channel, id); {
+		case model.CodeOf(err) == model.CodeNotFound, err == nil && namesake(&sub.Meta, rec, d):
+		case err != nil:
+			return nil, err
+		default:
+			subs = append(subs, sub)
+		}
+	}
+	return subs, nil
 }
 
 func cannotResend(why string) error {

@@ -65,7 +65,7 @@ func newResender(t *testing.T, account string) *resender {
 	o.Profile = func(string, string) (model.Profile, error) { return model.Profile{Ordering: model.OrderingStrict}, nil }
 	o.Subscription = func(_, _, id string) (model.Subscription, error) {
 		if at, ok := r.created[id]; ok {
-			return model.Subscription{Meta: model.Meta{CreatedAt: at}}, nil
+			return model.Subscription{ID: id, Meta: model.Meta{CreatedAt: at}}, nil
 		}
 		return model.Subscription{}, model.Errorf(model.CodeNotFound, "there is none")
 	}
