@@ -62,3 +62,38 @@ func TestService_ReplayJob_replicaBehind(t *testing.T) {
 		t.Errorf("got %+v, %v", job, err)
 	}
 }
+
+func TestService_Replays_replicaBehind(t *testing.T) {
+	t.Parallel()
+	r := newResender(t, "a")
+	r.job.Filter = event.DeadFilter{}
+	other := New(r.o)
+	r.o.CatchUp = func(ctx context.Context, _ int) error {
+		_, err := other.StartReplay(ctx, r.job)
+		return err
+	}
+	if jobs, err := r.Replays(t.Context(), "a"); err != nil || len(jobs) != 1 {
+		t.Errorf("got %+v, %v", jobs, err)
+	}
+	r.o.CatchUp = func(context.Context, int) error { return errors.New("no leader") }
+	if jobs, err := r.Replays(t.Context(), "a"); err != nil || len(jobs) != 1 {
+		t.Errorf("without a leader: %+v, %v", jobs, err)
+	}
+}
+
+func TestService_Missed_replicaBehind(t *testing.T) {
+	t.Parallel()
+	l := newLister(t)
+	l.o.CatchUp = func(context.Context, int) error {
+		kept := outbox.AcceptedEvent{Event: *l.numbered(1, "x", "SMS"), Targets: []outbox.Target{{DeliveryID: "d", ProfileID: "p"}}, Kept: []int{0}}
+		l.groups.Must(0, &outbox.Accept{At: time.Now(), Events: []outbox.AcceptedEvent{kept}})
+		return nil
+	}
+	if m := l.Missed("a", "p", l.since); m.DeadLetters != 1 {
+		t.Errorf("got %+v", m)
+	}
+	l.o.CatchUp = func(context.Context, int) error { return errors.New("no leader") }
+	if m := l.Missed("a", "p", l.since); m.DeadLetters != 1 {
+		t.Errorf("without a leader: %+v", m)
+	}
+}

@@ -1,6 +1,7 @@
 package query
 
 import (
+	"context"
 	"iter"
 	"time"
 
@@ -39,7 +40,7 @@ func (s *Service) halted(account string) iter.Seq2[stats.Webhook, halt] {
 				h.by, h.at = p.Disabling()
 			}
 			if h.reason != "" {
-				h.missed = s.Missed(a.EventName(), id, p.CreatedAt).DeadLetters
+				h.missed = s.o.Outbox.Missed(a.EventName(), id, p.CreatedAt).DeadLetters
 				if !s.keeps() {
 					h.at = time.Time{} // which tells pages not to promise that
 				}
@@ -79,8 +80,9 @@ func (s *Service) switches() uint64 {
 	return s.o.Index.Snapshot().Switches()
 }
 
-// Missed is outbox.Set.Missed of this node's replicas.
+// Missed is outbox.Set.Missed of this node's replicas, which catch up first if they can within a second.
 func (s *Service) Missed(account, profileID string, since time.Time) event.Missed {
+	replicasCurrent(context.Background(), &s.o, account, catchUpTime)
 	return s.o.Outbox.Missed(account, profileID, since)
 }
 

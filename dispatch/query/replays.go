@@ -165,8 +165,9 @@ func (s *Service) job(ctx context.Context, group int, c outbox.Command) (event.R
 	return outbox.DecodeReplay(resp)
 }
 
-// Replays lists from this node's replicas.
-func (s *Service) Replays(_ context.Context, account string) ([]event.ReplayJob, error) {
+// Replays lists from this node's replicas, which catch up first if they can.
+func (s *Service) Replays(ctx context.Context, account string) ([]event.ReplayJob, error) {
+	replicasCurrent(ctx, &s.o, account, catchUpTime)
 	return s.jobs(account), nil
 }
 
