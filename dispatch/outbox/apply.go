@@ -13,7 +13,7 @@ import (
 
 // Rough sizes of the heavy parts, not counting their strings.
 const (
-	rowHotOverhead   = 192
+	rowHotOverhead   = 208
 	eventHotOverhead = 448
 )
 

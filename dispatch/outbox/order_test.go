@@ -19,6 +19,8 @@ func TestSizes(t *testing.T) {
 		"eventRow":  {unsafe.Sizeof(eventRow{}), 32},
 		"parkedRow": {unsafe.Sizeof(parkedRow{}), 36},
 		"receipt":   {unsafe.Sizeof(receipt{}), 72},
+		"rowHot":    {unsafe.Sizeof(rowHot{}), rowHotOverhead},
+		"eventHot":  {unsafe.Sizeof(eventHot{}), eventHotOverhead},
 	} {
 		if tc.got > tc.want {
 			t.Errorf("a %s has %d bytes, want at most %d", name, tc.got, tc.want)
