@@ -173,11 +173,11 @@ func (c *catchUp) give(ctx context.Context, w *walk, rec *event.Record, subs []*
 func bare(rec *event.Record) bool { return len(rec.Payload) == 0 || string(rec.Payload) == "null" }
 
 // outranked returns the subscriptions of the profile that match an event, besides those for which a job sends it.
-func (c *catchUp) outranked(ctx context.Context, o *Options, e *event.Event, winners []string) (ids []string, _ error) {
+func (c *catchUp) outranked(ctx context.Context, o *Options, e *event.Event, given []string) (ids []string, _ error) {
 	filters := index.Filters{Work: o.Processors.Begin(ctx, c.account, expr.ForPeople)}
 	for _, t := range c.table.MatchWith(nil, e, &filters) {
 		if t.ProfileID == c.profile.ID {
-			ids = slices.DeleteFunc(slices.Concat(t.SubscriptionIDs, t.Outranked), func(id string) bool { return slices.Contains(winners, id) })
+			ids = slices.DeleteFunc(slices.Concat(t.SubscriptionIDs, t.Outranked), func(id string) bool { return slices.Contains(given, id) })
 			slices.Sort(ids)
 		}
 	}

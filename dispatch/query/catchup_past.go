@@ -69,7 +69,7 @@ func (c *catchUp) passedOver(s *subscriber, rec *event.Record) bool {
 type otherDelivery struct {
 	*event.Delivery
 
-	subs []model.Subscription // those that still exist; read only for subscribers that compete
+	subs []model.Subscription // its winners that still exist; read only for subscribers that compete
 }
 
 // otherDeliveries returns the deliveries of an event that may have been for rivals of the subscribers.
@@ -81,7 +81,7 @@ func (c *catchUp) otherDeliveries(o *Options, rec *event.Record, of []*subscribe
 			continue
 		}
 		if competing {
-			if d.subs, err = remaining(o, rec, d.Delivery, d.SubscriptionIDs); err != nil {
+			if d.subs, err = remaining(o, rec, d.Delivery, winners(d.Delivery)); err != nil {
 				return nil, err
 			}
 		}

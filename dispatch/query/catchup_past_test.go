@@ -154,6 +154,25 @@ func TestRecovery_twoDeletedWinners(t *testing.T) {
 	}
 }
 
+// The subscription that stands in for a deleted winner in a resend has not won its own group.
+func TestRecovery_afterResendWithStandIn(t *testing.T) {
+	t.Parallel()
+	for name, groups := range map[string][]string{"in another group": {"main"}, "without a group": nil} {
+		c, x := withPast(t, []edit{subEdited})
+		c.keep("e", x.delivery, func(r *event.Record) {
+			d := &r.Deliveries[0]
+			d.SubscriptionIDs, d.Outranked, d.Groups = []string{"deleted"}, []string{"other"}, groups
+			var err error
+			if d.SubscriptionIDs, d.Outranked, err = sameSubscriptions(&c.o, r, d); err != nil {
+				t.Fatal(err)
+			}
+		})
+		if n := c.count(); n.Count != 1 {
+			t.Errorf("the winner was %s: counted %+v, want one event", name, n)
+		}
+	}
+}
+
 // A rival that cannot be read is not a deleted one, whose events would be sent again.
 func TestRecovery_rivalUnreadable(t *testing.T) {
 	t.Parallel()

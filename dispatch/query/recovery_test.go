@@ -458,8 +458,13 @@ func TestReplays_outranked(t *testing.T) {
 	r.created = map[string]time.Time{"rest": {}}
 	rec := r.add(0, time.Now(), event.StatusDelivered, "deleted")
 	rec.Deliveries[0].Outranked, rec.Deliveries[0].Groups = []string{"deleted too", "rest"}, []string{"g"}
-	if got, err := targetOf(&r.o, &rec, &rec.Deliveries[0]); err != nil || !slices.Equal(got.SubscriptionIDs, []string{"rest"}) || got.Outranked != nil || len(got.Groups) != 1 {
-		t.Errorf("resent as %+v, %v", got, err)
+	for range 2 { // the second resend changes nothing
+		d, rest := &rec.Deliveries[0], []string{"rest"}
+		got, err := targetOf(&r.o, &rec, d)
+		if err != nil || !slices.Equal(got.SubscriptionIDs, rest) || !slices.Equal(got.Outranked, rest) || len(got.Groups) != 1 {
+			t.Errorf("resent as %+v, %v", got, err)
+		}
+		d.SubscriptionIDs, d.Outranked = got.SubscriptionIDs, got.Outranked
 	}
 }
 

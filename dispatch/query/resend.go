@@ -169,21 +169,29 @@ func targetOf(o *Options, rec *event.Record, d *event.Delivery) (t outbox.Target
 // sameSubscriptions returns those of a delivery that are still what the event was matched with. The
 // copy names no others, or a namesake would keep it alive. CodeConflict: there is none.
 func sameSubscriptions(o *Options, rec *event.Record, d *event.Delivery) (same, outranked []string, err error) {
-	subs, err := remaining(o, rec, d, slices.Concat(d.SubscriptionIDs, d.Outranked))
+	subs, err := remaining(o, rec, d, slices.Concat(winners(d), d.Outranked))
 	if err != nil {
 		return nil, nil, err
 	}
 	for i := range subs {
-		if id := subs[i].ID; slices.Contains(d.SubscriptionIDs, id) || len(same) == 0 { // one stands in for the deleted winners
-			same = append(same, id)
-		} else {
+		id := subs[i].ID
+		lost := slices.Contains(d.Outranked, id)
+		if lost {
 			outranked = append(outranked, id)
+		}
+		if !lost || len(same) == 0 { // one stands in for the deleted winners, and stays outranked
+			same = append(same, id)
 		}
 	}
 	if len(same) == 0 {
 		return nil, nil, cannotResend("its subscriptions were deleted; the current subscriptions with these ids were created after the event was accepted")
 	}
 	return same, outranked, nil
+}
+
+// winners returns the subscriptions of a delivery, without one that only stands in for deleted ones.
+func winners(d *event.Delivery) []string {
+	return slices.DeleteFunc(slices.Clone(d.SubscriptionIDs), func(id string) bool { return slices.Contains(d.Outranked, id) })
 }
 
 // remaining reads subscriptions that a delivery names. It leaves out those that were deleted, or made again.
