@@ -44,7 +44,7 @@ LONG += TestSpread_anyCuts/[1-3]
 LONG += TestSim_five TestSim_cutOff TestSim_replay TestSim_schedule TestSim_historyOverBreakingConnections
 LONG += TestSim_noticesOfMassOutage TestSim_noticesEnd TestSim_noticesWhileDisabled TestSim_historyAfterQuickRestart
 LONG += TestFounder_sameSettings TestResign_notForSlowFollower TestCopies_lastMoments TestStore_fullLogsComeToRest TestStore_replacedInTurn
-LONG += TestSim_historyStories TestStore_fullDiskUnderFullLog
+LONG += TestSim_historyStories TestSim_unmatchedAfterLostDisk TestStore_fullDiskUnderFullLog
 LONG += TestSizeAdvice TestFounder_grown TestSpread_reportsOfAFormerLeader TestDeposed_getsNoWork TestDeposed_leaseRunsOut
 LONG += TestResign_allSlow TestRefusal_hopeless TestLog_greedyAccount TestLog_greedyAccountAge TestSlowLog
 # Clusters in real time whose nodes are lost one after another, and a node at its limits.

@@ -63,16 +63,13 @@ func ask[T any](ctx context.Context, q *inquiry, method string, question any, ta
 func (q *inquiry) read(ctx context.Context, account string, pass func() error) error {
 	o := &q.s.o
 	q.behind = q.behind || o.Recovered(ctx) != nil
-	for recalled := -1; ; recalled = len(q.silent) {
+	for recalled := -1; ; {
 		began := time.Now()
 		if err := pass(); err != nil || o.Recall == nil || recalled == len(q.silent) {
 			return err
 		}
-		checked := o.Recall(ctx, q.silent)
-		if o.Uncopied != nil {
-			q.uncopied = append(q.uncopied, o.Uncopied(account, q.silent)...)
-		}
-		if checked.Before(began) {
+		recalled = len(q.silent)
+		if stale := q.recall(ctx, account, began); !stale && recalled == len(q.silent) {
 			return nil
 		}
 	}
@@ -82,7 +79,7 @@ func (q *inquiry) read(ctx context.Context, account string, pass func() error) e
 // The peer then does that from its own memory, as for a node that is down.
 func whenRecovered[Q, A any](o *Options, serve func(context.Context, Q) (A, error)) func(context.Context, Q) (A, error) {
 	return func(ctx context.Context, question Q) (none A, _ error) {
-		if q, ok := any(question).(lookupsQuery); !ok || !q.History { // two nodes that recover would wait for each other
+		if q, ok := any(question).(lookupsQuery); !ok || !q.History && !q.Check { // two nodes that recover would wait for each other
 			if err := o.Recovered(ctx); err != nil {
 				return none, err
 			}

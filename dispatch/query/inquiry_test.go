@@ -429,8 +429,10 @@ func TestService_holderRecovering(t *testing.T) {
 	if rec, err := c.Event(t.Context(), "a", "e1"); err != nil || rec.Incomplete || !slices.Equal(away, []string{"n3"}) {
 		t.Errorf("the event is %+v, %v, after making up for %v", rec, err, away)
 	}
-	if found, err := c.Recorded(t.Context(), []outbox.Delivery{{ID: "d1", Event: event.Event{Account: "a", ID: "e1"}, Status: event.StatusDelivered}}, nil); err != nil || len(found.Away) > 0 {
-		t.Errorf("a node that recovers too is refused: %+v, %v", found, err)
+	for _, status := range []event.Status{event.StatusDelivered, event.OnlyUnmatched} {
+		if found, err := c.Recorded(t.Context(), []outbox.Delivery{{ID: "d1", Event: event.Event{Account: "a", ID: "e1"}, Status: status}}, nil); err != nil || len(found.Away) > 0 {
+			t.Errorf("a check for %s is refused: %+v, %v", status, found, err)
+		}
 	}
 	c.o.Recovered = recovering
 	if rec, err := c.Event(t.Context(), "a", "e1"); err != nil || !rec.Incomplete {

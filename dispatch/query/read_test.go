@@ -101,11 +101,82 @@ func TestInquiry_read_uncopied(t *testing.T) {
 	})
 }
 
-// noGaps passes on all calls but that for the gaps.
-type noGaps struct{ Caller }
+// INV query-all-recall: n3 is dead, and n1 has restarted since. So n2 alone remembers what n3 did last.
+func TestInquiry_read_recalledByAnotherNode(t *testing.T) {
+	t.Parallel()
+	eachRead(t, func(t *testing.T, c *trio, shown func() (bool, event.Coverage)) {
+		t.Helper()
+		c.groups.Must(0, &outbox.Raise{Level: model.LevelFive})
+		c.o.Recall = func(context.Context, []string) time.Time { return time.Time{} }
+		other := &c.peers["n2"].o
+		other.Recall = func(_ context.Context, away []string) time.Time {
+			if !slices.Equal(away, []string{"n3"}) {
+				t.Errorf("n2 checks for %v", away)
+			}
+			c.logs[1].record = tried(event.StatusDelivered)
+			return time.Now()
+		}
+		other.Uncopied = func(_ string, away []string) []event.Gap {
+			if len(away) == 0 {
+				return nil
+			}
+			return []event.Gap{{Reason: event.GapUnreachable, From: ref(49).AcceptedAt, To: ref(51).AcceptedAt}}
+		}
+		if ok, coverage := shown(); ok || coverage.Incomplete {
+			t.Errorf("with all nodes, shown: %v, with %+v", ok, coverage)
+		}
+		delete(c.peers, "n3")
+		if ok, _ := shown(); !ok {
+			t.Error("the record that n2 has recreated is not shown")
+		}
+		c.logs[1].record = event.Record{}
+		other.Recall = func(context.Context, []string) time.Time { return time.Time{} }
+		if _, coverage := shown(); !coverage.Away() {
+			t.Errorf("the gap that n2 knows is not shown: %+v", coverage)
+		}
+	})
+}
 
-func (n noGaps) Call(ctx context.Context, nodeID, method string, body []byte) ([]byte, error) {
-	if method == methodGaps {
+// A node that does not check what a dead one did last is silent too, unless it may be of release 0.4.
+func TestInquiry_recall_unanswered(t *testing.T) {
+	t.Parallel()
+	for level, want := range map[uint64][]string{model.LevelFour: {"n3"}, model.LevelFive: {"n2", "n3"}} {
+		c := newTrio(t)
+		delete(c.peers, "n3")
+		c.o.Caller = failing{c, methodRecall}
+		c.o.Recall = func(context.Context, []string) time.Time { return time.Time{} }
+		c.groups.Must(0, &outbox.Raise{Level: level})
+		page, err := c.Search(t.Context(), "a", event.Filter{}, event.Ref{}, 10)
+		if err != nil || page.Incomplete != (len(want) > 1) || !slices.Equal(want, page.Unreachable) {
+			t.Errorf("at level %d: %+v, %v", level, page, err)
+		}
+	}
+}
+
+// A peer catches up before its check, or it may not know that the previous process has ended.
+func TestAnnounceStart(t *testing.T) {
+	t.Parallel()
+	c := newTrio(t)
+	var did []string
+	other := &c.peers["n2"].o
+	other.Outbox = c.groups.Set
+	other.CatchUp = func(context.Context, int) error { did = append(did, "catch up"); return nil }
+	other.Recall = func(context.Context, []string) time.Time { did = append(did, "check"); return time.Time{} }
+	AnnounceStart(t.Context(), c, []string{"n2", "gone"})
+	if !slices.Equal(did, []string{"catch up", "check"}) {
+		t.Errorf("n2 did %q", did)
+	}
+}
+
+// failing passes on all calls but those of one method.
+type failing struct {
+	Caller
+
+	method string
+}
+
+func (n failing) Call(ctx context.Context, nodeID, method string, body []byte) ([]byte, error) {
+	if method == n.method {
 		return nil, model.Errorf(model.CodeUnavailable, "the connection broke")
 	}
 	return n.Caller.Call(ctx, nodeID, method, body)
@@ -116,7 +187,7 @@ func TestInquiry_gaps_unanswered(t *testing.T) {
 	t.Parallel()
 	for level, want := range map[uint64][]string{model.LevelTwo: nil, model.LevelThree: {"n2", "n3"}} {
 		c := newTrio(t)
-		c.o.Caller = noGaps{c}
+		c.o.Caller = failing{c, methodGaps}
 		c.groups.Must(0, &outbox.Raise{Level: level})
 		page, err := c.Search(t.Context(), "a", event.Filter{}, event.Ref{}, 10)
 		if err != nil || page.Incomplete != (want != nil) || cmp.Diff(want, page.Unreachable) != "" {

@@ -38,7 +38,7 @@ func (s *Service) Recorded(ctx context.Context, ends []outbox.Delivery, away []s
 				return Recorded{}, err
 			}
 		}
-		x := lookupsQuery{account, union(ids, nil), own[0].Status != event.OnlyUnmatched}
+		x := lookupsQuery{Account: account, IDs: union(ids, nil), History: own[0].Status != event.OnlyUnmatched, Check: true}
 		records, err := s.serveLookups(ctx, x)
 		if err != nil {
 			return Recorded{}, err

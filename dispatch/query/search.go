@@ -21,6 +21,8 @@ type lookupsQuery struct {
 	IDs     []string `json:"eventIds"`
 	// History: without what the outbox says. Nodes of 0.3 ignore it.
 	History bool `json:"history,omitempty"`
+	// Check: it is for Recorded, which a node answers even while it makes up for its previous process.
+	Check bool `json:"check,omitempty"`
 }
 
 // Search asks every node which events fit, and then every node what it knows

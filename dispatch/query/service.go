@@ -31,6 +31,7 @@ const (
 	methodScan         = "events.scan"
 	methodFind         = "events.find"
 	methodGaps         = "events.gaps"
+	methodRecall       = "events.recall"
 	methodOccurrence   = "events.occurrence"
 	methodTail         = "events.tail"
 	methodStats        = "events.stats"
@@ -170,6 +171,7 @@ func (s *Service) Handlers() map[string]Handler {
 		methodScan:         Answer(whenRecovered(&s.o, s.serveScan)),
 		methodFind:         Answer(whenRecovered(&s.o, s.serveFind)),
 		methodGaps:         Answer(s.o.serveGaps),
+		methodRecall:       Answer(s.o.serveRecall),
 		methodOccurrence:   Answer(s.o.serveOccurrence),
 		methodTail:         Answer(s.serveTail),
 		methodStats:        Answer(s.serveStats),

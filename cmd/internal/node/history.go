@@ -2,10 +2,12 @@ package node
 
 import (
 	"context"
+	"slices"
 
 	"example.com/belfry/dispatch"
 	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/query"
 )
 
 // settledHistory is the attempt log for queries, which wait for the records of commands under way.
@@ -39,7 +41,12 @@ func (n *Node) recoverHistory(ctx context.Context) error {
 		if err := n.catchUpAllEvents(ctx); err != nil {
 			return err
 		}
-		return n.publisher.Begun(ctx)
+		if err := n.publisher.Begun(ctx); err != nil {
+			return err
+		}
+		down := n.members.down()
+		query.AnnounceStart(ctx, n.cluster.Caller(), slices.DeleteFunc(n.members.others(), func(id string) bool { return slices.Contains(down, id) }))
+		return nil
 	})
 	<-ctx.Done()
 	return nil

@@ -82,3 +82,65 @@ func TestSim_historyAfterSnapshot(t *testing.T) {
 		}
 	})
 }
+
+// INV query-all-recall, INV recall-first-after-start: a node loses its disk with the only record of an unmatched
+// event, and the leader restarts. So the third node alone remembers the event's count.
+func TestSim_unmatchedAfterLostDisk(t *testing.T) {
+	t.Parallel()
+	for _, seed := range booksSeeds(t, 1, 6, 22) {
+		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) { loseUnmatched(t, seed) })
+		})
+	}
+}
+
+func loseUnmatched(t *testing.T, seed uint64) {
+	t.Helper()
+	s := newWholeSim(t, 3, seed, func(*config.Config) {})
+	defer s.whole.stop()
+	group := model.EventGroupName(0)
+	post := func(node, id string) {
+		s.whole.call(node, "POST", "/events/1/events", `{"eventId":"`+id+`","channel":"SMS","event":"DELIVERY","payload":{}}`)
+	}
+	// ask fails if an answer lacks the event in silence. It reports whether the answer is final.
+	ask := func(node string) bool {
+		status, text := s.whole.try(node, "GET", "/events/1/events?eventId=lost", "")
+		if status != http.StatusOK || strings.Contains(text, `"UNREACHABLE"`) {
+			return false
+		}
+		if !strings.Contains(text, `"LOST"`) && !strings.Contains(text, `"eventId":"lost"`) {
+			t.Fatalf("%s has neither the event nor a gap: %s", node, text)
+		}
+		return true
+	}
+	s.Wait("all nodes serve", func() bool { return s.Voters(3) && s.whole.serving() })
+	time.Sleep(10 * time.Second) // until all nodes have each other's reports
+	leader := s.WaitLeader(group)
+	wiped, third := s.ids[(slices.Index(s.ids, leader)+1)%3], s.ids[(slices.Index(s.ids, leader)+2)%3]
+	post(wiped, "lost")
+	s.crash(wiped)
+	s.wipe(wiped)
+	for i := range 2 * s.knobs.trailing { // so that the log loses the count
+		post(leader, fmt.Sprint("e", i))
+	}
+	for _, id := range []string{leader, third} {
+		if err := s.Node(id).Group(group).Snapshot(); err != nil {
+			t.Log(err) // it has just taken one
+		}
+	}
+	s.crash(leader)
+	s.Start(leader)
+	s.WaitLeader(group)
+	if seed%2 == 1 { // it is asked while that node is down, before anybody checks for being quiet
+		time.Sleep(recall.Quiet / 3)
+		ask(leader)
+	}
+	s.Disk(third).Slow(100 * time.Millisecond) // so that it learns late of the new process
+	s.Start(wiped)
+	for began := time.Now(); !ask(wiped); time.Sleep(time.Millisecond) {
+		if time.Since(began) > time.Minute {
+			t.Fatal("the history stays unreachable")
+		}
+	}
+}

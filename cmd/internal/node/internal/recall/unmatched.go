@@ -100,6 +100,7 @@ func (m *Memory) Tallied(c *outbox.Tally) {
 
 // Gaps returns what is missing of an account's events without deliveries while their nodes are away. Of the
 // nodes in away that is all which no check has found elsewhere: they may answer other readers, and go on counting.
+// The same holds for a process that has ended, until it is checked.
 func (m *Memory) Gaps(account string, away []string) []event.Gap {
 	t := &m.tallies
 	t.mu.Lock()
@@ -107,7 +108,7 @@ func (m *Memory) Gaps(account string, away []string) []event.Gap {
 	var all event.Coverage
 	for _, s := range t.of {
 		var counts []count
-		if slices.Contains(away, s.node) && s.atRisk(away) {
+		if s.atRisk(away) {
 			counts = s.counts
 		} else if s.lack != nil {
 			counts = s.lack.missing

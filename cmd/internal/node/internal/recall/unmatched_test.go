@@ -56,6 +56,21 @@ func TestMemory_unmatchedOfAKilledNode(t *testing.T) {
 	})
 }
 
+// INV recall-unmatched-found-or-gap: another node asks for the gaps while the check is under way.
+func TestMemory_unmatchedOfARestartedNodeUntilTheCheck(t *testing.T) {
+	watch(t, 0, func(r *replica) {
+		r.tally("n2", 1, false)
+		answers := r.holdAnswers()
+		r.restart("n2")
+		if gaps := r.Gaps("a", nil); len(gaps) != 1 {
+			t.Errorf("during the check, the gaps are %v", gaps)
+		}
+		close(answers)
+		r.wantGaps(nil, 0)
+		r.want(0, 1)
+	})
+}
+
 // INV recall-own-before-flush: no check has settled the previous process, which may not even be known to have ended.
 func TestMemory_ownUnmatchedBeforeAFlush(t *testing.T) {
 	watch(t, 0, func(r *replica) {

@@ -1,0 +1,71 @@
+package query
+
+import (
+	"context"
+	"math"
+	"time"
+
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
+)
+
+// This file has the nodes check what another node did last. Each does that from its own memory,
+// which is empty after a restart or a snapshot, so no node relies on its own alone.
+
+// recallQuery is the question of methodRecall.
+type recallQuery struct {
+	// Account is the one whose gaps are wanted while the nodes in Away are unreachable.
+	Account string   `json:"account,omitempty"`
+	Away    []string `json:"away,omitempty"`
+	// Started says that the caller has just started. The peer catches up to learn that its previous process has ended.
+	Started bool `json:"started,omitempty"`
+}
+
+// recallAnswer is the result of Options.Recall and Options.Uncopied on one node.
+type recallAnswer struct {
+	// CheckedAgo is how long ago the history may last have got a record that way.
+	CheckedAgo time.Duration `json:"checkedAgo"`
+	Uncopied   []event.Gap   `json:"uncopied,omitempty"`
+}
+
+// serveRecall answers methodRecall.
+func (o *Options) serveRecall(ctx context.Context, q recallQuery) (recallAnswer, error) {
+	a := recallAnswer{CheckedAgo: math.MaxInt64}
+	if o.Recall == nil {
+		return a, nil
+	}
+	if q.Started && !replicasCurrent(ctx, o, event.AnyAccount, catchUpTime) {
+		return a, model.Errorf(model.CodeUnavailable, "this node cannot catch up")
+	}
+	a.CheckedAgo = time.Since(o.Recall(ctx, q.Away))
+	if o.Uncopied != nil && !q.Started {
+		a.Uncopied = o.Uncopied(q.Account, q.Away)
+	}
+	return a, nil
+}
+
+// recall has the last records of the silent nodes checked. It reports whether a read that began at some time may lack any.
+//
+// INV query-all-recall: every node that answers checks them, since only one may remember them.
+func (q *inquiry) recall(ctx context.Context, account string, began time.Time) (stale bool) {
+	take := func(a recallAnswer) {
+		stale = stale || a.CheckedAgo <= time.Since(began)
+		q.uncopied = append(q.uncopied, a.Uncopied...)
+	}
+	o, question := &q.s.o, recallQuery{Account: account, Away: q.silent}
+	own, _ := o.serveRecall(ctx, question) // it fails only with Started
+	take(own)
+	if len(question.Away) > 0 && o.Outbox != nil && o.Outbox.Levels.Due() >= model.LevelFive { // release 0.4 lacks this call
+		ask(ctx, q, methodRecall, question, take)
+	}
+	return stale
+}
+
+// AnnounceStart has the peers check the last records of this node's previous process, and waits for that
+// within Timeout. The event groups must have committed that this process has begun. A peer that
+// does not answer checks them when it has applied that.
+func AnnounceStart(ctx context.Context, c Caller, peers []string) {
+	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	defer cancel()
+	Gather(ctx, c, peers, methodRecall, recallQuery{Started: true}, func(recallAnswer) {})
+}
