@@ -32,9 +32,9 @@ func (s *Service) Resend(ctx context.Context, account, deliveryID, eventID strin
 			return event.Resent{}, err
 		}
 		eventID = rec.ID
-		done, err := s.resend(ctx, &rec, d, erasures, look < settleLooks/2)
+		was, done, err := s.resend(ctx, &rec, d, erasures, look < settleLooks/2)
 		if done || err != nil {
-			return event.Resent{DeliveryID: deliveryID, EventID: eventID, PreviousStatus: d.Status}, err
+			return event.Resent{DeliveryID: deliveryID, EventID: eventID, PreviousStatus: was}, err
 		}
 		if look == settleLooks || !pause(ctx, settlePause) {
 			return event.Resent{}, model.Errorf(model.CodeUnavailable, "the last attempt of the delivery is still being recorded: try again")
@@ -42,39 +42,41 @@ func (s *Service) Resend(ctx context.Context, account, deliveryID, eventID strin
 	}
 }
 
-// resend reports false if the outbox has the delivery in another state than d says.
+// resend returns the status on which it has acted, which may be newer than that of d. It reports false if the
+// outbox has the delivery in another state than d says.
 // patient: also if it only lacks the last attempt, which for a split batch it always will.
-func (s *Service) resend(ctx context.Context, rec *event.Record, d *event.Delivery, erasures outbox.Erasures, patient bool) (done bool, err error) {
+func (s *Service) resend(ctx context.Context, rec *event.Record, d *event.Delivery, erasures outbox.Erasures, patient bool) (was event.Status, done bool, err error) {
 	held, ok, err := s.o.Outbox.Delivery(rec.Account, d.DeliveryID)
 	switch {
 	case err != nil:
-		return false, err
+		return "", false, err
 	case !ok && !d.Status.Final() && patient:
-		return false, nil
+		return "", false, nil
 	case !ok:
-		return s.resendCopy(ctx, rec, d, erasures)
+		done, err = s.resendCopy(ctx, rec, d, erasures)
+		return d.Status, done, err
 	case (!d.Held || held.Attempt < attemptsOf(d)) && patient:
-		return false, nil
+		return "", false, nil
 	}
 	if why := s.o.Deliveries.Orphaned(&held); why != "" {
-		return false, cannotResend(why)
+		return "", false, cannotResend(why)
 	}
 	if held.Status == event.StatusDead {
 		if err := s.revive(ctx, held.Group, rec.Account, held.ID); err != nil {
-			return false, unless(err, model.CodeNotFound)
+			return "", false, unless(err, model.CodeNotFound)
 		}
 		s.wake(ctx, rec.Account, &held.Target)
-		return true, nil
+		return held.Status, true, nil
 	}
 	order, err := s.orderOf(rec.Account, d.ProfileID)
 	if err != nil {
-		return false, err
+		return "", false, err
 	}
 	n, err := s.o.Outbox.Hasten(ctx, s.o.Now, outbox.Hasten{
 		Lane: laneOf(rec.Account, &held.Target), IDs: []string{held.ID}, Order: order, Urge: outbox.UrgeProbe,
 	})
 	// If it is no longer pending, it was sent while this was asked for.
-	return n > 0 || !held.NextAt.After(s.o.Now()), err
+	return held.Status, n > 0 || !held.NextAt.After(s.o.Now()), err
 }
 
 // resendCopy resends a delivery that only the history has. erasures are from before that was read.
