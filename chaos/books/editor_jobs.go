@@ -42,7 +42,9 @@ func (s *shop) recoverEvents(ctx context.Context) error {
 		case had != nil && had.status != delivered:
 			x.must = append(x.must, had)
 		case had == nil && fresh != nil:
-			if surely, maybe := s.servedElsewhere(fresh); !maybe {
+			surely, maybe := s.servedElsewhere(fresh)
+			s.narrow(fresh)
+			if !maybe {
 				x.must = append(x.must, fresh)
 			} else if !surely {
 				x.may = append(x.may, fresh)

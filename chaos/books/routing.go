@@ -156,6 +156,7 @@ type parcel struct {
 	of       *message
 	to       *endpoint
 	won      map[*subscription]string // its subscriptions, with the groups that they had then
+	doubtful []*subscription          // of those, the ones that a recovery may have left out
 	keepers  []*subscription          // all of its endpoint that matched
 	rivals   []*subscription          // all in its groups that matched
 	original bool                     // no job has made it
@@ -195,26 +196,46 @@ func (m *message) standing(to *endpoint) *parcel {
 }
 
 // servedElsewhere reports whether each group that has a new delivery has given its event to an endpoint with
-// another id. That is open if the other delivery may die before the job looks, or if its subscription has
-// joined the group since. A subscription that lost the event has not missed it, unless it has changed.
+// another id.
 func (r *routing) servedElsewhere(fresh *parcel) (surely, maybe bool) {
 	surely, maybe = true, true
-	for s, group := range fresh.won {
-		steady := latest(s.edited, s.to.switched).Before(fresh.of.accepted)
-		var sure, possible bool
-		for _, d := range fresh.of.parcels {
-			if d.to.id == fresh.to.id || d.status != delivered && !d.waits() {
-				continue
-			}
-			lost := d.original && slices.Contains(d.rivals, s)
-			for winner, then := range d.won {
-				sure = sure || d.arrives() && (group != "" && then == group || lost && steady)
-				possible = possible || lost || group != "" && (then == group || !winner.deleted && r.groupOf(winner) == group)
-			}
-		}
+	for s := range fresh.won {
+		sure, possible := r.served(fresh, s)
 		surely, maybe = surely && sure, maybe && possible
 	}
 	return surely, maybe
+}
+
+// served is that for one of its subscriptions. It is open if the other delivery may die before the job looks, or if
+// its subscription has joined the group since. A subscription that lost the event has not missed it, unless it has changed.
+func (r *routing) served(fresh *parcel, s *subscription) (sure, possible bool) {
+	group, steady := fresh.won[s], latest(s.edited, s.to.switched).Before(fresh.of.accepted)
+	for _, d := range fresh.of.parcels {
+		if d.to.id == fresh.to.id || d.status != delivered && !d.waits() {
+			continue
+		}
+		lost := d.original && slices.Contains(d.rivals, s)
+		for winner, then := range d.won {
+			sure = sure || d.arrives() && !slices.Contains(d.doubtful, winner) && (group != "" && then == group || lost && steady)
+			possible = possible || lost || group != "" && (then == group || !winner.deleted && r.groupOf(winner) == group)
+		}
+	}
+	return sure, possible
+}
+
+// narrow makes a new delivery that of a recovery, which is not for subscriptions whose groups were served elsewhere.
+func (r *routing) narrow(fresh *parcel) {
+	for s := range fresh.won {
+		switch sure, possible := r.served(fresh, s); {
+		case sure:
+			delete(fresh.won, s)
+		case possible:
+			fresh.doubtful = append(fresh.doubtful, s)
+		}
+	}
+	if len(fresh.won) == 1 { // if it is made at all, then for that one
+		fresh.doubtful = nil
+	}
 }
 
 // only returns those of all that fit, in a new slice.

@@ -116,3 +116,27 @@ func TestShop_judgeJob(t *testing.T) {
 		}
 	}
 }
+
+// A recovery sends an event to p2 for the group side alone. So main has served only the first p1, whose
+// successor still gets the event, unless p2 may have got it for main too.
+func TestRouting_narrow(t *testing.T) {
+	t.Parallel()
+	for status, wantMaybe := range map[string]bool{delivered: false, pending: true} {
+		first, p2 := &endpoint{id: "p1", brittle: true}, &endpoint{id: "p2"}
+		main, side := &subscription{conditions: conditions{group: "main"}, to: first}, &subscription{conditions: conditions{group: "side"}, to: p2}
+		r, m := routing{subscriptions: []*subscription{main}}, helpMessage()
+		m.parcels = []*parcel{r.route(m, first)}
+		m.parcels[0].status = status
+
+		r.subscriptions = []*subscription{{conditions: main.conditions, to: p2}, side}
+		recovered := r.route(m, p2)
+		r.narrow(recovered)
+		recovered.status, m.parcels = delivered, append(m.parcels, recovered)
+
+		successor := &endpoint{id: "p1"}
+		r.subscriptions = []*subscription{{conditions: main.conditions, to: successor}}
+		if surely, maybe := r.servedElsewhere(r.route(m, successor)); surely || maybe != wantMaybe {
+			t.Errorf("the first delivery was %s: surely %t, maybe %t", status, surely, maybe)
+		}
+	}
+}
