@@ -9,14 +9,15 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// fakeResender knows the delivery d1 and the profile prof-1 of acme.
+// fakeResender knows the deliveries d1 and unrecorded, and the profile prof-1 of acme.
 type fakeResender struct{}
 
 func (fakeResender) Resend(_ context.Context, account, deliveryID, eventID string) (event.Resent, error) {
-	if account != accAcme || deliveryID != "d1" {
+	was, known := map[string]event.Status{"d1": event.StatusDelivered, "unrecorded": event.StatusDropped}[deliveryID]
+	if account != accAcme || !known {
 		return event.Resent{}, model.Errorf(model.CodeNotFound, "there is no such delivery")
 	}
-	return event.Resent{DeliveryID: deliveryID, EventID: eventID, PreviousStatus: event.StatusDelivered}, nil
+	return event.Resent{DeliveryID: deliveryID, EventID: eventID, PreviousStatus: was}, nil
 }
 
 func (fakeResender) Retry(_ context.Context, account, profileID string) (int, error) {
@@ -35,6 +36,7 @@ func TestResend(t *testing.T) {
 		want       string
 	}{
 		{"deliveries/d1/resend?eventId=e1", "", 202, `{"deliveryId":"d1","eventId":"e1","previousStatus":"DELIVERED"}`},
+		{"deliveries/unrecorded/resend?eventId=e1", "", 202, `"previousStatus":"DROPPED"`},
 		{"deliveries/d2/resend", "", 404, "no such delivery"},
 		{"profiles/prof-1/retry", "", 202, `{"pending":141}`},
 		{"replays", `{"filter":{"status":"ANY"}}`, 202, `"status":"ANY"`},
