@@ -79,7 +79,8 @@ func (q *inquiry) read(ctx context.Context, account string, pass func() error) e
 // The peer then does that from its own memory, as for a node that is down.
 func whenRecovered[Q, A any](o *Options, serve func(context.Context, Q) (A, error)) func(context.Context, Q) (A, error) {
 	return func(ctx context.Context, question Q) (none A, _ error) {
-		if q, ok := any(question).(lookupsQuery); !ok || !q.History && !q.Check { // two nodes that recover would wait for each other
+		// Checks pass, or two nodes that recover would wait for each other. Release 0.4 marks them with History alone.
+		if q, ok := any(question).(lookupsQuery); !ok || !q.History && !q.Check {
 			if err := o.Recovered(ctx); err != nil {
 				return none, err
 			}
