@@ -23,7 +23,8 @@ type DeadLetter struct {
 	ProfileID string `json:"profileId"`
 	// SubscriptionIDs lists the subscriptions that matched the event.
 	SubscriptionIDs []string `json:"subscriptionIds"`
-	// Outranked lists the other subscriptions of the profile that matched, and lost in their groups.
+	// Outranked lists the subscriptions of the profile that matched, and lost in their groups.
+	// If the winners are deleted, a resend names one of them in SubscriptionIDs too.
 	Outranked []string `json:"outrankedSubscriptionIds,omitempty"`
 	// URL is the webhook URL that was given with the event, if any.
 	URL string `json:"url"`

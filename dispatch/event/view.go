@@ -29,7 +29,8 @@ type Delivery struct {
 	SubscriptionIDs []string `json:"subscriptionIds,omitempty"`
 	URL             string   `json:"url"`
 	Status          Status   `json:"status"`
-	// Outranked lists the other subscriptions of the profile that matched, and lost in their groups.
+	// Outranked lists the subscriptions of the profile that matched, and lost in their groups.
+	// If the winners are deleted, a resend names one of them in SubscriptionIDs too.
 	Outranked []string `json:"outrankedSubscriptionIds,omitempty"`
 	// Reason is why the delivery ended, or will end, without another attempt: it is
 	// not wanted any more, waited too long, or its destination was full.
