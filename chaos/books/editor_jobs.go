@@ -18,6 +18,20 @@ type errand struct {
 	deleted   bounds    // skipped, because their subscriptions are gone
 	gap       bool      // it is for events that were never kept
 	resume    *endpoint // once the job has started; may be nil
+	after     listing   // the events, once its deliveries have ended
+}
+
+// missedSince returns how many of the deliveries that a recovery has sent may be missing from its count:
+// another endpoint's delivery of the event was waiting before the count, and is dead after the job.
+func (x *errand) missedSince(sent []*parcel) int {
+	died := func(d *parcel) bool {
+		return d.waits() && slices.ContainsFunc(x.after.deliveriesOf(d.of.id), func(shown delivery) bool {
+			return shown.DeliveryID == d.id && shown.Status == dead
+		})
+	}
+	return len(only(sent, func(d *parcel) bool {
+		return slices.Contains(x.may, d) && slices.ContainsFunc(d.of.parcels, func(other *parcel) bool { return other.to != d.to && died(other) })
+	}))
 }
 
 // ever is a time before all events of the account.
@@ -150,7 +164,7 @@ func (s *shop) runJob(ctx context.Context, x *errand) error {
 	if err != nil {
 		return err
 	}
-	if err := s.adopt(ctx, expected); err != nil {
+	if x.after, err = s.adopt(ctx, expected); err != nil {
 		return err
 	}
 	if err := s.judgeJob(x, c, j, repeated); err != nil {
@@ -182,7 +196,8 @@ func (s *shop) judgeJob(x *errand, c count, j job, repeated bool) error {
 	if err := s.hold(asSaid, Resent, "%s should have sent %d and skipped %v as deleted: %+v; those are %v", what, len(arrived), x.deleted, j, arrived); err != nil {
 		return err
 	}
-	asCounted := c.Count == j.Replayed && j.Total == j.Replayed && c.NeverSent == j.Recovered.NeverSent
+	uncounted, allowed := j.Replayed-c.Count, bounds{0, x.missedSince(arrived)}
+	asCounted := allowed.has(uncounted) && j.Total == j.Replayed && c.NeverSent+uncounted == j.Recovered.NeverSent
 	return s.hold(asCounted && x.deleted.has(c.Skipped.Deleted) && c.Unrecoverable == 0, Foretold, "%s was counted as %+v, and ended as %+v", what, c, j)
 }
 
@@ -218,20 +233,20 @@ func (s *shop) finishJob(ctx context.Context, x *errand) (j job, repeated bool, 
 }
 
 // adopt waits until the expected deliveries of a job have ended, and adds the new ones to the model.
-// Without a fault they must go by themselves.
-func (s *shop) adopt(ctx context.Context, expected []*parcel) error {
+// Without a fault they must go by themselves. It returns the last list of events.
+func (s *shop) adopt(ctx context.Context, expected []*parcel) (l listing, err error) {
 	if len(expected) == 0 {
-		return nil
+		return l, nil
 	}
 	known := map[string]bool{}
 	for _, d := range s.parcels(func(*parcel) bool { return true }) {
 		known[d.id] = true
 	}
-	return s.await(ctx, Resent, func() (amiss string, _ error) {
+	err = s.await(ctx, Resent, func() (amiss string, err error) {
 		if err := s.poll(ctx); err != nil {
 			return "", err
 		}
-		l, err := s.list(ctx, eventsPath, "&channel=SMS")
+		l, err = s.list(ctx, eventsPath, "&channel=SMS")
 		if slices.Contains(l.Gaps, gap{"UNREACHABLE"}) {
 			return "nodes are unreachable", err
 		}
@@ -253,4 +268,5 @@ func (s *shop) adopt(ctx context.Context, expected []*parcel) error {
 		}
 		return amiss, err
 	})
+	return l, err
 }

@@ -117,6 +117,35 @@ func TestShop_judgeJob(t *testing.T) {
 	}
 }
 
+// A recovery sends one event, which its group had given to another endpoint.
+func TestShop_judgeJob_rivalDies(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		before, after string // the rival's delivery
+		counted       int
+		right         bool
+	}{
+		"dies after the count":  {pending, dead, 0, true},
+		"dies before the count": {pending, dead, 1, true},
+		"counted too many":      {pending, dead, 2, false},
+		"still waits":           {pending, pending, 0, false},
+		"was dead already":      {dead, dead, 0, false},
+	} {
+		s, m := &shop{tenant: tenant{client: client{o: &Options{}}, world: &world{}, inbox: newInbox(nil)}}, helpMessage()
+		d := &parcel{of: m, to: &endpoint{path: "p"}}
+		m.parcels = []*parcel{d, {of: m, to: &endpoint{ages: true}, keepers: []*subscription{{}}, id: "rival", status: c.before}}
+		s.queue(d)
+		s.inbox.polled("p", marked{Mark: m.mark})
+		after := record{EventID: m.id, Deliveries: []delivery{{DeliveryID: "rival", Status: c.after}}}
+		x := &errand{may: []*parcel{d}, after: listing{Events: []record{after}}}
+		counted := count{Count: c.counted, kinds: kinds{NeverSent: c.counted}}
+		err := s.judgeJob(x, counted, job{State: "DONE", Total: 1, Replayed: 1, Recovered: kinds{NeverSent: 1}}, false)
+		if (err == nil) != c.right {
+			t.Errorf("%s: %v, want right %t", name, s.world.findings, c.right)
+		}
+	}
+}
+
 // A recovery sends an event to p2 for the group side alone. So main has served only the first p1, whose
 // successor still gets the event, unless p2 may have got it for main too.
 func TestRouting_narrow(t *testing.T) {
