@@ -72,7 +72,23 @@ func (q *Queue) Backlog() Backlog {
 
 // Notices returns the first n waiting notices after a number.
 func (q *Queue) Notices(after uint64, n int) []Notice {
-	told := q.Backlog().Told
-	rest := q.notices[min(max(after, told), q.last)-told:]
+	rest := q.after(after)
 	return slices.Clone(rest[:min(n, len(rest))])
+}
+
+// HasRecovered reports whether the run of a waiting notice has ended with a success. It may read the whole queue.
+func (q *Queue) HasRecovered(n *Notice) bool {
+	rest := q.after(n.Number - 1)
+	for i := range rest {
+		if rest[i].Recovered && rest[i].Subject == n.Subject {
+			return true
+		}
+	}
+	return false
+}
+
+// after returns the waiting notices after a number, without copying them.
+func (q *Queue) after(number uint64) []Notice {
+	told := q.Backlog().Told
+	return q.notices[min(max(number, told), q.last)-told:]
 }

@@ -214,7 +214,7 @@ func (p *Platform) catchUp(ctx context.Context, l *listener, group int, last uin
 		}
 		notices := make([]platformNotice, len(owed))
 		for i := range owed {
-			notices[i] = outageNotice(&owed[i])
+			notices[i] = p.waitingNotice(group, platformQueue, &owed[i])
 		}
 		if err := p.publish(ctx, l, notices); err != nil {
 			return err
@@ -324,13 +324,13 @@ func (p *Platform) unheard(ctx context.Context, l *listener, notices []platformN
 	})
 }
 
-// publish publishes notices in their order. It leaves out those about what is deleted by now.
+// publish publishes notices in their order. It leaves out those that a deletion has made obsolete.
 func (p *Platform) publish(ctx context.Context, l *listener, notices []platformNotice) error {
 	var es []*event.Event
 	now := p.opts.Now().UTC()
 	for i := range notices {
 		n := &notices[i]
-		a, profile, err := p.subject(n.Account, n.ProfileID, n.created)
+		a, profile, err := p.about(n)
 		if model.CodeOf(err) == model.CodeNotFound {
 			continue
 		}
@@ -362,16 +362,4 @@ func (p *Platform) accept(ctx context.Context, es []*event.Event) error {
 	defer cancel()
 	_, err := p.publisher.Publish(ctx, es)
 	return err
-}
-
-// subject reads what a notice is about. A profile that was created at another config index than
-// created, unless that is 0, counts as deleted.
-func (p *Platform) subject(account, profileID string, created uint64) (a model.Account, profile model.Profile, err error) {
-	if a, err = p.opts.Accounts.ReadAccount(account); err != nil || profileID == "" {
-		return a, profile, err
-	}
-	if profile, err = p.opts.Accounts.Profile(account, profileID); err == nil && created != 0 && profile.CreatedIndex != created {
-		err = model.Errorf(model.CodeNotFound, "the profile %q was deleted", profileID)
-	}
-	return a, profile, err
 }

@@ -29,7 +29,7 @@ func (p *Platform) tellAccounts(ctx context.Context, group int, now time.Time) e
 	var owed []outbox.OutageNotice
 	p.opts.Outboxes.Outages(group, func(l *outbox.OutageLedger) { owed = l.Accounts.Notices(0, outbox.MaxOutageStep) })
 	for some := range slices.Chunk(owed, platformBatch) {
-		if err := p.publishOwn(ctx, some); err != nil {
+		if err := p.publishOwn(ctx, group, some); err != nil {
 			return err
 		}
 		if err := p.propose(ctx, group, outbox.OutageChange{ToAccounts: true, Told: some[len(some)-1].Number}); err != nil {
@@ -39,15 +39,16 @@ func (p *Platform) tellAccounts(ctx context.Context, group int, now time.Time) e
 	return nil
 }
 
-// publishOwn publishes notices to their accounts. It leaves out those about what is deleted by now.
-func (p *Platform) publishOwn(ctx context.Context, owed []outbox.OutageNotice) error {
+// publishOwn publishes notices to their accounts. It leaves out those that a deletion has made obsolete.
+func (p *Platform) publishOwn(ctx context.Context, group int, owed []outbox.OutageNotice) error {
 	lookUp, cancel := context.WithTimeout(ctx, job.Timeout)
 	defer cancel()
 	var notices []report.Notice
 	var es []*event.Event
 	for i := range owed {
 		o := &owed[i]
-		if _, _, err := p.subject(o.Account, o.ProfileID, o.Created); model.CodeOf(err) == model.CodeNotFound {
+		waiting := p.waitingNotice(group, accountsQueue, o)
+		if _, _, err := p.about(&waiting); model.CodeOf(err) == model.CodeNotFound {
 			continue
 		}
 		n := p.ownNotice(lookUp, o)

@@ -27,6 +27,8 @@ import (
 type platformNotice struct {
 	report.Notice
 	created uint64 // config index at which the profile was created; 0: any
+	// recovered reports whether the webhook has recovered from these failures. It is nil for other notices.
+	recovered func() bool
 }
 
 // id is the same whoever tells the fact, and differs between accounts.
@@ -62,7 +64,7 @@ func outageNotice(o *outbox.OutageNotice) platformNotice {
 		n.Name = event.NoticeFailing
 		maps.Copy(n.Fields, map[string]any{"outcome": o.Outcome, "statusCode": o.StatusCode, "errorClass": o.ErrorClass, "reason": reasonOf(o)})
 	}
-	return platformNotice{n, o.Created}
+	return platformNotice{Notice: n, created: o.Created}
 }
 
 func disabledNotice(account string, p index.Gone, reason string) platformNotice {
