@@ -32,6 +32,8 @@ type shop struct {
 	messages []*message
 	unkept   []*message // unmatched, where the nodes keep none of these
 	accepted bounds
+
+	deletions []deletion // of endpoints
 }
 
 func (e *editor) run(ctx context.Context, stop <-chan struct{}) error {
@@ -91,7 +93,9 @@ func (s *shop) clear(ctx context.Context, err error) error {
 	err = unlessAstray(err)
 	for _, p := range s.endpoints {
 		if err == nil {
+			began := time.Now()
 			err = s.change(ctx, remove(endpointsPath+p.id))
+			s.deletions = append(s.deletions, deletion{p.id, began, time.Now()})
 		}
 	}
 	return err

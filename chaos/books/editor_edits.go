@@ -85,10 +85,15 @@ func (s *shop) editEndpoint(ctx context.Context) error {
 
 func (s *shop) replaceEndpoint(ctx context.Context) error {
 	p := s.troubled()
+	var began time.Time
 	err := s.deleteAsPlanned(ctx, remove(endpointsPath+p.id), func() {
+		began = time.Now()
 		p.deleted, s.endpoints = true, only(s.endpoints, func(x *endpoint) bool { return x != p })
 		s.forget(func(x *subscription) bool { return x.to == p })
 	})
+	if p.deleted {
+		s.deletions = append(s.deletions, deletion{p.id, began, time.Now()})
+	}
 	if err != nil {
 		return err
 	}

@@ -239,19 +239,6 @@ func (s *shop) checkUsage(ctx context.Context) error {
 	})
 }
 
-// checkNotices: whatever the customer and the platform were told of an endpoint, it was the same.
-func (s *shop) checkNotices(ctx context.Context) error {
-	return s.await(ctx, Told, func() (string, error) {
-		for _, id := range endpointIDs {
-			own, all := s.inbox.told(s.name, s.name, id), s.inbox.told(platform, s.name, id)
-			if !slices.Equal(own, all) {
-				return fmt.Sprintf("of %s the customer was told %v, and the platform %v", id, own, all), nil
-			}
-		}
-		return "", nil
-	})
-}
-
 // missNothing posts events while all endpoints work, and removes their payloads. None of them is then
 // beyond recovery. The model knows nothing of removed payloads, so this comes last.
 func (s *shop) missNothing(ctx context.Context) error {

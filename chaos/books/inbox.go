@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"slices"
 	"sync"
+	"time"
 )
 
 // inboxPath is before the path of each webhook of the inbox.
@@ -37,10 +38,16 @@ type marked struct {
 
 // notice is a system event.
 type notice struct {
-	AccountID, ProfileID string
+	AccountID, ProfileID, At string
 
 	id, name string
+	arrived  time.Time
 }
+
+func (n notice) String() string { return n.name + " at " + n.At }
+
+// same reports whether two notices about one endpoint report the same failure or recovery.
+func (n notice) same(o notice) bool { return n.name == o.name && n.At == o.At }
 
 func newInbox(log func(string)) *inbox {
 	return &inbox{log: log, refusals: map[string]int{}, visits: map[string]map[string]visits{}, notices: map[string][]notice{}}
@@ -70,7 +77,8 @@ func (h *inbox) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	if len(body.Results) == 0 {
 		body.id, body.name = r.Header.Get("Belfry-Event-Id"), r.Header.Get("Belfry-Event")
-		if !slices.Contains(h.notices[path], body.notice) {
+		if !slices.ContainsFunc(h.notices[path], func(n notice) bool { return n.id == body.id }) {
+			body.arrived = time.Now()
 			h.notices[path] = append(h.notices[path], body.notice)
 		}
 		return
@@ -121,14 +129,19 @@ func (h *inbox) visitsOf(mark string) map[string]visits {
 	return maps.Clone(h.visits[mark])
 }
 
-// told returns the names of the notices that a webhook has about a profile. A customer's own name no account.
-func (h *inbox) told(path, account, profile string) (names []string) {
+// noticesOf returns the notices that a webhook has about a profile. A customer's own name no account.
+func (h *inbox) noticesOf(path, account, profile string) []notice {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for _, n := range h.notices[path] {
-		if n.ProfileID == profile && (n.AccountID == "" || n.AccountID == account) {
-			names = append(names, n.name)
-		}
+	return only(h.notices[path], func(n notice) bool {
+		return n.ProfileID == profile && (n.AccountID == "" || n.AccountID == account)
+	})
+}
+
+// told returns the names of those notices.
+func (h *inbox) told(path, account, profile string) (names []string) {
+	for _, n := range h.noticesOf(path, account, profile) {
+		names = append(names, n.name)
 	}
 	return names
 }
