@@ -53,8 +53,8 @@ func (p *Publisher) makeUp(ctx context.Context, q *matched) error {
 		if len(owed.Targets) == 0 {
 			continue
 		}
-		if p.opts.Groups.Store(group).Level() >= model.LevelFour {
-			p.resume(ctx, &owed)
+		if p.opts.Groups.Store(group).Level() >= model.LevelFour && !p.resume(ctx, &owed) {
+			continue
 		}
 		i := slices.IndexFunc(parts, func(s *proposal) bool { return s.eventGroup == group })
 		if i < 0 {
@@ -72,16 +72,23 @@ func (p *Publisher) makeUp(ctx context.Context, q *matched) error {
 
 // resume gives what is owed of an event the ids and the time of the dead letters that were kept for it. So
 // the history shows the same deliveries as after a replay. One that nobody knows any more is a new delivery.
-func (p *Publisher) resume(ctx context.Context, owed *outbox.AcceptedEvent) {
+// It reports false if the event was erased, which ends what is owed.
+func (p *Publisher) resume(ctx context.Context, owed *outbox.AcceptedEvent) bool {
 	e, ids := &owed.Event, map[string]string{}      // by profile
 	held, _ := p.opts.Groups.Event(e.Account, e.ID) // unreadable is as good as removed
 	for i := range held {
 		if d := &held[i]; d.Failure.Outcome == outbox.OutcomeDisabled {
+			if hidden, _ := p.opts.Groups.Hidden(&d.Event, d.AcceptedAt); hidden { // in doubt, the dispatcher holds it back
+				return false
+			}
 			ids[d.Target.ProfileID], owed.FirstAt = d.ID, d.AcceptedAt
 		}
 	}
 	if p.opts.First != nil && slices.ContainsFunc(owed.Targets, func(t outbox.Target) bool { return ids[t.ProfileID] == "" }) {
 		rec, _ := p.opts.First(ctx, e.Account, e.ID) // likewise
+		if p.opts.ErasedOnRequest != nil && p.opts.ErasedOnRequest(e.Account, &rec) {
+			return false
+		}
 		for _, d := range rec.Deliveries {
 			if d.Status == event.StatusDead && len(d.Attempts) == 0 && ids[d.ProfileID] == "" {
 				ids[d.ProfileID], owed.FirstAt = d.DeliveryID, cmp.Or(owed.FirstAt, rec.AcceptedAt)
@@ -92,6 +99,7 @@ func (p *Publisher) resume(ctx context.Context, owed *outbox.AcceptedEvent) {
 		t := &owed.Targets[i]
 		t.DeliveryID = cmp.Or(ids[t.ProfileID], t.DeliveryID)
 	}
+	return true
 }
 
 func (p *Publisher) proposeMakeUp(ctx context.Context, q *matched, s *proposal) error {

@@ -89,6 +89,9 @@ type Options struct {
 	// or below feature level 2, and the event comes in another spelling. nil:
 	// such an event is in conflict.
 	First func(ctx context.Context, account, eventID string) (event.Record, error)
+	// ErasedOnRequest reports whether an erasure has removed the payload of a record that First
+	// has returned. Posting such an event again delivers nothing. nil: there are no erasures.
+	ErasedOnRequest func(account string, rec *event.Record) bool
 
 	// Staleness is how old the local config may be; nil: it is always current.
 	// A node that is cut off would match against outdated subscriptions, so it has to refuse.

@@ -14,7 +14,7 @@ import (
 func (w *walk) skip(rec *event.Record, to *event.Skipped) {
 	gap := event.Gap{Reason: event.GapNotKept, From: rec.AcceptedAt, To: rec.AcceptedAt}
 	switch {
-	case rec.Erased && (slices.ContainsFunc(rec.Deliveries, event.Delivery.RemovedByErasure) || !w.outlived(rec)):
+	case w.s.o.ErasedOnRequest(w.job.Account, rec):
 		//mutant:skipped-in-silence
 		to.Erased++ // on request, so nothing is lacking
 		return
@@ -41,21 +41,26 @@ func (w *walk) storable(s event.Skipped) event.Skipped {
 	return event.Skipped{}
 }
 
+// ErasedOnRequest reports whether an erasure has removed the payload of an event, and not its account's payload retention.
+func (o *Options) ErasedOnRequest(account string, rec *event.Record) bool {
+	return rec.Erased && (slices.ContainsFunc(rec.Deliveries, event.Delivery.RemovedByErasure) || !o.outlived(account, rec))
+}
+
 // outlived reports whether an event is past its account's payload retention, or was past an earlier one.
 // The history does not say so if it is of release 0.3, or has erased the event before its last attempt.
-func (w *walk) outlived(rec *event.Record) bool {
+func (o *Options) outlived(account string, rec *event.Record) bool {
 	if rec.Outlived { // by the clock of its records: log time may make it look young
 		return true
 	}
-	a, err := accountOf(&w.s.o, w.job.Account) // as it is now: a job may run for hours
+	a, err := accountOf(o, account) // as it is now: a job may run for hours
 	if err != nil {
 		return false
 	}
 	keep := a.PayloadRetention
-	if has := w.s.o.HasErasures; has != nil && !has(a.ID) { // whatever age the clocks give it
+	if has := o.HasErasures; has != nil && !has(a.ID) { // whatever age the clocks give it
 		return true
 	}
-	return !rec.AcceptedAt.After(a.PayloadsGoneBy) || keep != nil && (*keep == 0 || w.s.o.Now().Sub(rec.AcceptedAt) >= time.Duration(*keep)*time.Second)
+	return !rec.AcceptedAt.After(a.PayloadsGoneBy) || keep != nil && (*keep == 0 || o.Now().Sub(rec.AcceptedAt) >= time.Duration(*keep)*time.Second)
 }
 
 // accountOf reads an account by its EventName; without Options.Account it has no settings.

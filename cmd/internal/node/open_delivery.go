@@ -118,13 +118,14 @@ func (n *Node) openDelivery() (err error) {
 	n.waker.Attach(n.dispatcher)
 	limits := publish.Admission{AccountRate: n.cfg.AccountEventRate, MaxAccountBacklog: n.cfg.MaxAccountBacklog, MaxBacklog: n.cfg.MaxBacklog, Disk: n.disk.Admit}
 	history := settledHistory{n.attempts, n.dispatcher}
-	n.questions = query.New(query.Options{
+	querying := query.Options{
 		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Caller: n.cluster.Caller(), Peers: n.members.others, Down: n.members.down, Whole: n.members.copies.Whole, CatchUp: n.members.catchUpEvents, Recall: n.recall.Recall, Recovered: n.recall.Recovered,
 		Deliveries: n.dispatcher, Attempts: wiredHistory(history), LookupHistory: history.Lookup, Outbox: n.outboxes, Serves: n.servesHistory,
 		Stats: n.stats, Tail: n.tail, Index: n.index, Config: n.store, Profile: n.resolver.Profile, Room: eventgroup.AdmitResend(n.outboxes, limits), EndIncident: n.dispatcher.EndIncident,
 		Attempted: history, Unmatched: wiredUnmatched(n.unmatched), Uncopied: n.recall.Gaps, Subscription: n.store.Subscription, ListProfiles: n.store.ListProfiles, Processors: n.processors, Account: n.store.Account,
 		IdempotencyWindow: n.cfg.IdempotencyWindow, HadNamesake: fsm.Shared{Store: n.store}.HadNamesake, HasErasures: fsm.Shared{Store: n.store}.HasErasures,
-	})
+	}
+	n.questions = query.New(querying)
 	recalling := recall.Options{NodeID: n.cfg.NodeID, Peers: n.members.others, History: n.attempts, Recorded: n.questions.Recorded, Logger: n.log.Named("attempts")}
 	if n.cfg.UnmatchedBytes > 0 {
 		recalling.Unmatched = n.unmatched
@@ -136,7 +137,7 @@ func (n *Node) openDelivery() (err error) {
 	if n.publisher, err = publish.New(publish.Options{
 		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Index: n.index, Groups: n.outboxes, IdempotencyWindow: n.cfg.IdempotencyWindow, Accepted: n.stats.Accepted,
 		Staleness: consistency.Staleness(n.cluster), Refresh: consistency.RefreshOnce(n.cluster), Tail: n.tail, History: n.attempts, Figures: n.stats, Billed: n.stats.Billed(), OnNotice: n.notices.Notify, First: n.questions.Event, Unmatched: n.keepUnmatched,
-		Censors: n.attempts.Censors, Processors: n.processors, Admission: limits, SharePayloads: true, Registerer: n.reg, Logger: n.log,
+		Censors: n.attempts.Censors, ErasedOnRequest: querying.ErasedOnRequest, Processors: n.processors, Admission: limits, SharePayloads: true, Registerer: n.reg, Logger: n.log,
 	}); err != nil {
 		return err
 	}
