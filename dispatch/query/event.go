@@ -212,6 +212,9 @@ func endedLater(d, other *event.Delivery) bool {
 func mergeDelivery(dst *event.Delivery, src event.Delivery) {
 	switch {
 	case dst.Held:
+		if dst.Status.Final() && src.EndedAt.After(dst.EndedAt) { // jobs go by it, and this node's history may lack it
+			dst.EndedAt = src.EndedAt
+		}
 	case src.Status.Final() && (!dst.Status.Final() || endedLater(&src, dst)):
 		dst.Status, dst.NextAttemptAt, dst.Reason, dst.EndedAt = src.Status, nil, src.Reason, src.EndedAt
 	case !src.Status.Final() && !dst.Status.Final() && len(src.Attempts) > 0 && dst.Status == event.StatusPending:
