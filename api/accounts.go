@@ -19,7 +19,7 @@ type accountHandler struct {
 	reader   ConfigReader
 	writer   ConfigWriter
 	lists    *lister
-	warnings *warner
+	warnings *reviewer
 }
 
 func (h *accountHandler) routes() []route {
@@ -75,7 +75,7 @@ func (h *accountHandler) createAccount(r *request) error {
 	checkNewID(&v, "accountId", in.AccountID)
 	checkName(&v, in.Name)
 	in.Routing.Validate("routing", &v)
-	if err := cmp.Or(v.Err(), model.CheckPayloadRetention(in.PayloadRetention), r.caller.maySet(in)); err != nil {
+	if err := cmp.Or(v.Err(), model.CheckPayloadRetention(in.PayloadRetention), maySet(&r.caller, in)); err != nil {
 		return err
 	}
 	ctx, cancel := r.writeCtx()
@@ -89,7 +89,7 @@ func (h *accountHandler) createAccount(r *request) error {
 }
 
 // maySet refuses the settings of a new account to a caller who could not change them afterwards.
-func (c *caller) maySet(in accountIn) error {
+func maySet(c *caller, in accountIn) error {
 	var field string
 	switch {
 	case model.ScopeAdminAccounts.Allows(c.scopes):

@@ -196,8 +196,8 @@ func TestAudit(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := []client.AuditRecord{
-		{Index: out.Results[0].Index, At: h.o.Now(), Actor: "key:" + id, ActorFrom: "192.0.2.1", RequestID: out.Results[0].RequestID, Action: actionView, Object: "new"},
-		{Index: out.Results[0].Index - 1, At: h.o.Now(), Actor: "key:" + id, ActorFrom: "192.0.2.1", RequestID: "req-7", Action: "account.create", Object: "new"},
+		{Index: out.Results[0].Index, At: h.opts.Now(), Actor: "key:" + id, ActorFrom: "192.0.2.1", RequestID: out.Results[0].RequestID, Action: actionView, Object: "new"},
+		{Index: out.Results[0].Index - 1, At: h.opts.Now(), Actor: "key:" + id, ActorFrom: "192.0.2.1", RequestID: "req-7", Action: "account.create", Object: "new"},
 	}
 	if diff := cmp.Diff(want, out.Results); diff != "" {
 		t.Error(diff)

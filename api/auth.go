@@ -75,12 +75,12 @@ type authenticator struct {
 	now     func() time.Time
 }
 
-func newAuthenticator(o Options, t *authtoken.Signer, out *signOuts) (*authenticator, error) {
+func newAuthenticator(o routerOptions, t *authtoken.Signer, out *signOuts) (*authenticator, error) {
 	p, err := passhash.NewChecker(o.Limits.PasswordHashes, o.Now)
 	if err != nil {
 		return nil, err
 	}
-	n := newNewcomers(o.Reader, o.Cluster, o.Limits.RateBuckets, o.Now)
+	n := newNewcomers(o)
 	return &authenticator{
 		reader: o.Reader, portal: o.PortalLinks, newcomers: n, tokens: t, passwords: p, signOuts: out,
 		logins: newLoginGuard(o.Limits, o.Now), guesses: newLoginGuard(o.Limits, o.Now), now: o.Now,

@@ -48,7 +48,7 @@ func (h *harness) authorization(t *testing.T, s sample, key string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	token := issue(h.tokens, authtoken.Bearer, "key:"+id, row.CreatedIndex, time.Hour)
+	token := issue(h.router.tokens, authtoken.Bearer, "key:"+id, row.CreatedIndex, time.Hour)
 	return "Bearer " + token
 }
 
@@ -56,7 +56,7 @@ func (h *harness) authorization(t *testing.T, s sample, key string) string {
 func (h *harness) unauthorized(t *testing.T, s sample) map[string]string {
 	t.Helper()
 	basic := func(text string) string { return "Basic " + base64.StdEncoding.EncodeToString([]byte(text)) }
-	old := issue(h.tokens, authtoken.Bearer, "key:none", 1, -time.Hour)
+	old := issue(h.router.tokens, authtoken.Bearer, "key:none", 1, -time.Hour)
 	return map[string]string{
 		"missing": "", "garbage": "App nonsense-nonsense-nonsense", "no scheme": keyAdmin, "scheme alone": "App", "unknown scheme": "Digest " + keyAdmin,
 		"basic garbage": "Basic %%%", "basic, no colon": basic("ana"),
@@ -74,7 +74,7 @@ var marks = []string{"acme.example", canary, "cert-1.", "sub-1"}
 func TestAuthorization_matrix(t *testing.T) {
 	t.Parallel()
 	all := samples()
-	for _, r := range newHarness(t).table {
+	for _, r := range newHarness(t).router.Routes() {
 		t.Run(r.method+" "+r.path, func(t *testing.T) {
 			t.Parallel()
 			s, ok := all[r.method+" "+r.path]

@@ -18,9 +18,7 @@ const (
 	backupPath = "/cluster/1/backup"
 	// backupTime is how long a backup may take, from its first byte to its last.
 	backupTime = 10 * time.Minute
-	// defaultBackupBytes is how large one may be.
-	defaultBackupBytes = 16 << 30
-	typeBackup         = "application/octet-stream"
+	typeBackup = "application/octet-stream"
 )
 
 // Backup writes the configuration as of one index, with secrets as they are

@@ -26,7 +26,7 @@ import (
 // a decoder of their own with tests of its own.
 func jsonWriters(h *harness) []route {
 	var out []route
-	for _, r := range h.table {
+	for _, r := range h.router.Routes() {
 		if hasBody(r.method) && slices.Equal(r.media, jsonMedia) {
 			out = append(out, r)
 		}
@@ -181,7 +181,7 @@ func TestDecode_limits(t *testing.T) {
 	list := strings.Repeat("[", strictjson.MaxDepth-1) + strings.Repeat("]", strictjson.MaxDepth-1)
 	h.must(t, "POST", profiles, keyManage, body(list), 201)
 	h.must(t, "POST", profiles, keyManage, strings.Replace(body("["+list+"]"), `"p"`, `"q"`, 1), 400)
-	fits := defaultConfigBody - len(body(`""`))
+	fits := configBodyLimit - len(body(`""`))
 	h.must(t, "PUT", profiles+"/p", keyManage, body(`"`+strings.Repeat("x", fits)+`"`), 200)
 	e := readContractError(t, h.must(t, "PUT", profiles+"/p", keyManage, body(`"`+strings.Repeat("x", fits+1)+`"`), 400))
 	if !strings.Contains(e.Text, "262144 bytes") {

@@ -7,9 +7,6 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// defaultBodyBytes is 64 of the largest requests with events.
-const defaultBodyBytes = 256 << 20
-
 // countedBody takes room for what is read of it. It is used by one goroutine.
 type countedBody struct {
 	io.ReadCloser
@@ -29,7 +26,7 @@ func (c *countedBody) Read(p []byte) (int, error) {
 			c.key = ratelimit.Network(c.r.caller.remote).String()
 		}
 	}
-	if !c.r.s.bodies.Take(c.key, int64(n)) {
+	if !c.r.router.bodies.Take(c.key, int64(n)) {
 		e := model.Errorf(model.CodeLimit, "the account has too much request data in flight on this server: try again shortly, or send smaller requests")
 		e.RetryAfter = 1
 		return 0, e
@@ -41,7 +38,7 @@ func (c *countedBody) Read(p []byte) (int, error) {
 // done gives the room back when the request is answered.
 func (c *countedBody) done() {
 	if c.n > 0 {
-		c.r.s.bodies.Give(c.key, c.n)
+		c.r.router.bodies.Give(c.key, c.n)
 		c.n = 0
 	}
 }

@@ -13,16 +13,17 @@ import (
 func TestBodies_greedyAccount(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t)
-	h.bodies = fairshare.NewBytes(4000)
+	bodies := fairshare.NewBytes(4000)
+	h.router.SetBodies(bodies)
 	h.addKey(t, otherKey, model.Key{Account: accOther, Scopes: []model.Scope{model.ScopeSubscriptionsManage}})
 	body := func(n int) string { return `{"name":"` + strings.Repeat("x", n) + `"}` }
 	for range 3 {
 		h.must(t, "POST", profiles, keyManage, body(1900), 400) // it was read
 	}
-	h.bodies.Take(accAcme, 2000)
+	bodies.Take(accAcme, 2000)
 	h.must(t, "POST", profiles, keyManage, body(10), 429)
 	h.must(t, "POST", profiles, otherKey, body(900), 400)
-	if h.bodies.Take("third", 1001) || !h.bodies.Take("third", 1000) { // half of what is free
+	if bodies.Take("third", 1001) || !bodies.Take("third", 1000) { // half of what is free
 		t.Error("other than 2000 bytes are taken")
 	}
 }

@@ -56,10 +56,10 @@ func (h *catalogueHandler) routes() []route {
 
 // catalogue is the catalogue as this node has it.
 func (r *request) catalogue() *model.Catalogue {
-	if r.s.o.Catalogue == nil {
+	if r.router.o.Catalogue == nil {
 		return nil
 	}
-	return r.s.o.Catalogue()
+	return r.router.o.Catalogue()
 }
 
 // channelWith finds a channel. If it or one of the events is unknown, this node catches up first,
@@ -70,7 +70,7 @@ func (r *request) channelWith(name string, events ...string) (model.Channel, boo
 		_, isPattern := model.EventPrefix(event)
 		return !isPattern && !c.Has(event)
 	})
-	if missing && r.s.o.Catalogue != nil && r.catchUp() == nil {
+	if missing && r.router.o.Catalogue != nil && r.catchUp() == nil {
 		return r.catalogue().Channel(name)
 	}
 	return c, ok

@@ -264,7 +264,7 @@ func TestCatalogue_belowLevelFour(t *testing.T) {
 		}
 	}
 	h.must(t, "GET", channelsPath+"/INSTAGRAM", keyAdmin, "", 404)
-	if got := h.must(t, "GET", "/openapi.yaml", keyAdmin, "", 200); got != string(openAPI) {
+	if got := h.must(t, "GET", "/openapi.yaml", keyAdmin, "", 200); got != string(OpenAPI()) {
 		t.Error("the document lost its enums, though nothing is declared")
 	}
 }

@@ -11,10 +11,9 @@ const catchUpBody = `{"filter":{"channel":"SMS","subscriptionId":"s","from":"202
 
 func catchUpHarness(t *testing.T) (*harness, *fakeArchive, *auditTrail) {
 	t.Helper()
-	h, archive, _ := watchHarness(t)
-	h.must(t, "POST", "/subscriptions/1/subscription/SMS", keyFull, `{"subscriptionId":"s","events":[],"profile":{"profileId":"p","webhook":{"notifyUrl":"https://example.org/"}}}`, 201)
 	trail := &auditTrail{}
-	h.views.audit = trail
+	h, archive, _ := watchHarness(t, func(o *Options) { o.ReplayAudit = trail })
+	h.must(t, "POST", "/subscriptions/1/subscription/SMS", keyFull, `{"subscriptionId":"s","events":[],"profile":{"profileId":"p","webhook":{"notifyUrl":"https://example.org/"}}}`, 201)
 	return h, archive, trail
 }
 

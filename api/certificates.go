@@ -11,13 +11,14 @@ import (
 
 // certificateHandler serves client certificates and their connection test.
 type certificateHandler struct {
-	reader  ConfigReader
-	writer  ConfigWriter
-	cluster Cluster
-	tester  ConnectionTester
-	now     func() time.Time
-	lists   *lister
-	drafts  *drafter
+	reader        ConfigReader
+	writer        ConfigWriter
+	cluster       Cluster
+	tester        ConnectionTester
+	profileTester ProfileTester // may be nil
+	now           func() time.Time
+	lists         *lister
+	drafts        *drafter
 }
 
 func (h *certificateHandler) routes() []route {
@@ -141,7 +142,7 @@ func (h *certificateHandler) uploadCertificate(r *request) error {
 	if err != nil {
 		return err
 	}
-	r.warnOfUpload(u)
+	warnOfUpload(r, u)
 	r.header().Set("Location", contractPrefix+"/certificates/"+c.ID)
 	return r.json(http.StatusCreated, h.certificateStatus(c))
 }

@@ -56,7 +56,7 @@ func TestCertificate_status(t *testing.T) {
 	check("PROCESSING")
 	h.cluster.behind = false
 	check("READY")
-	h.advance(fixtureEnd.Sub(h.o.Now()))
+	h.advance(fixtureEnd.Sub(h.opts.Now()))
 	check("READY") // to the last moment
 	h.advance(time.Nanosecond)
 	check("EXPIRED")

@@ -47,7 +47,7 @@ func (dr *drafter) readCertificate(r *request, files *certparse.Reader, certific
 
 // warnOfUpload says where a new certificate cannot work. A header is ASCII, so other bytes of a
 // subject are escaped as RFC 4514 says.
-func (r *request) warnOfUpload(u upload) {
+func warnOfUpload(r *request, u upload) {
 	for _, warning := range u.warnings {
 		text := []byte("certificate " + u.Certificate.ID + ": ")
 		for _, c := range []byte(warning) {

@@ -394,7 +394,7 @@ func clientWatch(t *testing.T, c *client.Client, m tried) {
 	t.Helper()
 	ctx, at := t.Context(), time.Date(2026, 11, 23, 9, 0, 0, 0, time.UTC)
 	all := event.Filter{Channel: "SMS", Name: "DELIVERY", Resource: "r", ApplicationID: "a", EntityID: "e", Status: event.StatusDead, ProfileID: "p", SubscriptionID: "s", From: at, To: at.Add(time.Hour)}
-	if l := answerOf[client.EventList](t, m, "SearchEvents")(c.SearchEvents(ctx, all, client.Part{Limit: 1, Cursor: writeCursor(cursorEvents, at, "e")})); len(l.Events) != 1 || l.Events[0].ID != "e1" {
+	if l := answerOf[client.EventList](t, m, "SearchEvents")(c.SearchEvents(ctx, all, client.Part{Limit: 1, Cursor: eventsCursor})); len(l.Events) != 1 || l.Events[0].ID != "e1" {
 		t.Errorf("SearchEvents: %+v", l)
 	}
 	dead := event.DeadFilter{ProfileID: "p", Channel: "SMS", Name: "CLICK", EventID: "e/1", From: at}
@@ -406,7 +406,7 @@ func clientWatch(t *testing.T, c *client.Client, m tried) {
 	}
 	for name, export := range map[string]func(*bytes.Buffer) error{
 		"ExportEvents": func(b *bytes.Buffer) error {
-			return c.ExportEvents(ctx, all, client.CSV, writeCursor(cursorEvents, at, "e"), b)
+			return c.ExportEvents(ctx, all, client.CSV, eventsCursor, b)
 		},
 		"ExportDeadLetters": func(b *bytes.Buffer) error { return c.ExportDeadLetters(ctx, dead, client.NDJSON, "", b) },
 		"ExportUsage":       func(b *bytes.Buffer) error { return c.ExportUsage(ctx, client.UsageFilter{}, client.CSV, b) },
@@ -525,3 +525,6 @@ func TestClient_retryAfter(t *testing.T) {
 		t.Errorf("%v", err)
 	}
 }
+
+// eventsCursor is a valid cursor of the list of events.
+const eventsCursor = "AQAAAAcAAAAAZQ"

@@ -85,7 +85,7 @@ func TestCloudEvents_officialSDK(t *testing.T) {
 				receipts.Events = append(receipts.Events, event.Receipt{EventID: id, Status: event.Accepted})
 				want := &event.Event{
 					Account: accAcme, ID: id, GivenID: true, Channel: "SMS", Name: "DELIVERY", Format: "URBAN", ApplicationID: "shop", EntityID: "17", CallsConfigurationID: "c",
-					Resource: "Größe 100%", User: "ops", OccurredAt: time.Date(2026, 11, 23, 10, 0, 0, 5e8, time.UTC), ReceivedAt: h.o.Now(), OrderingKey: "k",
+					Resource: "Größe 100%", User: "ops", OccurredAt: time.Date(2026, 11, 23, 10, 0, 0, 5e8, time.UTC), ReceivedAt: h.opts.Now(), OrderingKey: "k",
 					Payload: json.RawMessage(`{"list":[1,2],"messageId":"m-1"}`),
 				}
 				if diff := cmp.Diff(want, plane.events[path(accAcme, id)]); diff != "" {

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"example.com/belfry/api/client"
 	"example.com/belfry/fsm/model"
 )
 
@@ -33,7 +34,7 @@ const staleUnknown = "unknown"
 // milliseconds, rounded up. It must come before the local state is read.
 func (r *request) showStaleness() {
 	said := staleUnknown
-	if age, known := r.s.o.Cluster.StateAge(); known {
+	if age, known := r.router.o.Cluster.StateAge(); known {
 		ms := age.Milliseconds()
 		if age%time.Millisecond > 0 {
 			ms++
@@ -42,6 +43,15 @@ func (r *request) showStaleness() {
 	}
 	r.header().Set(headerStaleness, said)
 }
+
+type (
+	nodesOut struct {
+		Nodes []client.Node `json:"nodes"`
+	}
+	partitionsOut struct {
+		Partitions []client.Partition `json:"partitions"`
+	}
+)
 
 // listNodes answers without a quorum too, like listPartitions.
 func (h *clusterHandler) listNodes(r *request) error {

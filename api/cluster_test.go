@@ -114,8 +114,8 @@ func clusterErrors(t *testing.T, h *harness, method, url string) {
 		{model.Errorf(model.CodeNotFound, `the cluster has no node "n1"`), 404, "the cluster has no node"},
 		{model.Errorf(model.CodeUnavailable, "there is no leader right now"), 503, "there is no leader right now"},
 		{model.Errorf(model.CodeUnknownOutcome, "the answer was lost"), 503, "the answer was lost"},
-		{errors.New("secret place: raft"), 500, meanings[model.CodeInternal].fixed},
-		{context.DeadlineExceeded, 500, meanings[model.CodeInternal].fixed},
+		{errors.New("secret place: raft"), 500, internalErrorText},
+		{context.DeadlineExceeded, 500, internalErrorText},
 	} {
 		h.cluster.err = row.err
 		if row.status == 404 && method == "POST" {
@@ -127,3 +127,5 @@ func clusterErrors(t *testing.T, h *harness, method, url string) {
 		}
 	}
 }
+
+const internalErrorText = "An internal error occurred. The node's log has details under the request id in X-Request-Id."

@@ -159,7 +159,7 @@ func (h *configurationHandler) together(
 		outcomes, err := h.changes.Together(ctx, r.caller.actor, changes, planned, dry)
 		for _, o := range outcomes {
 			if !dry {
-				r.tellRemoved(o.Before, o.After)
+				tellRemoved(r, o.Before, o.After)
 			}
 		}
 		if err == nil {

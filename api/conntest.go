@@ -78,8 +78,8 @@ func (h *certificateHandler) testConnection(r *request) error {
 		return model.Errorf(model.CodeUnavailable, "this node cannot test connections")
 	}
 	var res ConnectionTest
-	if t, ok := h.tester.(ProfileTester); ok && len(setups) > 0 {
-		res, err = in.testAll(r.ctx(), t, setups)
+	if h.profileTester != nil && len(setups) > 0 {
+		res, err = in.testAll(r.ctx(), h.profileTester, setups)
 	} else {
 		res, err = h.tester.TestConnection(r.ctx(), account, in.CertificateID, in.WebhookURL)
 	}

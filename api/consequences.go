@@ -12,10 +12,6 @@ import (
 	"example.com/belfry/fsm/model/scheme"
 )
 
-// headerRemoved names members that a request has removed by not having them. Clients of the
-// contract know no filter, and would not notice that they widen a subscription.
-const headerRemoved = "Belfry-Removed-Members"
-
 // Drops says what changes of the configuration cost.
 type Drops interface {
 	// Drops counts, for each change that is about to be made, the pending deliveries that it
@@ -92,7 +88,7 @@ func warnOfNewForms(r *request, changes []model.ObjectOutcome) {
 
 // tellRemoved says in a header that a change has removed the filter, the keywords, the group or
 // allAccounts of a subscription.
-func (r *request) tellRemoved(before, after any) {
+func tellRemoved(r *request, before, after any) {
 	old, _ := before.(model.Subscription)
 	now, stays := after.(model.Subscription)
 	tell := func(field string, was, is bool) {

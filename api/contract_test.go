@@ -29,7 +29,7 @@ func contractHarness(t *testing.T, change ...func(*Options)) *harness {
 	for _, id := range []string{"cert-1", "cert-free"} {
 		c := model.Certificate{
 			Account: accAcme, ID: id, ChainPEM: []byte("chain"), IssuedBy: "CN=ca.acme.example", IssuedTo: "CN=" + id + ".acme.example",
-			ValidFrom: h.o.Now().Add(-time.Hour), ValidUntil: h.o.Now().Add(time.Hour), SerialNumber: "4711",
+			ValidFrom: h.opts.Now().Add(-time.Hour), ValidUntil: h.opts.Now().Add(time.Hour), SerialNumber: "4711",
 		}
 		if _, err := h.config.CreateCertificate(t.Context(), model.Actor{Name: "system"}, c, model.NewSecret(canary)); err != nil {
 			t.Fatal(err)
@@ -223,7 +223,7 @@ func TestContract_tableIsComplete(t *testing.T) {
 		}
 	}
 	n := 0
-	for _, r := range newHarness(t).table {
+	for _, r := range newHarness(t).router.Routes() {
 		if r.surface != surfaceContract {
 			continue
 		}

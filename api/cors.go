@@ -24,7 +24,7 @@ var exposedHeaders = strings.Join([]string{
 //
 // INV api-no-cookies: no answer allows credentials, and no route looks at cookies, so a
 // page has what it knows a key for and nothing of whoever looks at it.
-func (s *Server) cors(r *request) (answered bool) {
+func (s *router) cors(r *request) (answered bool) {
 	origin, h := r.http.Header.Get("Origin"), r.header()
 	switch {
 	case len(s.o.Origins) == 0 || r.http.URL.Path == metricsPath:

@@ -96,19 +96,19 @@ func (k credentialKind[T, Out]) created(r *request, account, id string, out any)
 }
 
 // decodeCredentials reads the body, then what the caller may give away.
-func (r *request) decodeCredentials(config ConfigReader, in any) (by model.Reach, err error) {
+func decodeCredentials(r *request, config ConfigReader, in any) (by model.Reach, err error) {
 	if err := r.decode(in); err != nil {
 		return model.Reach{}, err
 	}
-	return r.caller.reach(config)
+	return reachOf(&r.caller, config)
 }
 
 // grantChange is grant for an update: scopes that are absent stay as they are.
-func (c *caller) grantChange(in model.Opt[[]string], after *model.Reach, v *model.Violations) (model.Opt[[]model.Scope], error) {
+func grantChange(c *caller, in model.Opt[[]string], after *model.Reach, v *model.Violations) (model.Opt[[]model.Scope], error) {
 	if !in.Set {
 		return model.Opt[[]model.Scope]{}, nil
 	}
-	scopes, err := c.grant(in.Value, v)
+	scopes, err := grant(c, in.Value, v)
 	if err != nil {
 		return model.Opt[[]model.Scope]{}, err
 	}
@@ -118,9 +118,9 @@ func (c *caller) grantChange(in model.Opt[[]string], after *model.Reach, v *mode
 
 // mayChange reports what is wrong with an update, and refuses one of credentials
 // with scopes that the caller lacks, unless it only disables them.
-func (c *caller) mayChange(v *model.Violations, held []model.Scope, onlyDisables bool) error {
+func mayChange(c *caller, v *model.Violations, held []model.Scope, onlyDisables bool) error {
 	if err := v.Err(); err != nil || onlyDisables {
 		return err
 	}
-	return c.holds(held)
+	return holds(c, held)
 }

@@ -17,7 +17,7 @@ func TestPasswords_queue(t *testing.T) {
 		release := make(chan struct{})
 		for i := range passhash.QueueSize { // each of another network
 			go func() {
-				done, err := h.auth.passwords.Acquire(t.Context(), jsonf("%d", i))
+				done, err := h.router.auth.passwords.Acquire(t.Context(), jsonf("%d", i))
 				if err != nil {
 					t.Error(err)
 					return

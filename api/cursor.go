@@ -53,7 +53,7 @@ func readCursor(list byte, s string) (at time.Time, id string, ok bool) {
 const badCursor = "must be the nextCursor of a previous page of this list"
 
 // eventCursor gives the place that a list of events goes on after.
-func (p *queryReader) eventCursor() event.Ref {
+func eventCursor(p *queryReader) event.Ref {
 	s, given := p.one("cursor")
 	if !given {
 		return event.Ref{}
@@ -68,7 +68,7 @@ func (p *queryReader) eventCursor() event.Ref {
 }
 
 // deadCursor gives the instant before which a list of dead letters goes on.
-func (p *queryReader) deadCursor() time.Time {
+func deadCursor(p *queryReader) time.Time {
 	s, given := p.one("cursor")
 	if !given {
 		return time.Time{}

@@ -55,9 +55,9 @@ func TestCustomers_confined(t *testing.T) {
 	h, all := sampleHarness(t), samples()
 	h.addKey(t, keyCustomers, model.Key{Account: model.DefaultAccount, Scopes: []model.Scope{model.ScopeAdminCustomers}})
 	before := h.config.ownedByAcme()
-	for _, r := range h.table {
+	for _, r := range h.router.Routes() {
 		name := r.method + " " + r.path
-		if r.scope == scopePublic || r.endsSession || strings.HasPrefix(r.path, portalLinksPath) || r.method == http.MethodGet && strings.HasPrefix(r.path, cataloguePrefix) {
+		if r.scope == scopePublic || r.endsSession || strings.HasPrefix(r.path, portalLinksPath) || r.method == http.MethodGet && strings.HasPrefix(r.path, "/catalogue/1/") {
 			continue
 		}
 		for _, auth := range []string{"App " + keyCustomers, h.authorization(t, sample{token: true}, keyCustomers)} {
@@ -95,7 +95,7 @@ func TestCustomers_links(t *testing.T) {
 	h := customersHarness(t)
 	only := []model.Scope{model.ScopeAdminCustomers}
 	h.addKey(t, staff, model.Key{Account: accOther, Scopes: only})
-	h.addKey(t, bound, model.Key{Account: model.DefaultAccount, Scopes: only, CIDRs: mustPrefixes("192.0.2.0/24"), ExpiresAt: h.o.Now().Add(time.Minute)})
+	h.addKey(t, bound, model.Key{Account: model.DefaultAccount, Scopes: only, CIDRs: mustPrefixes("192.0.2.0/24"), ExpiresAt: h.opts.Now().Add(time.Minute)})
 	h.addKey(t, manager, model.Key{Account: accOther, Scopes: append(only, model.ScopeAccountsManage, model.ScopeAuditRead)})
 	for _, tt := range []struct {
 		key, account, body string
@@ -158,7 +158,7 @@ func TestCustomers_linkCreatesAccount(t *testing.T) {
 		{keyCustomers, accOther, create, 409, "disabled", true},
 	} {
 		scenario{method: http.MethodPost, url: linksOf(tt.account), key: tt.key, body: tt.body, status: tt.status, has: []string{tt.has}}.on(t, h)
-		if h.hasAccount(tt.account) != tt.exists {
+		if _, err := h.config.Account(tt.account); (err == nil) != tt.exists {
 			t.Errorf("after %s, the account %s exists: %t", tt.body, tt.account, !tt.exists)
 		}
 	}

@@ -85,7 +85,7 @@ func (h *deadLetterHandler) listDeadLetters(r *request) error {
 	}
 	checkDeadFilter(r.catalogue(), &f, "", &p.v)
 	form := r.exportForm()
-	limit, before, account := h.exports.limit(p, form), p.deadCursor(), r.caller.account
+	limit, before, account := h.exports.limit(p, form), deadCursor(p), r.caller.account
 	if err := p.err(); err != nil {
 		return err
 	}

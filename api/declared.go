@@ -157,7 +157,7 @@ func (d *declared) certificate(at string, in declaredCertificate) {
 		}
 		return
 	}
-	r.warnOfUpload(u)
+	warnOfUpload(r, u)
 	d.add(model.ObjectChange{At: at, Entity: model.EntityCertificate, ID: in.CertificateID, Certificate: &u.CertificateDraft})
 }
 

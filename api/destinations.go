@@ -33,7 +33,7 @@ func (h *destinationHandler) routes() []route {
 
 func (h *destinationHandler) listDestinations(r *request) error {
 	p := r.strictQuery()
-	ids, account := p.ids("profileId", event.MaxDestinations), r.caller.account
+	ids, account := idsParam(p, "profileId", event.MaxDestinations), r.caller.account
 	if err := p.err(); err != nil {
 		return err
 	}
@@ -47,8 +47,8 @@ func (h *destinationHandler) listDestinations(r *request) error {
 	return r.json(http.StatusOK, st)
 }
 
-// ids gives a parameter that comes once for each of several ids, at least once.
-func (p *queryReader) ids(name string, most int) []string {
+// idsParam gives a parameter that comes once for each of several ids, at least once.
+func idsParam(p *queryReader, name string, most int) []string {
 	p.knows(name)
 	ids := p.r.query[name]
 	switch {

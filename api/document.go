@@ -72,10 +72,10 @@ func documentRoutes() []route {
 }
 
 // docsRoutes serves the home page and /docs, rendered from table at the first request.
-func docsRoutes(table *[]route, version string) []route {
+func docsRoutes(table func() []route, version string) []route {
 	render := sync.OnceValues(func() (*apidocs.Pages, error) {
 		var routes []apidocs.Route
-		for _, r := range *table {
+		for _, r := range table() {
 			scope := map[model.Scope]string{scopePublic: "none needed", scopeCaller: "any valid credentials"}[r.scope]
 			if r.forCustomers {
 				scope = string(r.scope + " or " + model.ScopeAdminCustomers)

@@ -28,7 +28,7 @@ func TestContentEncoding(t *testing.T) {
 	body := func(pad int) string {
 		return `{"profileId":"p",` + hook + `,"ignored":"` + strings.Repeat("x", pad) + `"}`
 	}
-	fits := defaultConfigBody - len(body(0))
+	fits := configBodyLimit - len(body(0))
 	whole := zipped(t, body(0))
 	for _, c := range []struct {
 		name, encoding, body string

@@ -77,7 +77,7 @@ func asError(err error) (e *model.Error, internal bool) {
 func (r *request) fail(err error) {
 	e, internal := asError(err)
 	if internal {
-		r.s.log.Error("request failed", "requestId", r.id, "method", r.http.Method, "route", r.routePath(), "error", err)
+		r.router.log.Error("request failed", "requestId", r.id, "method", r.http.Method, "route", r.routePath(), "error", err)
 	}
 	m := meanings[e.Code]
 	h := r.w.Header()
@@ -239,7 +239,7 @@ func notFoundAs(err, none error) error {
 func (r *request) writeJSON(status int, contentType string, v any) {
 	b, err := event.Marshal(v) // without HTML escapes, so that a link can be copied from a terminal
 	if err != nil {
-		r.s.log.Error("cannot encode a response", "requestId", r.id, "route", r.routePath(), "error", err)
+		r.router.log.Error("cannot encode a response", "requestId", r.id, "route", r.routePath(), "error", err)
 		status, b = http.StatusInternalServerError, []byte(`{}`)
 	}
 	r.write(status, contentType, b)

@@ -34,7 +34,7 @@ func TestErrors_xml(t *testing.T) {
 		"405": {scenario{method: "PATCH", url: id, key: keyManage, status: 405, headers: map[string]string{"Allow": "OPTIONS, DELETE, GET, HEAD, PUT"}}, "METHOD_NOT_ALLOWED", nil},
 		"429": {scenario{method: "GET", url: certs, key: keyManage, status: 429}, "TOO_MANY_REQUESTS", func(h *harness) {
 			for range 100 {
-				h.limits.certificates.Take(accAcme)
+				h.router.limits.Certificates().Take(accAcme)
 			}
 		}},
 		"500": {scenario{method: "DELETE", url: id, key: keyManage, status: 500}, "GENERAL_ERROR", func(h *harness) { h.config.fail = errors.New("disk <full>") }},

@@ -34,7 +34,7 @@ func etagOf(key []byte, version uint64) string {
 type versioned interface{ Version() uint64 }
 
 func (r *request) setETag(version uint64) {
-	r.header().Set(headerETag, etagOf(r.s.tokens.Keys()[0], version))
+	r.header().Set(headerETag, etagOf(r.router.tokens.Keys()[0], version))
 }
 
 // object answers with one object and the tag of its version.
@@ -118,7 +118,7 @@ func (r *request) fits(tags []string, version uint64) bool {
 		if tag == "*" {
 			return true
 		}
-		for _, key := range r.s.tokens.Keys() {
+		for _, key := range r.router.tokens.Keys() {
 			if hmac.Equal([]byte(tag), []byte(etagOf(key, version))) {
 				return true
 			}

@@ -102,7 +102,7 @@ func TestETag_version(t *testing.T) {
 		t.Fatal(err)
 	}
 	scenario{
-		method: http.MethodPut, url: profiles + "/p", key: keyManage, body: `{"windowSize":50}`, header: map[string]string{headerIfMatch: etagOf(h.tokens.Keys()[0], p.UpdatedIndex)},
+		method: http.MethodPut, url: profiles + "/p", key: keyManage, body: `{"windowSize":50}`, header: map[string]string{headerIfMatch: etagOf(h.router.tokens.Keys()[0], p.UpdatedIndex)},
 		status: http.StatusPreconditionFailed, has: []string{"was changed since you read it", "PRECONDITION_FAILED"}, headers: map[string]string{headerErrorCode: "changed"},
 	}.on(t, h)
 	if w.seen != p.UpdatedIndex {

@@ -88,8 +88,8 @@ func (h *eventHealthHandler) endingCertificates(account string) (expired, expiri
 // countRefusal notes a refused post for every account that had events in it, or for the
 // caller's if it was not read. A reason that is about one of them is told to that one alone.
 func (r *request) countRefusal(e *model.Error) {
-	health := r.s.o.EventHealth
-	if health == nil || !r.route.posts() || r.caller.account == "" {
+	health := r.router.o.EventHealth
+	if health == nil || !r.route.posts || r.caller.account == "" {
 		return
 	}
 	if len(r.posted) == 0 {

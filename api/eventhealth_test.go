@@ -29,7 +29,7 @@ func TestEventHealth(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, func(o *Options) { o.EventHealth = &fakeEventHealth{} })
 	for id, left := range map[string]time.Duration{"unused": -time.Hour, "spare": time.Hour, "over": -time.Hour, "soon": certificateWarning - time.Hour, "late": certificateWarning + time.Hour} {
-		c := model.Certificate{Account: accAcme, ID: id, ValidUntil: h.o.Now().Add(left)}
+		c := model.Certificate{Account: accAcme, ID: id, ValidUntil: h.opts.Now().Add(left)}
 		if _, err := h.config.CreateCertificate(t.Context(), model.Actor{Name: "system"}, c, model.NewSecret("key")); err != nil {
 			t.Fatal(err)
 		}

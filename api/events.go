@@ -22,26 +22,21 @@ import (
 )
 
 const (
-	noEvents       = "this node does not accept events yet: try again, or use another node"
-	eventsPath     = "/events/1/events"
-	typeNDJSON     = "application/x-ndjson"
-	typeCloudEvent = "application/cloudevents+json"
-	typeCloudBatch = "application/cloudevents-batch+json"
-
-	// The preference of RFC 7240 that a post may have, also as a query parameter.
-	paramHandling           = "handling"
-	lenient                 = "lenient"
-	headerPreferenceApplied = "Preference-Applied"
+	noEvents   = "this node does not accept events yet: try again, or use another node"
+	eventsPath = "/events/1/events"
+	typeNDJSON = "application/x-ndjson"
 )
 
 // eventHandler serves the publishing of events, and shows single ones.
 type eventHandler struct {
 	reader        ConfigReader
 	events        Events
+	dated         DatedEvents  // may be nil
+	repeats       RepeatFinder // may be nil
 	batches       Batches
 	tracer        Tracer
 	intake        Intake
-	urls          URLPolicy
+	overrides     overrideChecker
 	processors    *expr.Processors
 	now           func() time.Time
 	maxBody       int64
@@ -57,13 +52,22 @@ const maxReusedBody = 256 << 10
 func (h *eventHandler) routes() []route {
 	return requires(h.events, noEvents, []route{
 		{
-			method: http.MethodPost, path: eventsPath, scope: model.ScopeEventsWrite, account: byEvent, delivers: true, maxBody: h.maxBody,
+			method: http.MethodPost, path: eventsPath, scope: model.ScopeEventsWrite, account: byEvent, delivers: true, posts: true, maxBody: h.maxBody,
 			media: []string{typeJSON, typeNDJSON, typeCloudEvent, typeCloudBatch}, checksMedia: true, frequent: true,
 			params: []string{paramHandling}, handle: h.publishEvents,
 		},
 		{method: http.MethodGet, path: eventsPath + "/{eventId}", scope: model.ScopeEventsRead, handle: h.getEvent},
 	})
 }
+
+// The media types of CloudEvents, and the preference of RFC 7240 that a post may have, also as a query parameter.
+const (
+	typeCloudEvent          = "application/cloudevents+json"
+	typeCloudBatch          = "application/cloudevents-batch+json"
+	paramHandling           = "handling"
+	lenient                 = "lenient"
+	headerPreferenceApplied = "Preference-Applied"
+)
 
 // posting is what the chain knows of a post of events. It is zero for other requests.
 type posting struct {
@@ -75,19 +79,16 @@ type posting struct {
 	told bool
 }
 
-func postingOf(r *request) posting {
-	if !r.route.posts() {
+func (r *request) postingOf() posting {
+	if !r.route.posts {
 		return posting{}
 	}
 	handling := cmp.Or(r.query.Get(paramHandling), submission.Preference(r.http.Header["Prefer"], paramHandling))
 	if !strings.EqualFold(handling, lenient) {
 		return posting{}
 	}
-	return posting{lenient: true, fresh: r.s.auth.newcomers.fresh()}
+	return posting{lenient: true, fresh: r.fresh()}
 }
-
-// posts reports whether the route is the one that takes events.
-func (rt *route) posts() bool { return rt.method == http.MethodPost && rt.path == eventsPath }
 
 // intakeTurn is the way of one post through the Intake.
 type intakeTurn struct {
@@ -142,7 +143,7 @@ func (h *eventHandler) publishEvents(r *request) error {
 	turn.count(receipts)
 	rejected := len(in.Faults) // the publisher has counted conflicts
 	if receipts = in.Settle(receipts, r.post.lenient); len(in.Faults) > 0 {
-		tellRejections(r, in.Batch, rejected, 0)
+		r.tellRejections(in.Batch, rejected, 0)
 	}
 	if r.post.lenient {
 		r.header()[headerPreferenceApplied] = []string{paramHandling + "=" + lenient}
@@ -211,7 +212,7 @@ func (h *eventHandler) read(r *request, turn *intakeTurn) (submission.Post, erro
 			h.buffers.Put(buf)
 		}
 	}()
-	b, err := readBody(r, buf)
+	b, err := r.readBody(buf)
 	if err == nil { // only now: its size is known, and a client that is still sending would miss the refusal
 		err = turn.enter(r, len(b))
 	}
@@ -234,8 +235,8 @@ func (h *eventHandler) options(r *request) event.Options {
 		Account: r.caller.account, AnyAccount: r.anyAccount(), IsAccount: r.meansOurs, ReceivedAt: h.now().UTC(), MaxEventBytes: h.maxEventBytes, MaxEvents: h.maxEvents,
 		CheckPayload: h.payloads.check, NewID: newEventID, Traces: h.tracer != nil,
 	}
-	if known, ok := h.events.(RepeatFinder); ok {
-		o.Repeats = known.Repeats
+	if h.repeats != nil {
+		o.Repeats = h.repeats.Repeats
 	}
 	return o
 }
@@ -253,7 +254,7 @@ func (h *eventHandler) checkStrictly(r *request, in *submission.Post, body []byt
 		err = in.Repoint(r.admit(in.Events))
 	}
 	if err == nil {
-		err = r.checkOverrides(h.urls, in.Events, in.Single)
+		err = h.overrides.checkAll(in.Events, in.Single)
 	}
 	if !isRejection(err) && model.CodeOf(err) != model.CodeConflict {
 		return err
@@ -261,9 +262,9 @@ func (h *eventHandler) checkStrictly(r *request, in *submission.Post, body []byt
 	r.post.told = true // never with err itself, which may quote a payload
 	whole := h.checkEach(&accounts{r: r, current: true}, in, body)
 	if e, ok := errors.AsType[*model.Error](whole); ok && isRejection(e) {
-		tellRejectedRequest(r, e)
+		r.tellRejectedRequest(e)
 	} else if whole == nil {
-		tellRejections(r, in.Batch, len(in.Faults), len(in.Events)-len(in.Faults))
+		r.tellRejections(in.Batch, len(in.Faults), len(in.Events)-len(in.Faults))
 	}
 	return err
 }
@@ -288,7 +289,7 @@ func (h *eventHandler) checkLeniently(r *request, in *submission.Post, body []by
 		if err := r.catchUp(); err != nil {
 			return err
 		}
-		if err := r.s.identify(r); err != nil { // the scopes may have changed too
+		if err := r.identify(); err != nil { // the scopes may have changed too
 			return err
 		}
 		look.current = true
@@ -299,7 +300,7 @@ func (h *eventHandler) checkLeniently(r *request, in *submission.Post, body []by
 	}
 	err = in.Failure()
 	if e, ok := errors.AsType[*model.Error](err); ok && e.Code == model.CodeForbidden {
-		tellRejectedRequest(r, e) // the forwarder stands still until somebody notices
+		r.tellRejectedRequest(e) // the forwarder stands still until somebody notices
 	}
 	return err
 }
@@ -334,7 +335,7 @@ func (h *eventHandler) checkEach(look *accounts, in *submission.Post, body []byt
 			in.RejectForeign(i, msg)
 		} else if msg != "" && !isRepeat(r, o, e) {
 			in.RejectField(i, "/accountId", msg)
-		} else if fault, err := checkOverride(r, h.urls, e); err != nil {
+		} else if fault, err := h.overrides.check(e); err != nil {
 			return err
 		} else if fault != nil {
 			in.Reject(i, fault)
@@ -382,10 +383,16 @@ func eventError(err error) error {
 	return &model.Error{Code: code, Field: e.Pointer, Message: e.Reason}
 }
 
-// checkOverrides refuses events at the first fault that checkOverride finds.
-func (r *request) checkOverrides(urls URLPolicy, es []*event.Event, single bool) error {
+// overrideChecker checks the webhooks that events bring along.
+type overrideChecker struct {
+	urls  URLPolicy // nil: only the shape of a URL is checked
+	level featureLevel
+}
+
+// checkAll refuses events at the first fault that check finds.
+func (c overrideChecker) checkAll(es []*event.Event, single bool) error {
 	for i, e := range es {
-		fault, err := checkOverride(r, urls, e)
+		fault, err := c.check(e)
 		if err != nil {
 			return err
 		}
@@ -404,15 +411,15 @@ func (r *request) checkOverrides(urls URLPolicy, es []*event.Event, single bool)
 	return nil
 }
 
-// checkOverride asks the policy about the URL that came with an event. The
+// check asks the policy about the URL that came with an event. The
 // dialer asks again, after DNS. An older node would send a form as JSON.
-func checkOverride(r *request, urls URLPolicy, e *event.Event) (*event.Error, error) {
+func (c overrideChecker) check(e *event.Event) (*event.Error, error) {
 	switch {
 	case e.Webhook == nil:
-	case model.IsForm(e.Webhook.ContentType) && featureLevel(r.s.o.FeatureLevel).belowThree():
+	case model.IsForm(e.Webhook.ContentType) && c.level.belowThree():
 		return &event.Error{Pointer: "/webhook/contentType", Reason: model.NeedsUpgrade, Awaited: true}, nil
-	case urls != nil && e.Webhook.URL != "":
-		err := urls.CheckURL(e.Webhook.URL)
+	case c.urls != nil && e.Webhook.URL != "":
+		err := c.urls.CheckURL(e.Webhook.URL)
 		if me, ok := errors.AsType[*model.Error](err); ok && me.Code == model.CodeInvalid {
 			return &event.Error{Pointer: "/webhook/url", Reason: me.Message}, nil
 		}
@@ -427,8 +434,8 @@ type DatedEvents interface {
 	EventAt(ctx context.Context, account string, at event.Ref) (event.Record, error)
 }
 
-func eventAt(ctx context.Context, events Events, account string, at event.Ref) (event.Record, error) {
-	if dated, ok := events.(DatedEvents); ok {
+func eventAt(ctx context.Context, events Events, dated DatedEvents, account string, at event.Ref) (event.Record, error) {
+	if dated != nil {
 		return dated.EventAt(ctx, account, at)
 	}
 	return events.Event(ctx, account, at.EventID)
@@ -446,7 +453,7 @@ func (h *eventHandler) getEvent(r *request) error {
 		return err
 	}
 	account := r.caller.account
-	rec, err := eventAt(r.ctx(), h.events, account, at)
+	rec, err := eventAt(r.ctx(), h.events, h.dated, account, at)
 	if _, explained := errors.AsType[*event.NotInHistoryError](err); explained {
 		return err
 	} else if err != nil {

@@ -83,7 +83,7 @@ func TestPublish_forms(t *testing.T) {
 			notify := true
 			want := &event.Event{
 				Account: accAcme, ID: "a", GivenID: true, Channel: "SMS", Name: "DELIVERY", Format: "F1", ApplicationID: "app", EntityID: "ent", CallsConfigurationID: "calls",
-				Resource: "res", User: "ana", OccurredAt: time.Date(2026, 11, 23, 9, 0, 0, 0, time.UTC), ReceivedAt: h.o.Now(), OrderingKey: "k",
+				Resource: "res", User: "ana", OccurredAt: time.Date(2026, 11, 23, 9, 0, 0, 0, time.UTC), ReceivedAt: h.opts.Now(), OrderingKey: "k",
 				Webhook: &event.Webhook{URL: "https://hooks.acme.example/one", ContentType: typeJSON, Notify: &notify}, Payload: json.RawMessage(`{"a":[1,2]}`),
 			}
 			if diff := cmp.Diff(want, e); diff != "" {
@@ -205,12 +205,6 @@ func TestPublish_limits(t *testing.T) {
 // cannot be set.
 func TestLimits_batchEvents(t *testing.T) {
 	t.Parallel()
-	for set, want := range map[int]int{0: event.MaxBatchEvents, 1: 1, event.MaxBatchEvents: event.MaxBatchEvents, event.MaxBatchEvents + 1: event.MaxBatchEvents} {
-		l := Limits{BatchEvents: set}
-		if l.fill(); l.BatchEvents != want {
-			t.Errorf("%d counts as %d, want %d", set, l.BatchEvents, want)
-		}
-	}
 	h, _ := eventsHarness(t)
 	list := "[" + strings.Repeat(least+",", event.MaxBatchEvents-1) + least + "]"
 	h.publish(t, typeJSON, list, 202)
@@ -447,6 +441,10 @@ func TestPublish_intake(t *testing.T) {
 	if diff := cmp.Diff(want, intake.calls); diff != "" {
 		t.Error(diff)
 	}
+}
+
+func TestIntakeTurn_countsNewDeliveries(t *testing.T) {
+	t.Parallel()
 	turn := intakeTurn{}
 	if turn.count([]event.Receipt{{Status: event.Accepted, Deliveries: 2}, {Status: event.Duplicate, Deliveries: 5}}); turn.deliveries != 2 {
 		t.Errorf("%d deliveries count as new", turn.deliveries)

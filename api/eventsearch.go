@@ -74,7 +74,7 @@ func (h *eventSearchHandler) searchEvents(r *request) error {
 	checkHistoryFilter(r.catalogue(), f.Channel, f.Name, "", &p.v)
 	checkRange(f.From, f.To, "", &p.v)
 	form := r.exportForm()
-	limit, after, account := h.exports.limit(p, form), p.eventCursor(), r.caller.account
+	limit, after, account := h.exports.limit(p, form), eventCursor(p), r.caller.account
 	if err := p.err(); err != nil {
 		return err
 	}

@@ -65,7 +65,7 @@ func decodeCurrent(r *request, decode func(*model.Catalogue) ([]*event.Event, er
 	switch e, refused := errors.AsType[*event.Error](err); {
 	case err == nil:
 		behind = r.refresh()
-	case refused && e.ByCatalogue && !r.s.auth.newcomers.fresh():
+	case refused && e.ByCatalogue && !r.fresh():
 		behind = r.catchUp() // not refresh, which leaves it to the publisher to reject when there is no leader
 	}
 	if behind != nil {

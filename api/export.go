@@ -20,14 +20,7 @@ import (
 
 // Limits of an export.
 const (
-	// DefaultExportRows is how many rows of a list one export holds, if
-	// Limits.ExportRows does not say otherwise.
-	DefaultExportRows = 10_000
-	// DefaultExports is how many exports of an account run on a node at a time, if
-	// Limits.Exports does not say otherwise. As many of all accounts look into their
-	// lists at once, by turns: that keeps the store of every node busy.
-	DefaultExports = 4
-	// exportAccounts is how many accounts can have so many: each export has a part
+	// exportAccounts is how many accounts can each run their most exports at once: each export has a part
 	// of its list in memory.
 	exportAccounts = 16
 	// exportTurn is how long an export waits for its turn to look.

@@ -115,7 +115,7 @@ func TestExport_lines(t *testing.T) {
 	}, Unreachable: []string{"n3"}}
 	body := scenario{
 		method: "GET", url: eventsPath + "?channel=SMS", key: keyFull, status: 200, header: asked(formCSV), hasNot: []string{canary},
-		headers: map[string]string{"Content-Type": "text/csv; charset=utf-8", "Content-Disposition": `attachment; filename="belfry-events-` + h.o.Now().UTC().Format("20060102T150405Z") + `.csv"`},
+		headers: map[string]string{"Content-Type": "text/csv; charset=utf-8", "Content-Disposition": `attachment; filename="belfry-events-` + h.opts.Now().UTC().Format("20060102T150405Z") + `.csv"`},
 	}.on(t, h)
 	want := `"acceptedAt","eventId","channel","event","format","applicationId","entityId","callsConfigurationId","resource","user","orderingKey","occurredAt","receivedAt",` +
 		`"deliveryId","profileId","subscriptionIds","url","status","attempts","lastStatusCode","lastOutcome","nextAttemptAt"` + "\r\n"
@@ -186,9 +186,6 @@ func TestExport_bounded(t *testing.T) {
 				}
 			}
 		}
-	}
-	if h := newHarness(t); h.o.Limits.ExportRows != DefaultExportRows {
-		t.Errorf("the default is %d", h.o.Limits.ExportRows)
 	}
 }
 
@@ -278,9 +275,6 @@ func TestExport_atATime(t *testing.T) {
 	start(formNDJSON)
 	a.answer <- struct{}{}
 	running.Wait()
-	if h := newHarness(t); h.o.Limits.Exports != DefaultExports {
-		t.Errorf("the default is %d", h.o.Limits.Exports)
-	}
 }
 
 func TestExportForm(t *testing.T) {

@@ -10,7 +10,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"example.com/belfry/api/internal/fairshare"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -75,7 +74,7 @@ func TestExport_givesWay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := &turnsArchive{fakeArchive: newFakeArchive()}
 		h := newHarness(t, func(o *Options) { o.Archive, o.Limits.Exports, o.Now = a, 2, nil })
-		h.exports.slots = fairshare.NewSlots("export", exportRemedy, 2, 2)
+		h.router.exports.SetSlots(2, 2)
 		got := exportsOf(t, h, 1100*time.Millisecond, keyFull, keyFull, otherKey)
 		const incomplete = "# incomplete: the account had more than its share of exports on this server; the list goes on with cursor="
 		for i, cut := range []bool{false, true, false} {
@@ -91,7 +90,7 @@ func TestExport_noTurn(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		h := newHarness(t, func(o *Options) { o.Archive, o.Limits.Exports, o.Now = newFakeArchive(), 1, nil })
-		if err := h.exports.turns.Take(t.Context(), "greedy"); err != nil {
+		if err := h.router.exports.Turns().Take(t.Context(), "greedy"); err != nil {
 			t.Fatal(err)
 		}
 		start := time.Now()
@@ -99,7 +98,7 @@ func TestExport_noTurn(t *testing.T) {
 		if took := time.Since(start); took != exportTurn {
 			t.Errorf("it waited for %v, want %v", took, exportTurn)
 		}
-		h.exports.turns.Give()
+		h.router.exports.Turns().Give()
 		h.must(t, "GET", eventsPath, keyFull, "", 200)
 	})
 }

@@ -16,12 +16,6 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-const (
-	evaluatePath = "/events/1/evaluate"
-	// maxEvaluated is how many recent events an expression is tried on.
-	maxEvaluated = 20
-)
-
 // expressionError gives its own code to the refusal of an expression that may be valid. Until
 // here it is a violation like any other, which keeps the request from changing anything.
 func (r *request) expressionError(err error) error {
@@ -36,7 +30,7 @@ func (r *request) expressionError(err error) error {
 	return err
 }
 
-// featureLevel is Options.FeatureLevel.
+// featureLevel returns the feature level in force; nil stands for that of this build.
 type featureLevel func() uint64
 
 func (l featureLevel) belowThree() bool { return l != nil && l() < model.LevelThree }
@@ -85,9 +79,16 @@ func checkedExpression[X interface{ Check() error }](processors *expr.Processors
 	return source
 }
 
+const (
+	evaluatePath = "/events/1/evaluate"
+	// maxEvaluated is how many recent events an expression is tried on.
+	maxEvaluated = 20
+)
+
 // evaluateHandler serves previews of filters and transforms.
 type evaluateHandler struct {
 	events     Events
+	dated      DatedEvents // may be nil
 	archive    Archive
 	processors *expr.Processors
 	now        func() time.Time
@@ -167,7 +168,7 @@ func (h *evaluateHandler) withPayloads(r *request, account string, listed []even
 		if listed[i].IDReused {
 			at.AcceptedAt = listed[i].AcceptedAt
 		}
-		all.Go(func() { whole[i], errs[i] = eventAt(r.ctx(), h.events, account, at) })
+		all.Go(func() { whole[i], errs[i] = eventAt(r.ctx(), h.events, h.dated, account, at) })
 	}
 	all.Wait()
 	for _, err := range errs {

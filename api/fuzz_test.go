@@ -16,7 +16,6 @@ import (
 // wantOurError: whatever comes in, only errors that a client may see go out.
 func wantOurError(t *testing.T, err error) {
 	t.Helper()
-	t.Helper()
 	e, ok := errors.AsType[*model.Error](err)
 	if err == nil || !ok {
 		if err != nil {
@@ -42,7 +41,7 @@ func FuzzDecodeJSON(f *testing.F) {
 		f.Add([]byte(s), true)
 	}
 	f.Fuzz(func(t *testing.T, b []byte, strict bool) {
-		for _, dst := range []any{&subscriptionIn{}, &profileIn{}, &securityIn{}, &certificateIn{}, &keyPatchIn{}} {
+		for _, dst := range []any{&subscriptionIn{}, &profileIn{}, &securityIn{}, &certificateIn{}} {
 			_, err := strictjson.Unmarshal(b, dst, strict)
 			wantOurError(t, err)
 		}
@@ -107,6 +106,17 @@ func FuzzQuery(f *testing.F) {
 			}
 		}
 		_, err = r.flagParam("reveal")
+		wantOurError(t, err)
+	})
+}
+
+func FuzzDecodeKeyPatch(f *testing.F) {
+	for _, s := range []string{`{"name":"n","scopes":["events:read"],"expiresAt":"2027-01-01T00:00:00Z","cidrs":null}`, `{"requestRate":2e1}`, `[`, `{"a":1,"a":2}`, `"\ud800"`, "\xff"} {
+		f.Add([]byte(s), true)
+		f.Add([]byte(s), false)
+	}
+	f.Fuzz(func(t *testing.T, b []byte, strict bool) {
+		_, err := strictjson.Unmarshal(b, &keyPatchIn{}, strict)
 		wantOurError(t, err)
 	})
 }

@@ -12,7 +12,7 @@ import (
 //
 // INV api-no-escalation: no credentials are made or changed to reach further than those of
 // the caller: by scopes, addresses or dates.
-func (c *caller) grant(in []string, v *model.Violations) ([]model.Scope, error) {
+func grant(c *caller, in []string, v *model.Violations) ([]model.Scope, error) {
 	out := make([]model.Scope, 0, len(in))
 	seen := map[string]bool{}
 	var lacking error
@@ -37,7 +37,7 @@ func (c *caller) grant(in []string, v *model.Violations) ([]model.Scope, error) 
 
 // holds refuses to touch credentials that can do more than the caller: who
 // sets the password of a stronger user becomes that user.
-func (c *caller) holds(scopes []model.Scope) error {
+func holds(c *caller, scopes []model.Scope) error {
 	for _, sc := range scopes {
 		if !sc.MayGrant(c.scopes) {
 			return model.Errorf(model.CodeForbidden, "these credentials have the scope %s, which the caller does not have: the caller can only disable or delete them", sc)
@@ -46,9 +46,9 @@ func (c *caller) holds(scopes []model.Scope) error {
 	return nil
 }
 
-// reach is what the credentials of the caller open, as far as this node knows. The
+// reachOf is what the credentials of the caller open, as far as this node knows. The
 // state machine looks again when the change is made.
-func (c *caller) reach(config ConfigReader) (model.Reach, error) {
+func reachOf(c *caller, config ConfigReader) (model.Reach, error) {
 	if c.keyID != "" {
 		k, err := config.Key(c.keyID)
 		if err != nil {

@@ -1,102 +1,96 @@
 package api
 
-import (
-	"slices"
+import "slices"
 
-	"example.com/belfry/api/internal/fairshare"
-	"example.com/belfry/fsm/model"
-)
+// This file hands each package under internal its part of Options. The type assertions find the
+// optional interfaces, and leave nil where a dependency does not implement one.
 
-// routes gives each handler its dependencies and joins their tables. /docs lists the operations
-// of a group in this order.
+func (s *Server) routerOptions() routerOptions {
+	o, l := &s.o, &s.o.Limits
+	freshness, _ := o.Cluster.(Freshness)
+	tokenKeys := o.TokenKeys
+	if tokenKeys == nil {
+		keys := [][]byte{slices.Clone(o.TokenKey)}
+		tokenKeys = func() [][]byte { return keys }
+	}
+	return routerOptions{
+		Reader: o.Reader, Writer: o.Writer, Cluster: o.Cluster, Freshness: freshness, Catalogue: o.Catalogue,
+		PortalLinks: o.PortalLinks, SignOuts: o.SignOuts, ReplayAudit: o.ReplayAudit, Batches: o.Batches, EventHealth: o.EventHealth,
+		Older: o.Older, Sorted: o.Sorted, Activities: o.Activities,
+		TrustedProxies: o.TrustedProxies, Origins: o.Origins, TokenKeys: tokenKeys, Registerer: o.Registerer, Logger: s.log, Now: o.Now,
+		Limits: routerLimits{
+			ConfigBody: l.ConfigBody, BodyBytes: l.BodyBytes, Exports: l.Exports, ExportRows: l.ExportRows,
+			KeyRequests: l.KeyRequests, CertificateRequests: l.CertificateRequests, TestEvents: l.TestEvents, RateBuckets: l.RateBuckets,
+			PasswordHashes: l.PasswordHashes, FailedLogins: l.FailedLogins, FailedLoginWindow: l.FailedLoginWindow,
+			LinearizeTimeout: l.LinearizeTimeout, WriteTimeout: l.WriteTimeout,
+		},
+	}
+}
+
+// routes joins the tables of all areas. /docs lists the operations of a group in this order.
 func (s *Server) routes() []route {
 	o := &s.o
-	renewals, _ := o.Changes.(Renewals)
-	meter, _ := o.Watcher.(Meter)
-	missed, _ := o.Resender.(MissedEvents)
-	lists := &lister{older: o.Older, health: o.EventHealth, activities: o.Activities, sorted: o.Sorted, tokens: s.tokens, turns: model.NewTurns(maxSorting)}
-	drafts := &drafter{urls: o.URLs, processors: o.Processors, now: o.Now, level: o.FeatureLevel}
-	warnings := &warner{reader: o.Reader, drops: o.Drops, level: o.FeatureLevel, now: o.Now}
-	profiles := &profileHandler{
-		reader: o.Reader, writer: o.Writer, opener: o.Opener, lists: lists,
-		drafts: drafts, warnings: warnings, level: o.FeatureLevel, missedEvents: missed,
-	}
-	configuration := &configurationHandler{reader: o.Reader, older: o.Older, changes: o.Changes, drops: o.Drops, defaults: o.Defaults, drafts: drafts, warnings: warnings}
-	sessions := &sessionHandler{
-		level:  o.FeatureLevel,
-		reader: o.Reader, writer: o.Writer, auth: s.auth, tokens: s.tokens,
-		signOuts: s.signOuts, sessionLifetime: o.Limits.SessionLifetime, bearerLifetime: o.Limits.BearerLifetime, sessionLimit: o.Limits.SessionLimit,
-	}
-	audit := &auditHandler{
-		reader: o.Reader, periods: o.AuditPeriods, deleted: o.DeletedAccounts, retention: o.DeletedAuditAge,
-		lists: lists, exports: s.exports, level: o.FeatureLevel,
-	}
-	erasures := &erasureHandler{erasures: o.Erasures, events: o.Events, cluster: o.Cluster, lists: lists}
-	payloads := newPayloadChecker(o.Memory, o.Registerer)
+	reviewer := &reviewer{config: o.Reader, level: o.FeatureLevel, now: o.Now}
+	probes := &healthHandler{checks: o.Ready, balancer: o.Balancer, warnings: o.Warnings, alive: o.Alive, draining: &s.draining}
 	return slices.Concat(
-		taking(noAccount, documentRoutes()),
-		taking(byHeader,
-			(&subscriptionHandler{reader: o.Reader, writer: o.Writer, lists: lists, drafts: drafts, warnings: warnings}).routes(),
-			profiles.routes(),
-			(&endpointHandler{config: configuration, profiles: profiles}).routes(),
-			(&securityHandler{reader: o.Reader, writer: o.Writer, opener: o.Opener, lists: lists, drafts: drafts}).routes(),
-			(&certificateHandler{reader: o.Reader, writer: o.Writer, cluster: o.Cluster, tester: o.Tester, now: o.Now, lists: lists, drafts: drafts}).routes(),
-			(&renewalHandler{
-				reader: o.Reader, tester: o.Tester, warnings: warnings,
-				logger: o.Logger, renewals: renewals, testing: fairshare.NewSlots("renewal test", "wait until one is finished", renewalsOfAccount, renewalsOfNode),
-			}).routes(),
-		),
-		taking(byCredentials, sessions.passwordRoutes(), sessions.oauthRoutes()),
-		taking(byHeader,
-			sessions.routes(),
-			configuration.routes(),
-			erasures.guard((&searchHandler{reader: o.Reader, cluster: o.Cluster, archive: o.Archive, finder: o.Finder, audit: s.views}).routes()),
-		),
-		taking(byPath,
-			(&keyHandler{reader: o.Reader, writer: o.Writer, now: o.Now, defaultRate: o.Limits.KeyRequests, lists: lists}).routes(),
-			(&userHandler{reader: o.Reader, writer: o.Writer, lists: lists, passwords: s.auth.passwords}).routes(),
-			(&portalHandler{
-				reader: o.Reader, writer: o.Writer, links: o.PortalLinks, origin: o.PortalOrigin, proxies: o.TrustedProxies,
-				now: o.Now, auth: s.auth, tokens: s.tokens, sessionLimit: o.Limits.SessionLimit,
-			}).routes(),
-			audit.routes(),
-		),
-		taking(byQuery,
-			erasures.guard((&eventHandler{
-				reader: o.Reader, events: o.Events, batches: o.Batches, tracer: o.Tracer, intake: o.Intake, urls: o.URLs, processors: o.Processors,
-				now: o.Now, maxBody: o.Limits.EventBody, maxEventBytes: o.Limits.EventBytes, maxEvents: o.Limits.BatchEvents, payloads: payloads,
-			}).routes()),
-			erasures.guard((&eventSearchHandler{archive: o.Archive, exports: s.exports}).routes()),
-			erasures.guard((&sentBodyHandler{bodies: o.SentBodies}).routes()),
-			erasures.guard((&deadLetterHandler{archive: o.Archive, exports: s.exports, audit: s.views}).routes()),
-			erasures.guard((&replayHandler{reader: o.Reader, archive: o.Archive, audit: s.views}).routes()),
-			erasures.guard((&resendHandler{resender: o.Resender, audit: s.views}).routes()),
-			profiles.missedRoutes(),
-			erasures.routes(),
-			(&tailHandler{watcher: o.Watcher, tails: s.tails}).routes(),
-			(&pullHandler{puller: o.Puller, audit: s.views, polls: s.polls, fresh: s.auth.newcomers.fresh}).routes(),
-			(&watchHandler{watcher: o.Watcher, urls: o.URLs, now: o.Now, maxEventBytes: o.Limits.EventBytes, rates: s.limits, payloads: payloads}).routes(),
-			erasures.guard((&evaluateHandler{events: o.Events, archive: o.Archive, processors: o.Processors, now: o.Now}).routes()),
-			(&usageHandler{meter: meter, exports: s.exports, now: o.Now}).routes(),
-			(&eventHealthHandler{reader: o.Reader, health: o.EventHealth, now: o.Now, drill: o.Drill}).routes(),
-			erasures.guard((&destinationHandler{destinations: o.Destinations, activities: o.Activities}).routes()),
-			(&signingHandler{reader: o.Reader, secrets: o.SigningSecrets, now: o.Now}).routes(),
-		),
-		taking(noAccount,
-			(&accountHandler{reader: o.Reader, writer: o.Writer, lists: lists, warnings: warnings}).routes(),
-			audit.deletedAccountRoutes(),
-			(&catalogueHandler{channels: o.Channels, sending: fairshare.NewBytes(o.Limits.CatalogueBytes)}).routes(),
-			(&defaultsHandler{defaults: o.Defaults}).routes(),
-			(&quotaHandler{quotas: o.Quotas}).routes(),
-			(&clusterHandler{cluster: o.Cluster}).routes(),
-			(&eventGroupHandler{fleet: o.Fleet, groups: o.EventGroups}).routes(),
-			(&fleetHandler{cluster: o.Cluster, fleet: o.Fleet}).routes(),
-			(&masterKeyHandler{keys: o.MasterKeys}).routes(),
-			(&joinTokenHandler{tokens: o.JoinTokens}).routes(),
-			(&backupHandler{config: o.Backup, events: o.EventsBackup, now: o.Now, maxBytes: o.Limits.BackupBytes, log: s.log}).routes(),
-			(&healthHandler{checks: o.Ready, balancer: o.Balancer, warnings: o.Warnings, alive: o.Alive, draining: &s.draining}).routes(),
-			metricsRoutes(o.Metrics, o.Gatherer, s.log),
-			docsRoutes(&s.table, o.Version),
-		),
+		s.eventRoutes(),
+		s.subscriptionRoutes(reviewer),
+		s.accountRoutes(reviewer),
+		s.clusterRoutes(),
+		taking(noAccount, documentRoutes(), probes.routes(), metricsRoutes(o.Metrics, o.Gatherer, s.log), docsRoutes(s.router.Routes, o.Version)),
 	)
+}
+
+func (s *Server) subscriptionRoutes(reviewer *reviewer) []route {
+	o := &s.o
+	renewals, _ := o.Changes.(Renewals)
+	missed, _ := o.Resender.(MissedEvents)
+	supplied, _ := o.SigningSecrets.(SuppliedSigningSecrets)
+	profileTester, _ := o.Tester.(ProfileTester)
+	tokenTester, _ := o.Tester.(TokenTester)
+	return subscriptionsRoutes(subscriptionsOptions{
+		Reader: o.Reader, Writer: o.Writer, Older: o.Older, Opener: o.Opener, Cluster: o.Cluster,
+		Changes: o.Changes, Renewals: renewals, Drops: o.Drops, Missed: missed, Channels: o.Channels, Defaults: o.Defaults,
+		SigningSecrets: o.SigningSecrets, SuppliedSecrets: supplied,
+		Tester: o.Tester, ProfileTester: profileTester, TokenTester: tokenTester, URLs: o.URLs,
+		Lists: s.router.lists, Reviewer: reviewer, Processors: o.Processors, Level: o.FeatureLevel, Logger: o.Logger, Now: o.Now,
+		CatalogueBytes: o.Limits.CatalogueBytes,
+	})
+}
+
+func (s *Server) eventRoutes() []route {
+	o := &s.o
+	dated, _ := o.Events.(DatedEvents)
+	repeats, _ := o.Events.(RepeatFinder)
+	counter, _ := o.Archive.(ReplayCounter)
+	meter, _ := o.Watcher.(Meter)
+	return eventsRoutes(eventsOptions{
+		Reader: o.Reader, Cluster: o.Cluster,
+		Events: o.Events, Dated: dated, Repeats: repeats, Batches: o.Batches, Tracer: o.Tracer, Intake: o.Intake, URLs: o.URLs,
+		Archive: o.Archive, Counter: counter, Resender: o.Resender, SentBodies: o.SentBodies, Finder: o.Finder, Erasures: o.Erasures,
+		Watcher: o.Watcher, Meter: meter, Puller: o.Puller, Health: o.EventHealth, Destinations: o.Destinations, Activities: o.Activities,
+		Lists: s.router.lists, Exports: s.router.exports, Audit: s.router.views, Rates: s.router.limits, Tails: s.tails, Polls: s.polls,
+		Processors: o.Processors, Registerer: o.Registerer, Level: o.FeatureLevel, Drill: o.Drill, Now: o.Now,
+		Memory: o.Memory, MaxBody: o.Limits.EventBody, MaxEventBytes: o.Limits.EventBytes, MaxEvents: o.Limits.BatchEvents,
+	})
+}
+
+func (s *Server) accountRoutes(reviewer *reviewer) []route {
+	o, l := &s.o, &s.o.Limits
+	return accountsRoutes(accountsOptions{
+		Reader: o.Reader, Writer: o.Writer, Quotas: o.Quotas,
+		AuditPeriods: o.AuditPeriods, DeletedAccounts: o.DeletedAccounts, DeletedAuditAge: o.DeletedAuditAge,
+		PortalLinks: o.PortalLinks, PortalOrigin: o.PortalOrigin, TrustedProxies: o.TrustedProxies,
+		Auth: s.router.auth, Tokens: s.router.tokens, SignOuts: s.router.signOuts, Lists: s.router.lists, Exports: s.router.exports, Reviewer: reviewer,
+		Level: o.FeatureLevel, Now: o.Now,
+		KeyRequests: l.KeyRequests, SessionLifetime: l.SessionLifetime, BearerLifetime: l.BearerLifetime, SessionLimit: l.SessionLimit,
+	})
+}
+
+func (s *Server) clusterRoutes() []route {
+	o := &s.o
+	return clusterRoutes(clusterOptions{
+		Cluster: o.Cluster, Fleet: o.Fleet, EventGroups: o.EventGroups, MasterKeys: o.MasterKeys, JoinTokens: o.JoinTokens,
+		Backup: o.Backup, EventsBackup: o.EventsBackup, BackupBytes: o.Limits.BackupBytes, Logger: s.log, Now: o.Now,
+	})
 }

@@ -43,10 +43,18 @@ const (
 	remoteTest = "192.0.2.1:1234" // httptest's
 )
 
+// Limits of a server with default options.
+const (
+	configBodyLimit  = 256 << 10
+	shortestTokenKey = 32
+)
+
 // harness is one Server over a fake store, with a clock that tests move and
 // the OpenAPI document that every request and answer is checked against.
 type harness struct {
 	*Server
+	opts    Options // as they were passed to New
+	router  *router
 	config  *fakeConfig
 	cluster *fakeCluster
 	log     *syncBuffer
@@ -71,12 +79,22 @@ func newHarness(tb testing.TB, change ...func(*Options)) *harness {
 	for _, f := range change {
 		f(&o)
 	}
+	h.start(tb, o)
+	return h
+}
+
+// start replaces the server of h with a new one.
+func (h *harness) start(tb testing.TB, o Options) {
+	tb.Helper()
 	s, err := New(o)
 	if err != nil {
 		tb.Fatal(err)
 	}
-	h.Server = s
-	return h
+	router, ok := s.HTTPServer("").Handler.(*router)
+	if !ok {
+		tb.Fatal("the server's handler is not its router")
+	}
+	h.Server, h.opts, h.router = s, o, router
 }
 
 func (h *harness) seed(tb testing.TB) {
@@ -258,7 +276,7 @@ func closeAnswers(doc *openapi3.T) {
 
 var (
 	documentRouter = routerOf(document)
-	openedRouter   = routerOf(func() (*openapi3.T, error) { return openapi3.NewLoader().LoadFromData(openedAPI()) })
+	openedRouter   = routerOf(func() (*openapi3.T, error) { return openapi3.NewLoader().LoadFromData(OpenAPIWithOwnNames()) })
 	decodesNDJSON  = sync.OnceFunc(func() { openapi3filter.RegisterBodyDecoder(typeNDJSON, openapi3filter.FileBodyDecoder) })
 )
 
@@ -279,7 +297,7 @@ func routerOf(load func() (*openapi3.T, error)) func() (routers.Router, error) {
 func (h *harness) checkAgainstDocument(t *testing.T, req *http.Request, body []byte, res *httptest.ResponseRecorder, offSpec bool) {
 	t.Helper()
 	served := documentRouter
-	if h.o.Catalogue != nil && h.o.Catalogue() != nil {
+	if h.opts.Catalogue != nil && h.opts.Catalogue() != nil {
 		served = openedRouter
 	}
 	router, err := served()
@@ -406,19 +424,15 @@ func issue(s *authtoken.Signer, kind, subject string, generation uint64, ttl tim
 
 // signer signs with a key that the server does not have.
 func (h *harness) signer(key []byte) *authtoken.Signer {
-	return &authtoken.Signer{Keys: func() [][]byte { return [][]byte{key} }, Now: h.o.Now}
+	return &authtoken.Signer{Keys: func() [][]byte { return [][]byte{key} }, Now: h.opts.Now}
 }
 
 // rebuilt is h with a new server over the same state, with other options.
 func (h *harness) rebuilt(tb testing.TB, change func(*Options)) *harness {
 	tb.Helper()
-	o := h.o
+	o := h.opts
 	o.Registerer = nil
 	change(&o)
-	s, err := New(o)
-	if err != nil {
-		tb.Fatal(err)
-	}
-	h.Server = s
+	h.start(tb, o)
 	return h
 }

@@ -10,8 +10,6 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
-
-	"example.com/belfry/fsm/model"
 )
 
 // checkTimeout bounds the readiness checks of one request together.
@@ -41,19 +39,7 @@ func StartingServer(nodeID string, limits Limits, log hclog.Logger, reason func(
 	s := &Server{o: Options{Limits: limits}, log: log.Named("api")}
 	probes := &healthHandler{checks: []Check{{Name: "start", Run: reason}}, draining: &s.draining}
 	server := s.HTTPServer("")
-	server.Handler = http.HandlerFunc(func(w http.ResponseWriter, hr *http.Request) {
-		r := &request{s: s, http: hr, w: &responseWriter{ResponseWriter: w}, id: requestID(hr), query: hr.URL.Query()}
-		setCommonHeaders(w.Header(), r.id, nodeID)
-		var err error = model.Errorf(model.CodeUnavailable, "this node is still starting, and /readyz says why; try again, or use another node")
-		for _, probe := range probes.routes() {
-			if hr.URL.Path == probe.path && (hr.Method == http.MethodGet || hr.Method == http.MethodHead) {
-				err = probe.handle(r)
-			}
-		}
-		if err != nil {
-			r.fail(err)
-		}
-	})
+	server.Handler = startingHandler(nodeID, s.log, probes.routes())
 	return server
 }
 

@@ -62,7 +62,7 @@ func TestMetrics_closedLabels(t *testing.T) {
 		}
 	}
 	routes := map[string]bool{noRoute: true}
-	for _, r := range h.table {
+	for _, r := range h.router.Routes() {
 		routes[r.path] = true
 	}
 	label := regexp.MustCompile(`route="([^"]*)"`)

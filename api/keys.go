@@ -29,7 +29,7 @@ func (h *keyHandler) routes() []route { return h.kind().routes(h.createKey, h.up
 func (h *keyHandler) createKey(r *request) error {
 	account := r.caller.account
 	var in keyIn
-	by, err := r.decodeCredentials(h.reader, &in)
+	by, err := decodeCredentials(r, h.reader, &in)
 	if err != nil {
 		return err
 	}
@@ -40,7 +40,7 @@ func (h *keyHandler) createKey(r *request) error {
 	if in.ExpiresAt != nil {
 		k.ExpiresAt = h.expiry(&v, *in.ExpiresAt)
 	}
-	if k.Scopes, err = r.caller.grant(in.Scopes, &v); err != nil {
+	if k.Scopes, err = grant(&r.caller, in.Scopes, &v); err != nil {
 		return err
 	}
 	if err := gives(by, nil, k.Reach()); err != nil {
@@ -85,7 +85,7 @@ func (h *keyHandler) updateKey(r *request) error {
 		return err
 	}
 	var in keyPatchIn
-	by, err := r.decodeCredentials(h.reader, &in)
+	by, err := decodeCredentials(r, h.reader, &in)
 	if err != nil {
 		return err
 	}
@@ -113,11 +113,11 @@ func (h *keyHandler) updateKey(r *request) error {
 			p.CIDRs.Value = append(p.CIDRs.Value, c.String())
 		}
 	}
-	if p.Scopes, err = r.caller.grantChange(in.Scopes, &after, &v); err != nil {
+	if p.Scopes, err = grantChange(&r.caller, in.Scopes, &after, &v); err != nil {
 		return err
 	}
 	onlyDisables := in.Disabled.Value && !in.Name.Set && !in.Scopes.Set && !in.ExpiresAt.Set && !in.CIDRs.Set && !in.RequestRate.Set
-	if err := r.caller.mayChange(&v, k.Scopes, onlyDisables); err != nil {
+	if err := mayChange(&r.caller, &v, k.Scopes, onlyDisables); err != nil {
 		return err
 	}
 	if err := gives(by, &before, after); err != nil {

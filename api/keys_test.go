@@ -36,7 +36,7 @@ func TestKey_life(t *testing.T) {
 		t.Fatalf("%d %v\n%s", res.Code, err, res.Body)
 	}
 	url := acmeKeys + "/" + made.KeyID
-	if id, _ := HashKey(made.Plaintext); id != made.KeyID || !keyForm.MatchString(made.Plaintext) || res.Header().Get("Location") != url {
+	if id, _ := HashKey(made.Plaintext); id != made.KeyID || !regexp.MustCompile(`^blf_[0-9a-z]{12}_[0-9A-Za-z]{43}$`).MatchString(made.Plaintext) || res.Header().Get("Location") != url {
 		t.Errorf("key %s of id %s at %s", made.Plaintext, made.KeyID, res.Header().Get("Location"))
 	}
 	want := `{"keyId":"` + made.KeyID + `","accountId":"acme","name":"Billing","scopes":["subscriptions:manage","events:write"],"expiresAt":"2026-11-23T12:00:00Z",` +

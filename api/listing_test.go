@@ -42,7 +42,7 @@ func (h *harness) more(t *testing.T, id string) {
 	h.must(t, "POST", security, keyManage, jsonf(`{"authId":%q,"type":"BASIC","credentials":{"username":"u","password":"p"}}`, id), 201)
 	h.must(t, "POST", accountsPath, keyAdmin, jsonf(`{"accountId":%q}`, id), 201)
 	for _, err := range []error{
-		second(h.config.CreateCertificate(t.Context(), model.Actor{}, model.Certificate{Account: accAcme, ID: id, ValidUntil: h.o.Now().Add(time.Hour)}, model.NewSecret("k"))),
+		second(h.config.CreateCertificate(t.Context(), model.Actor{}, model.Certificate{Account: accAcme, ID: id, ValidUntil: h.opts.Now().Add(time.Hour)}, model.NewSecret("k"))),
 		second(h.config.CreateUser(t.Context(), model.Actor{}, model.User{Account: accAcme, Username: id})),
 	} {
 		if err != nil {

@@ -60,11 +60,11 @@ func TestMasterKeys(t *testing.T) {
 // Tokens are signed by the first key and accepted of all.
 func TestToken_keys(t *testing.T) {
 	t.Parallel()
-	one, two := bytes.Repeat([]byte("1"), minTokenKey), bytes.Repeat([]byte("2"), minTokenKey)
+	one, two := bytes.Repeat([]byte("1"), shortestTokenKey), bytes.Repeat([]byte("2"), shortestTokenKey)
 	keys := [][]byte{one}
 	h := newHarness(t, func(o *Options) { o.TokenKeys = func() [][]byte { return keys } })
-	bearer := func() string { return issue(h.tokens, authtoken.Bearer, "key:k", 1, time.Hour) }
-	counts := func(token string) bool { _, ok := h.tokens.Parse(token); return ok }
+	bearer := func() string { return issue(h.router.tokens, authtoken.Bearer, "key:k", 1, time.Hour) }
+	counts := func(token string) bool { _, ok := h.router.tokens.Parse(token); return ok }
 	old := bearer()
 	keys = [][]byte{two, one}
 	fresh := bearer()

@@ -24,6 +24,19 @@ const (
 	maxLoggedPath   = 256
 )
 
+// The headers that list the parts of a request that had no effect, or an effect that may surprise.
+const (
+	// headerIgnored names the event types of a subscription that its channel does not have.
+	headerIgnored = "Belfry-Ignored-Events"
+	// headerIgnoredMembers names members of the body that the contract does not have.
+	headerIgnoredMembers = "Belfry-Ignored-Members"
+	// maxIgnoredNames is how many names each of these two headers lists.
+	maxIgnoredNames = 20
+	// headerRemoved names members that a request has removed by not having them. Clients of the
+	// contract know no filter, and would not notice that they widen a subscription.
+	headerRemoved = "Belfry-Removed-Members"
+)
+
 // notReached is what echo's router holds for every route: the chain below
 // looks the row up itself, so that nothing travels in a context.
 func notReached(echo.Context) error { return nil }
@@ -31,9 +44,9 @@ func notReached(echo.Context) error { return nil }
 // ServeHTTP runs one request through the chain: request id, recover, access
 // log, pages of other origins, body limit, authentication, scope, account, rates, ids, spelling,
 // linearize, audit record of a look, handler.
-func (s *Server) ServeHTTP(w http.ResponseWriter, hr *http.Request) {
+func (s *router) ServeHTTP(w http.ResponseWriter, hr *http.Request) {
 	start := s.o.Now()
-	r := &request{s: s, http: hr, w: &responseWriter{ResponseWriter: w, head: hr.Method == http.MethodHead}, id: requestID(hr)}
+	r := &request{router: s, http: hr, w: &responseWriter{ResponseWriter: w, head: hr.Method == http.MethodHead}, id: requestID(hr)}
 	r.caller.remote = s.o.TrustedProxies.Client(hr).Addr
 	setCommonHeaders(w.Header(), r.id, s.o.Cluster.NodeID())
 	defer s.finish(r, start)
@@ -62,7 +75,7 @@ func setCommonHeaders(h http.Header, id, nodeID string) {
 	}
 }
 
-func (s *Server) chain(r *request) error {
+func (s *router) chain(r *request) error {
 	if err := s.match(r); err != nil {
 		return err
 	}
@@ -73,9 +86,9 @@ func (s *Server) chain(r *request) error {
 	if r.query, err = url.ParseQuery(r.http.URL.RawQuery); err != nil {
 		return model.Errorf(model.CodeInvalid, "the query string is not correctly percent-encoded")
 	}
-	r.post = postingOf(r)
+	r.post = r.postingOf()
 	if r.route.scope != scopePublic {
-		if err := s.identify(r); err != nil {
+		if err := r.identify(); err != nil {
 			return err
 		}
 		if err := s.limits.allow(r.header(), r.caller, r.route.certificates); err != nil {
@@ -118,8 +131,8 @@ func (s *Server) chain(r *request) error {
 }
 
 // identify finds out who the caller is, whether the route is for them, and in which account.
-func (s *Server) identify(r *request) error {
-	if err := s.auth.authenticate(r); err != nil {
+func (r *request) identify() error {
+	if err := r.router.auth.authenticate(r); err != nil {
 		return err
 	}
 	if err := r.route.checkScope(&r.caller, r.param(paramAccount)); err != nil {
@@ -157,7 +170,7 @@ func (rt *route) opensElsewhere(have []model.Scope) bool {
 }
 
 // match finds the row of the table and decodes the path parameters.
-func (s *Server) match(r *request) error {
+func (s *router) match(r *request) error {
 	path := echo.GetPath(r.http)
 	c := s.echo.AcquireContext()
 	defer s.echo.ReleaseContext(c)
@@ -221,7 +234,7 @@ func safeMethod(m string) string {
 func (r *request) limitBody() error {
 	limit := r.maxBody()
 	if !hasBody(r.http.Method) {
-		limit = r.s.o.Limits.ConfigBody
+		limit = r.router.o.Limits.ConfigBody
 	}
 	if r.http.ContentLength > limit {
 		return r.tooLarge()
@@ -252,7 +265,7 @@ func (r *request) badMedia() error {
 
 // linearize makes sure that a read sees every write acknowledged before it,
 // unless the caller asked for what this node has.
-func (s *Server) linearize(r *request) error {
+func (s *router) linearize(r *request) error {
 	switch vs := r.query[paramConsistency]; {
 	case len(vs) == 0, len(vs) == 1 && vs[0] == "linearizable":
 		return r.catchUp()
@@ -266,14 +279,14 @@ func (s *Server) linearize(r *request) error {
 
 // catchUp returns once local reads are current.
 func (r *request) catchUp() error {
-	ctx, cancel := context.WithTimeout(r.ctx(), r.s.o.Limits.LinearizeTimeout)
+	ctx, cancel := context.WithTimeout(r.ctx(), r.router.o.Limits.LinearizeTimeout)
 	defer cancel()
-	return r.s.o.Cluster.Linearize(ctx)
+	return r.router.o.Cluster.Linearize(ctx)
 }
 
 // finish counts the request and writes the access log line: no query string,
 // no header, no body. The line is not made when its level is off.
-func (s *Server) finish(r *request, start time.Time) {
+func (s *router) finish(r *request, start time.Time) {
 	took := s.o.Now().Sub(start)
 	s.metrics.observe(r, took)
 	if r.endSpan != nil {

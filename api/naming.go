@@ -108,7 +108,7 @@ func (r *request) accountNames() []accountName {
 			}
 		case !meansAccount(name):
 		// Gateways add headers such as X-Account-Id for accounts of their own.
-		case strings.Contains(folded(name), "belfry") || name == headerCloudAccount || r.anyAccount() && r.s.hasAccount(ids[0]):
+		case strings.Contains(folded(name), "belfry") || name == headerCloudAccount || r.anyAccount() && r.hasAccount(ids[0]):
 			add(name, ids, false)
 		}
 	}
@@ -120,14 +120,15 @@ func (r *request) accountNames() []accountName {
 // caller without anyAccount. Senders have an extension of that name for accounts of their own,
 // and customers must not learn which ids exist: so it does only in the operator's account.
 func (r *request) meansOurs(id string) bool {
-	return r.caller.own() == model.DefaultAccount && r.s.hasAccount(id)
+	return r.caller.own() == model.DefaultAccount && r.hasAccount(id)
 }
 
-func (s *Server) hasAccount(id string) bool {
+// hasAccount reports whether an account exists in the local state.
+func (r *request) hasAccount(id string) bool {
 	if model.CheckID(id) != "" {
 		return false
 	}
-	_, err := s.o.Reader.Account(id)
+	_, err := r.router.o.Reader.Account(id)
 	return err == nil
 }
 
@@ -272,7 +273,7 @@ func (l *accounts) open() error {
 	case r.route.changes() && !r.named.header:
 		return nil // changes have records of their own
 	}
-	return r.s.views.auditView(r, a.ID)
+	return r.router.views.auditView(r, a.ID)
 }
 
 // checkUnreadBody looks for an account in the body of a GET or DELETE, which no handler reads.
@@ -333,7 +334,7 @@ func (l *accounts) get(id string) (model.Account, error) {
 	if model.CheckID(id) != "" { // INV api-ids-checked
 		return model.Account{}, errNoAccount()
 	}
-	a, err := l.r.s.o.Reader.Account(id)
+	a, err := l.r.router.o.Reader.Account(id)
 	if model.CodeOf(err) != model.CodeNotFound || l.current {
 		return a, err
 	}
@@ -341,7 +342,7 @@ func (l *accounts) get(id string) (model.Account, error) {
 		return a, err
 	}
 	l.current = true
-	return l.r.s.o.Reader.Account(id)
+	return l.r.router.o.Reader.Account(id)
 }
 
 // admit says what is wrong with an event of another account than that of the request.
@@ -359,7 +360,7 @@ func (l *accounts) admit(id string) (wrong string, _ error) {
 	case l.r.route.changes():
 		return "", nil
 	}
-	return "", l.r.s.views.auditView(l.r, id)
+	return "", l.r.router.views.auditView(l.r, id)
 }
 
 // admitNamed says what is wrong with the events of the account that a lenient post names: it is

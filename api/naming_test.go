@@ -106,8 +106,8 @@ func (h *harness) stateOf(account string) (s accountState) {
 		versions(f.keys, func(x model.Key) (string, model.Meta) { return x.Account, x.Meta }, account) +
 		versions(f.users, func(x model.User) (string, model.Meta) { return x.Account, x.Meta }, account)
 	s.records = len(f.auditOf(account)) - h.looksAt(account)
-	archive := h.o.Archive.(*fakeArchive)
-	for _, at := range slices.AppendSeq(slices.Clone(archive.again), maps.Keys(h.o.Events.(*fakeEvents).events)) {
+	archive := h.opts.Archive.(*fakeArchive)
+	for _, at := range slices.AppendSeq(slices.Clone(archive.again), maps.Keys(h.opts.Events.(*fakeEvents).events)) {
 		if strings.HasPrefix(at, account+"/") {
 			s.events++
 		}
@@ -115,12 +115,12 @@ func (h *harness) stateOf(account string) (s accountState) {
 	for _, job := range archive.jobs[account] {
 		s.replays += len(job.State)
 	}
-	for _, l := range h.o.PortalLinks.(fakePortal) {
+	for _, l := range h.opts.PortalLinks.(fakePortal) {
 		if l.Account == account {
 			s.links++
 		}
 	}
-	s.sent, s.quotas = h.o.Resender.(dispatched).count[account], len(f.quotas[account])
+	s.sent, s.quotas = h.opts.Resender.(dispatched).count[account], len(f.quotas[account])
 	return s
 }
 
@@ -166,7 +166,7 @@ func (n *namingTrial) send(key string, s namedSample) (out namingResult) {
 	n.t.Helper()
 	if n.h == nil {
 		n.h = sampleHarness(n.t)
-		d := dispatched{n.h.o.Resender, n.h.o.Puller, map[string]int{}}
+		d := dispatched{n.h.opts.Resender, n.h.opts.Puller, map[string]int{}}
 		n.h = n.h.rebuilt(n.t, func(o *Options) { o.Resender, o.Puller = d, d })
 		n.h.addKey(n.t, operatorOf(accAcme), model.Key{Account: accAcme, Scopes: model.AllScopes()})
 		n.h.addKey(n.t, operatorOf(accOther), model.Key{Account: accOther, Scopes: model.AllScopes()})
@@ -175,7 +175,7 @@ func (n *namingTrial) send(key string, s namedSample) (out namingResult) {
 		})})
 	}
 	h := n.h
-	*h.views = *newViews(h.o, h.Server.log) // each look is the first
+	h.router.views.Forget() // each look is the first
 	req := httptest.NewRequestWithContext(n.t.Context(), n.route.method, s.url, strings.NewReader(s.body))
 	maps.Copy(req.Header, s.header)
 	req.Header.Set("Content-Type", cmp.Or(s.media, typeJSON))
@@ -241,7 +241,7 @@ func (n *namingTrial) spared(what string, got namingResult, s sample) {
 func TestNaming_everyRoute(t *testing.T) {
 	t.Parallel()
 	all := samples()
-	for _, r := range newHarness(t).table {
+	for _, r := range newHarness(t).router.Routes() {
 		t.Run(r.method+" "+r.path, func(t *testing.T) {
 			t.Parallel()
 			plain, ok := all[r.method+" "+r.path]
@@ -396,7 +396,7 @@ func TestViews_accountCreatedAgain(t *testing.T) {
 func TestNaming_client(t *testing.T) {
 	t.Parallel()
 	all := samples()
-	for _, r := range newHarness(t).table {
+	for _, r := range newHarness(t).router.Routes() {
 		s := all[r.method+" "+r.path]
 		if s.token || r.account != byHeader && r.account != byQuery && r.account != byEvent {
 			continue

@@ -30,11 +30,14 @@ type Freshness interface {
 	Refresh(ctx context.Context) (context.Context, error)
 }
 
+// fresh reports whether the local state has every change that was acknowledged on any node.
+func (r *request) fresh() bool { return r.router.auth.newcomers.fresh() }
+
 // refresh brings a node that changes have passed over up to date, and checks the
 // credentials again, which one of them may have revoked.
 func (r *request) refresh() error {
-	f, ok := r.s.o.Cluster.(Freshness)
-	if !ok || f.Fresh() {
+	f := r.router.o.Freshness
+	if f == nil || f.Fresh() {
 		return nil
 	}
 	ctx, err := f.Refresh(r.ctx())
@@ -43,7 +46,7 @@ func (r *request) refresh() error {
 	}
 	r.http = r.http.WithContext(ctx)
 	acting := r.caller // maybe in another account
-	err = r.s.auth.authenticate(r)
+	err = r.router.auth.authenticate(r)
 	r.caller = acting
 	return err
 }
@@ -64,14 +67,15 @@ var errNotKnown = errors.New("the credentials are not known")
 type newcomers struct {
 	reader    ConfigReader
 	cluster   Cluster
+	freshness Freshness // may be nil
 	each, all *ratelimit.Buckets
 }
 
-func newNewcomers(r ConfigReader, c Cluster, size int, now func() time.Time) *newcomers {
+func newNewcomers(o routerOptions) *newcomers {
 	return &newcomers{
-		reader: r, cluster: c,
-		each: ratelimit.NewBuckets(ratelimit.Options{Quota: subjectLooks, Seconds: 1, Size: size, Now: now}),
-		all:  ratelimit.NewBuckets(ratelimit.Options{Quota: nodeLooks, Seconds: 1, Size: 1, Now: now}),
+		reader: o.Reader, cluster: o.Cluster, freshness: o.Freshness,
+		each: ratelimit.NewBuckets(ratelimit.Options{Quota: subjectLooks, Seconds: 1, Size: o.Limits.RateBuckets, Now: o.Now}),
+		all:  ratelimit.NewBuckets(ratelimit.Options{Quota: nodeLooks, Seconds: 1, Size: 1, Now: o.Now}),
 	}
 }
 
@@ -156,8 +160,8 @@ func (n *newcomers) caughtUp() bool {
 }
 
 func (n *newcomers) fresh() bool {
-	if f, ok := n.cluster.(Freshness); ok {
-		return f.Fresh()
+	if n.freshness != nil {
+		return n.freshness.Fresh()
 	}
 	return n.caughtUp()
 }

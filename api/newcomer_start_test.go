@@ -29,7 +29,7 @@ func TestStarting_cannotTell(t *testing.T) {
 		for _, authorization := range []string{
 			key, session, bearer, basicOf("ana", "of a user that is not here"), basicOf("ben", "changed elsewhere"),
 			"Bearer " + issue(h.signer([]byte("a key that the state holds")), authtoken.Bearer, "key:"+id, 1, time.Hour),
-			"IBSSO " + issue(h.tokens, authtoken.Session, "user:ben", ben.CreatedIndex+5, time.Hour),
+			"IBSSO " + issue(h.router.tokens, authtoken.Session, "user:ben", ben.CreatedIndex+5, time.Hour),
 		} {
 			h.show(t, authorization, 503)
 		}
@@ -42,11 +42,11 @@ func TestStarting_known(t *testing.T) {
 	t.Parallel()
 	h := userHarness(t)
 	ana := must(h.config.User("ana"))
-	expired := "IBSSO " + issue(h.tokens, authtoken.Session, "user:ana", ana.CreatedIndex, time.Second)
+	expired := "IBSSO " + issue(h.router.tokens, authtoken.Session, "user:ana", ana.CreatedIndex, time.Second)
 	h.advance(time.Minute)
 	h.starting()
 	for authorization, status := range map[string]int{
-		"App " + keyRead: 200, basicOf("ana", password): 200, "IBSSO " + issue(h.tokens, authtoken.Session, "user:ana", ana.CreatedIndex, time.Hour): 200,
+		"App " + keyRead: 200, basicOf("ana", password): 200, "IBSSO " + issue(h.router.tokens, authtoken.Session, "user:ana", ana.CreatedIndex, time.Hour): 200,
 		"App " + keyOff: 401, "App " + keyExpired: 401, expired: 401, "Bearer no-token": 401, "Basic ?": 401, "Other x": 401,
 	} {
 		h.show(t, authorization, status)
@@ -59,7 +59,8 @@ func TestStarting_passwords(t *testing.T) {
 	t.Parallel()
 	h := userHarness(t)
 	h.starting()
-	for range h.Server.o.Limits.FailedLogins - 1 {
+	const failedLogins = 10 // the default
+	for range failedLogins - 1 {
 		h.show(t, basicOf("ana", "a guess"), 503)
 	}
 	h.show(t, basicOf("ana", password), 200)

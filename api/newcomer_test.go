@@ -16,10 +16,10 @@ import (
 func lagging(t *testing.T) (h *harness, key, session, bearer string) {
 	t.Helper()
 	h = userHarness(t)
-	session = "IBSSO " + issue(h.tokens, authtoken.Session, "user:ana", must(h.config.User("ana")).CreatedIndex, time.Hour)
+	session = "IBSSO " + issue(h.router.tokens, authtoken.Session, "user:ana", must(h.config.User("ana")).CreatedIndex, time.Hour)
 	id, _ := HashKey(keyRead)
 	row := must(h.config.Key(id))
-	bearer = "Bearer " + issue(h.tokens, authtoken.Bearer, "key:"+id, row.CreatedIndex, time.Hour)
+	bearer = "Bearer " + issue(h.router.tokens, authtoken.Bearer, "key:"+id, row.CreatedIndex, time.Hour)
 	ana := must(h.config.User("ana"))
 	delete(h.config.keys, id)
 	delete(h.config.users, "ana")
@@ -68,7 +68,7 @@ func TestNewcomer_notAsked(t *testing.T) {
 	for name, authorization := range map[string]string{
 		"disabled": "App " + keyOff, "expired": "App " + keyExpired, "from elsewhere": "App " + keyElse,
 		"wrong password": basicOf("ana", "wrong"), "unknown user": basicOf("ben", "wrong"),
-		"forged token": "Bearer " + issue(h.signer(make([]byte, minTokenKey)), authtoken.Bearer, "key:k", 1, time.Hour),
+		"forged token": "Bearer " + issue(h.signer(make([]byte, shortestTokenKey)), authtoken.Bearer, "key:k", 1, time.Hour),
 	} {
 		h.show(t, authorization, 401)
 		if n := h.cluster.linearized; n != 0 {

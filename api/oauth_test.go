@@ -4,6 +4,8 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"maps"
+	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"strings"
 	"testing"
@@ -165,16 +167,15 @@ func TestToken_refusals(t *testing.T) {
 		headers: map[string]string{"Www-Authenticate": `Basic realm="belfry"`, "Cache-Control": "no-store"},
 	}.on(t, h)
 	scenario{method: "POST", url: tokenPath, body: `{}`, status: 415, has: []string{`"code":"unsupported_media_type"`}}.on(t, h)
-	h.askToken(t, tokenForm("scope", strings.Repeat("x", defaultConfigBody)), 413, nil)
+	h.askToken(t, tokenForm("scope", strings.Repeat("x", configBodyLimit)), 413, nil)
 }
 
 // Two Authorization headers are no credentials.
 func TestToken_twoHeaders(t *testing.T) {
 	t.Parallel()
-	h := newHarness(t)
-	r := &request{s: h.Server, http: mustRequest(t, "POST", tokenPath)}
-	r.http.Header.Add("Authorization", basicOf("a", "b"))
-	r.http.Header.Add("Authorization", basicOf("a", "b"))
+	r := &request{http: httptest.NewRequest(http.MethodPost, "/auth/1/oauth2/token", nil)}
+	r.http.Header.Add("Authorization", "Basic YTpi")
+	r.http.Header.Add("Authorization", "Basic YTpi")
 	if _, _, ok := new(sessionHandler).clientCredentials(r, url.Values{}); ok {
 		t.Error("two Authorization headers are taken")
 	}
@@ -228,16 +229,16 @@ func TestToken_forged(t *testing.T) {
 			c = 'B'
 		}
 		forged := token[:i] + string(c) + token[i+1:]
-		if _, ok := h.tokens.Parse(forged); ok {
+		if _, ok := h.router.tokens.Parse(forged); ok {
 			t.Errorf("byte %d can be changed", i)
 		}
 	}
-	other := newHarness(t, func(o *Options) { o.TokenKey = []byte(strings.Repeat("x", minTokenKey)) })
+	other := newHarness(t, func(o *Options) { o.TokenKey = []byte(strings.Repeat("x", shortestTokenKey)) })
 	other.with(t, "Bearer "+token, 401)
-	h.with(t, "Bearer "+issue(h.tokens, authtoken.Bearer, "nobody", 1, time.Hour), 401)
-	h.with(t, "Bearer "+issue(h.tokens, authtoken.Bearer, "key:none", 1, time.Hour), 401)
-	h.with(t, "IBSSO "+issue(h.tokens, authtoken.Session, "user:none", 1, time.Hour), 401)
-	if _, err := New(Options{Reader: h.config, Writer: h.config, Cluster: h.cluster, TokenKey: make([]byte, minTokenKey-1)}); err == nil {
+	h.with(t, "Bearer "+issue(h.router.tokens, authtoken.Bearer, "nobody", 1, time.Hour), 401)
+	h.with(t, "Bearer "+issue(h.router.tokens, authtoken.Bearer, "key:none", 1, time.Hour), 401)
+	h.with(t, "IBSSO "+issue(h.router.tokens, authtoken.Session, "user:none", 1, time.Hour), 401)
+	if _, err := New(Options{Reader: h.config, Writer: h.config, Cluster: h.cluster, TokenKey: make([]byte, shortestTokenKey-1)}); err == nil {
 		t.Error("a token key of 31 bytes is taken")
 	}
 	h.with(t, "Bearer "+token, 200)

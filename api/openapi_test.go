@@ -147,7 +147,7 @@ func TestDocument_operations(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, r := range newHarness(t).table {
+	for _, r := range newHarness(t).router.Routes() {
 		op := doc.Paths.Find(r.path).GetOperation(r.method)
 		what := r.method + " " + r.path
 		scope, _ := op.Extensions["x-scope"].(string)
@@ -245,8 +245,8 @@ func TestDocsPage_everyOperation(t *testing.T) {
 			}
 		}
 	}
-	if got := strings.Count(page, "<article"); got != n || n != len(h.table) {
-		t.Errorf("%d operations on the page, %d in the document, %d in the table", got, n, len(h.table))
+	if got := strings.Count(page, "<article"); got != n || n != len(h.router.Routes()) {
+		t.Errorf("%d operations on the page, %d in the document, %d in the table", got, n, len(h.router.Routes()))
 	}
 	if strings.Contains(page, "Problem4") || strings.Contains(page, "Contract4") {
 		t.Error("answers are named by their key in the document")

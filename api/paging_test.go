@@ -131,7 +131,7 @@ func TestListCertificates_searchAndSort(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, func(o *Options) { o.Limits.CertificateRequests = 1000 })
 	for _, id := range []string{"b-web", "a-web", "c-app"} {
-		c := model.Certificate{Account: accAcme, ID: id, ValidUntil: h.o.Now().Add(time.Hour)}
+		c := model.Certificate{Account: accAcme, ID: id, ValidUntil: h.opts.Now().Add(time.Hour)}
 		if id == "a-web" {
 			c.ValidUntil = c.ValidUntil.Add(time.Hour)
 		}
@@ -139,7 +139,7 @@ func TestListCertificates_searchAndSort(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	soon := h.o.Now().Add(90 * time.Minute).UTC().Format(time.RFC3339)
+	soon := h.opts.Now().Add(90 * time.Minute).UTC().Format(time.RFC3339)
 	for _, l := range []string{certs, certs + "/status"} {
 		for query, want := range map[string][]string{
 			"":                                     {"c-app", "a-web", "b-web"},

@@ -28,8 +28,6 @@ const (
 
 	// portalPrefix takes the place of keyPrefix in the token of a link, which is made like a key.
 	portalPrefix = "blfp_"
-	// subjectPortal is the kind of a portal session among actors and subjects of tokens.
-	subjectPortal = "portal"
 )
 
 // PortalLinks keeps the links by which customers enter the console of their account.
@@ -136,11 +134,11 @@ func (h *portalHandler) createWithAccount(ctx context.Context, by model.Actor, l
 // caller may give it away.
 func (h *portalHandler) wantedPortalLink(r *request, in *portalLinkIn) (l model.PortalLink, err error) {
 	l.Account = r.caller.account
-	held, err := r.decodeCredentials(h.reader, in)
+	held, err := decodeCredentials(r, h.reader, in)
 	if err != nil {
 		return l, err
 	}
-	if !in.CreateAccount && !r.s.hasAccount(l.Account) {
+	if !in.CreateAccount && !r.hasAccount(l.Account) {
 		return l, errNoAccount()
 	}
 	by := held.ForLinks(r.caller.own(), l.Account)
@@ -156,7 +154,7 @@ func (h *portalHandler) wantedPortalLink(r *request, in *portalLinkIn) (l model.
 	checkReturnURL(&v, in.ReturnURL)
 	l.Embedded, l.Theme = in.Embedded, model.Theme(strings.ToUpper(in.Theme))
 	l.Theme.Validate("theme", &v)
-	if l.Scopes, err = (&caller{scopes: by.Scopes}).grantPortal(in.Scopes, &v); err != nil {
+	if l.Scopes, err = grantPortal(&caller{scopes: by.Scopes}, in.Scopes, &v); err != nil {
 		if e, ok := errors.AsType[*model.Error](err); ok && e.Code == model.CodeForbidden && l.Account != r.caller.own() {
 			e.Message = "is more than a link's default scopes, which requires the scope admin:accounts: leave it out"
 		}
@@ -178,7 +176,7 @@ func (h *portalHandler) wantedPortalLink(r *request, in *portalLinkIn) (l model.
 // grantPortal is grant for a portal link; nil asks for the default scopes.
 //
 // INV api-portal-confined: a portal session reaches no other account, and creates no credentials.
-func (c *caller) grantPortal(names *[]string, v *model.Violations) ([]model.Scope, error) {
+func grantPortal(c *caller, names *[]string, v *model.Violations) ([]model.Scope, error) {
 	if names == nil {
 		return model.DefaultPortalScopesOf(c.scopes), v.Err()
 	}
@@ -190,7 +188,7 @@ func (c *caller) grantPortal(names *[]string, v *model.Violations) ([]model.Scop
 			v.Add(index("scopes", i), "is an administrative scope, which a portal link cannot have: create a user or an API key instead")
 		}
 	}
-	return c.grant(*names, v)
+	return grant(c, *names, v)
 }
 
 func checkReturnURL(v *model.Violations, raw string) {
@@ -206,7 +204,7 @@ func checkReturnURL(v *model.Violations, raw string) {
 
 func (h *portalHandler) revokePortalLink(r *request) error {
 	id := r.param("linkId")
-	if !r.s.hasAccount(r.caller.account) {
+	if !r.hasAccount(r.caller.account) {
 		return errNoAccount()
 	}
 	if model.CheckID(id) != "" {
@@ -271,3 +269,6 @@ func (a *authenticator) byPortal(ctx context.Context, id string, cl *authtoken.C
 		portal: client.PortalSession{LinkID: id, AccountName: acct.Name, ProfileID: l.ProfileID, ReturnURL: l.ReturnURL, Embedded: l.Embedded, Theme: l.Theme},
 	}, nil
 }
+
+// subjectPortal is the kind of a portal session among actors and subjects of tokens.
+const subjectPortal = "portal"

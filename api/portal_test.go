@@ -70,7 +70,7 @@ func TestPortal_create(t *testing.T) {
 	enough := append(model.DefaultPortalScopes(), model.ScopeAccountsManage)
 	h.addKey(t, weak, model.Key{Account: accAcme, Scopes: []model.Scope{model.ScopeAccountsManage}})
 	h.addKey(t, bound, model.Key{Account: accAcme, Scopes: enough, CIDRs: mustPrefixes("192.0.2.0/24")})
-	h.addKey(t, brief, model.Key{Account: accAcme, Scopes: enough, ExpiresAt: h.o.Now().Add(time.Minute)})
+	h.addKey(t, brief, model.Key{Account: accAcme, Scopes: enough, ExpiresAt: h.opts.Now().Add(time.Minute)})
 	longest := "https://a.example/" + strings.Repeat("x", maxReturnURL-len("https://a.example/"))
 	for _, tt := range []struct {
 		key, body string
@@ -194,12 +194,12 @@ func TestPortal_look(t *testing.T) {
 func TestPortal_confined(t *testing.T) {
 	t.Parallel()
 	h, all := sampleHarness(t), samples()
-	links := h.o.PortalLinks.(fakePortal)
+	links := h.opts.PortalLinks.(fakePortal)
 	l := links[sampleLinkID]
 	l.Account = accOther
 	links[sampleLinkID] = l
 	auth, before := h.openPortal(t, sampleLinkToken), h.config.ownedByAcme()
-	for _, r := range h.table {
+	for _, r := range h.router.Routes() {
 		if r.scope == scopePublic || r.endsSession {
 			continue
 		}

@@ -47,14 +47,14 @@ func TestProxy_wrongPasswords(t *testing.T) {
 		}
 	}
 	for range 100 {
-		h.auth.logins.Failed(netip.MustParseAddr(stranger), "somebody")
+		h.router.auth.Logins().Failed(netip.MustParseAddr(stranger), "somebody")
 	}
 	if got := h.ask(t, "POST", "", customer, right); got != 200 {
 		t.Errorf("the customer gets %d", got)
 	}
 	// Others at the customer's own address do not lock them out either.
 	for range 100 {
-		h.auth.logins.Failed(netip.MustParseAddr(customer), "somebody")
+		h.router.auth.Logins().Failed(netip.MustParseAddr(customer), "somebody")
 	}
 	if got := h.ask(t, "POST", "", customer, right); got != 200 {
 		t.Errorf("the customer gets %d after failures of others at the address", got)
@@ -84,7 +84,7 @@ func TestMetrics_access(t *testing.T) {
 			h.must(t, "GET", "/metrics", key, "", want[i])
 		}
 	}
-	o := newHarness(t).o
+	o := newHarness(t).opts
 	o.Metrics, o.Registerer = "closed", nil
 	if _, err := New(o); err == nil || !strings.Contains(err.Error(), "open, key or off") {
 		t.Errorf("an unknown value: %v", err)

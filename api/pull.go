@@ -15,9 +15,6 @@ import (
 const (
 	pollPath    = "/events/1/profiles/{profileId}/poll"
 	confirmPath = "/events/1/profiles/{profileId}/confirm"
-
-	defaultAccountPolls = 256
-	defaultPolls        = 1024
 )
 
 // Puller serves the receivers of pull profiles. CodeNotFound: there is no such profile;
@@ -31,10 +28,10 @@ type Puller interface {
 
 // pullHandler serves polls and their confirmations.
 type pullHandler struct {
+	reader ConfigReader
 	puller Puller
 	audit  *views
 	polls  *fairshare.Slots
-	fresh  func() bool
 }
 
 func (h *pullHandler) routes() []route {
@@ -64,7 +61,7 @@ func (h *pullHandler) mayPull(r *request) error {
 		return nil
 	}
 	for page, more := 0, true; more; page++ {
-		subs, err := r.s.o.Reader.ListSubscriptions(r.caller.account, model.ChannelNotices, model.SubscriptionFilter{ProfileID: r.param("profileId")}, page, model.MaxPageSize)
+		subs, err := h.reader.ListSubscriptions(r.caller.account, model.ChannelNotices, model.SubscriptionFilter{ProfileID: r.param("profileId")}, page, model.MaxPageSize)
 		if err != nil {
 			return err
 		}
@@ -94,7 +91,7 @@ func (h *pullHandler) poll(r *request) error {
 	ctx, stop := r.whileAllowed(ctx)
 	defer stop()
 	page, err := h.puller.Poll(ctx, r.caller.account, r.param("profileId"), q)
-	if len(page.Events) > 0 && !h.fresh() { // it may have missed a revocation or an erasure
+	if len(page.Events) > 0 && !r.fresh() { // it may have missed a revocation or an erasure
 		if err = cmp.Or(err, r.catchUp(), r.recheck()); err == nil {
 			page, err = h.puller.Poll(ctx, r.caller.account, r.param("profileId"), q)
 		}

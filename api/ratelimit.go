@@ -16,14 +16,14 @@ type rateLimits struct {
 	usual                        int // requests per second of a caller without a rate
 }
 
-func newRateLimits(l Limits, now func() time.Time) *rateLimits {
+func newRateLimits(l routerLimits, now func() time.Time) *rateLimits {
 	buckets := func(name string, quota, seconds int) *ratelimit.Buckets {
 		return ratelimit.NewBuckets(ratelimit.Options{Name: name, Quota: quota, Seconds: seconds, Size: l.RateBuckets, Now: now})
 	}
 	return &rateLimits{buckets("certificates", l.CertificateRequests, 60), buckets("tests", l.TestEvents, 60), buckets("requests", l.KeyRequests, 1), l.KeyRequests}
 }
 
-func newLoginGuard(l Limits, now func() time.Time) *ratelimit.Logins {
+func newLoginGuard(l routerLimits, now func() time.Time) *ratelimit.Logins {
 	return ratelimit.NewLogins(l.FailedLogins, l.FailedLoginWindow, l.RateBuckets, now)
 }
 

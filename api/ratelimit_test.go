@@ -60,13 +60,10 @@ func TestRate_perKey(t *testing.T) {
 func TestLogins_guardSessionAndBasic(t *testing.T) {
 	t.Parallel()
 	h := sampleHarness(t)
-	if n := h.o.Limits.FailedLogins; n != 10 {
-		t.Errorf("the default is %d failures", n)
-	}
 	const session, right = "/auth/1/session", `{"username":"ana","password":"` + canary + `-password"}`
 	h.must(t, "POST", session, "", right, 200)
 	for range 100 { // the name is known there
-		h.auth.logins.Failed(netip.MustParseAddr("192.0.2.1"), "ana")
+		h.router.auth.Logins().Failed(netip.MustParseAddr("192.0.2.1"), "ana")
 	}
 	scenario{method: "POST", url: session, body: right, status: 429, headers: map[string]string{"Retry-After": "300"}}.on(t, h)
 	scenario{method: "GET", url: profiles, status: 429, header: map[string]string{"Authorization": "Basic YW5hOng="}, headers: map[string]string{"Retry-After": "300"}}.on(t, h)

@@ -16,9 +16,9 @@ const tailRecheck = 400 * time.Millisecond
 // INV api-rechecked: no events are handed out to credentials that this node knew to have lost
 // the permission when it had read them.
 func (r *request) recheck(need ...model.Scope) error {
-	again := request{s: r.s, http: r.http, route: r.route, id: r.id, params: r.params, query: r.query}
+	again := request{router: r.router, http: r.http, route: r.route, id: r.id, params: r.params, query: r.query}
 	again.caller = caller{remote: r.caller.remote, passwordHash: r.caller.passwordHash}
-	if err := r.s.identify(&again); err != nil {
+	if err := again.identify(); err != nil {
 		return err
 	}
 	if again.caller.account != r.caller.account { // the same secret was made a key of another one

@@ -27,18 +27,18 @@ type refusedFor struct {
 // account, route and reason, with the number of those left out, however many there
 // are.
 func (r *request) tellRefusal(status int, e *model.Error) {
-	if r.route != nil && r.route.posts() && isRejection(e) && !r.post.told {
-		tellRejectedRequest(r, e)
+	if r.route != nil && r.route.posts && isRejection(e) && !r.post.told {
+		r.tellRejectedRequest(e)
 	}
 	if status != http.StatusTooManyRequests && status != http.StatusServiceUnavailable || r.route == nil || r.route.quiet {
 		return
 	}
 	r.countRefusal(e)
-	leftOut, ok := r.s.refusals.Turn(refusedFor{r.caller.account, r.routePath(), e.Code, withoutFigures(e.Message)}, 1, r.s.o.Now())
+	leftOut, ok := r.router.refusals.Turn(refusedFor{r.caller.account, r.routePath(), e.Code, withoutFigures(e.Message)}, 1, r.router.o.Now())
 	if !ok {
 		return
 	}
-	r.s.log.Warn("requests are refused", "account", r.caller.account, "method", safeMethod(r.http.Method), "route", r.routePath(),
+	r.router.log.Warn("requests are refused", "account", r.caller.account, "method", safeMethod(r.http.Method), "route", r.routePath(),
 		"status", status, "code", e.Code, "reason", e.Message, "left_out_before", leftOut, "requestId", r.id)
 }
 
@@ -75,20 +75,20 @@ const withOthers = "was valid, but another in its request was not: post with the
 
 // tellRejections shows the faults of a post in metrics, health and log. rejected of them are yet to be
 // counted, and refused valid events have failed with them.
-func tellRejections(r *request, b event.Batch, rejected, refused int) {
+func (r *request) tellRejections(b event.Batch, rejected, refused int) {
 	var all []event.Rejection
 	var ids []string // of the last event of each
 	at := map[event.Rejection]int{}
 	// INV api-rejections-stay-in-account: an account is shown only what it has posted, and the faults of
 	// its own events.
-	shown := map[string]bool{posterOf(r): true} // whether an account is shown the events that name it
+	shown := map[string]bool{r.poster(): true} // whether an account is shown the events that name it
 	for i, e := range b.Events {
 		if b.Faults[i] == nil {
 			continue
 		}
 		x := rejectionOf(e, b.Faults[i])
 		if _, known := shown[e.Account]; !known {
-			shown[e.Account] = r.anyAccount() && !r.named.taken && r.s.hasAccount(e.Account)
+			shown[e.Account] = r.anyAccount() && !r.named.taken && r.hasAccount(e.Account)
 		}
 		if !shown[e.Account] {
 			if x.Account = r.caller.own(); model.CheckID(e.Account) == "" {
@@ -105,11 +105,11 @@ func tellRejections(r *request, b event.Batch, rejected, refused int) {
 		}
 	}
 	for k, x := range all {
-		tellRejection(r, x, x.Reason, "event_id", ids[k], "valid_events_refused", refused)
+		r.tellRejection(x, x.Reason, "event_id", ids[k], "valid_events_refused", refused)
 	}
-	if batches := r.s.o.Batches; batches != nil {
+	if batches := r.router.o.Batches; batches != nil {
 		if batches.Count(rejected, refused); refused > 0 {
-			batches.Rejected(event.Rejection{Account: posterOf(r), Reason: withOthers, Events: refused})
+			batches.Rejected(event.Rejection{Account: r.poster(), Reason: withOthers, Events: refused})
 		}
 	}
 }
@@ -132,9 +132,9 @@ func withoutOffset(reason string) string {
 	return strings.TrimSuffix(reason, ",")
 }
 
-// posterOf is the account of a post, or that of its credentials if it names one that does not exist.
-func posterOf(r *request) string {
-	if r.caller.switchedFrom != "" && !r.s.hasAccount(r.caller.account) {
+// poster is the account of a post, or that of its credentials if it names one that does not exist.
+func (r *request) poster() string {
+	if r.caller.switchedFrom != "" && !r.hasAccount(r.caller.account) {
 		return r.caller.switchedFrom
 	}
 	return r.caller.account
@@ -142,35 +142,35 @@ func posterOf(r *request) string {
 
 // tellRejectedRequest is tellRejections for a post that has failed as a whole. One that was not taken
 // apart counts as one event.
-func tellRejectedRequest(r *request, e *model.Error) {
+func (r *request) tellRejectedRequest(e *model.Error) {
 	if r.ctx().Err() != nil { // the sender is gone, so it knows that it has to post again
 		return
 	}
 	// Size and encoding are checked before the credentials. Strangers must not raise an alert.
-	if r.caller.own() == "" && r.s.identify(r) != nil {
+	if r.caller.own() == "" && r.identify() != nil {
 		return
 	}
-	x := event.Rejection{Account: posterOf(r), Reason: "was in a request that failed: " + withoutOffset(e.Error()), Events: max(1, len(r.posted))}
+	x := event.Rejection{Account: r.poster(), Reason: "was in a request that failed: " + withoutOffset(e.Error()), Events: max(1, len(r.posted))}
 	if x.Account != r.caller.account && model.CheckID(r.caller.account) == "" {
 		x.PostedFor = r.caller.account
 	}
-	tellRejection(r, x, withoutFigures(e.Message))
-	if r.s.o.Batches != nil && r.posted == nil { // else the publisher has counted them
-		r.s.o.Batches.Count(1, 0)
+	r.tellRejection(x, withoutFigures(e.Message))
+	if r.router.o.Batches != nil && r.posted == nil { // else the publisher has counted them
+		r.router.o.Batches.Count(1, 0)
 	}
 }
 
 // tellRejection writes one line a minute for each account that posts and each kind of reason, with the
 // number of events left out. Field names and accounts of events are the sender's choice, and add none.
-func tellRejection(r *request, x event.Rejection, kind string, more ...any) {
-	if r.post.told = true; r.s.o.Batches != nil {
-		r.s.o.Batches.Rejected(x)
+func (r *request) tellRejection(x event.Rejection, kind string, more ...any) {
+	if r.post.told = true; r.router.o.Batches != nil {
+		r.router.o.Batches.Rejected(x)
 	}
-	leftOut, ok := r.s.refusals.Turn(refusedFor{r.caller.own(), eventsPath, model.CodeInvalid, kind}, x.Events, r.s.o.Now())
+	leftOut, ok := r.router.refusals.Turn(refusedFor{r.caller.own(), r.routePath(), model.CodeInvalid, kind}, x.Events, r.router.o.Now())
 	if !ok {
 		return
 	}
-	r.s.log.Warn("events are rejected", append([]any{
+	r.router.log.Warn("events are rejected", append([]any{
 		"account", cmp.Or(x.PostedFor, x.Account), "actor", r.caller.actor.Name, "events", x.Events, "field", x.Field, "reason", x.Reason,
 		"left_out_before", leftOut, "requestId", r.id,
 	}, more...)...)

@@ -57,12 +57,14 @@ type TokenTester interface {
 
 // renewalHandler serves the renewal of client certificates.
 type renewalHandler struct {
-	reader   ConfigReader
-	tester   ConnectionTester
-	warnings *warner
-	logger   hclog.Logger
-	renewals Renewals
-	testing  *fairshare.Slots
+	reader        ConfigReader
+	tester        ConnectionTester
+	profileTester ProfileTester // may be nil
+	tokenTester   TokenTester   // may be nil
+	warnings      *warner
+	logger        hclog.Logger
+	renewals      Renewals
+	testing       *fairshare.Slots
 }
 
 func (h *renewalHandler) routes() []route {
@@ -179,8 +181,7 @@ func (h *renewalHandler) tryAll(ctx context.Context, c model.Certificate, all []
 
 // connect tests c, at the webhook and the token endpoint, with the settings of the first profile of t.
 func (h *renewalHandler) connect(ctx context.Context, c model.Certificate, t *client.RenewalConnection) (ConnectionTest, error) {
-	tester, ok := h.tester.(ProfileTester)
-	if !ok {
+	if h.profileTester == nil {
 		return h.tester.TestConnection(ctx, c.Account, c.ID, t.WebhookURL)
 	}
 	p, err := h.reader.Profile(c.Account, t.ProfileIDs[0])
@@ -188,9 +189,9 @@ func (h *renewalHandler) connect(ctx context.Context, c model.Certificate, t *cl
 		return ConnectionTest{}, err
 	}
 	p.URL, p.CertificateID = t.WebhookURL, c.ID
-	res, err := tester.TestConnectionAs(ctx, p)
-	if tokens, ok := tester.(TokenTester); ok && err == nil && res.Success && p.SecurityID != "" {
-		if token, err := tokens.TestTokenAs(ctx, p); err != nil || !token.Success {
+	res, err := h.profileTester.TestConnectionAs(ctx, p)
+	if h.tokenTester != nil && err == nil && res.Success && p.SecurityID != "" {
+		if token, err := h.tokenTester.TestTokenAs(ctx, p); err != nil || !token.Success {
 			return token, err
 		}
 	}

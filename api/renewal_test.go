@@ -249,7 +249,7 @@ func TestWarnings_certificate(t *testing.T) {
 	t.Parallel()
 	h := contractHarness(t)
 	for id, from := range map[string]time.Duration{"over": -2 * time.Hour, "early": time.Second} {
-		c := model.Certificate{Account: accAcme, ID: id, ValidFrom: h.o.Now().Add(from), ValidUntil: h.o.Now().Add(from + time.Hour)}
+		c := model.Certificate{Account: accAcme, ID: id, ValidFrom: h.opts.Now().Add(from), ValidUntil: h.opts.Now().Add(from + time.Hour)}
 		if _, err := h.config.CreateCertificate(t.Context(), model.Actor{Name: "system"}, c, model.NewSecret("key")); err != nil {
 			t.Fatal(err)
 		}

@@ -36,6 +36,7 @@ type ReplayCounter interface {
 type replayHandler struct {
 	reader  ConfigReader
 	archive Archive
+	counter ReplayCounter // may be nil
 	audit   *views
 }
 
@@ -232,11 +233,10 @@ func (h *replayHandler) readRecovery(r *request) (in replayIn, _ error) {
 
 // count counts the job of a request.
 func (h *replayHandler) count(r *request, in *replayIn) (n event.ReplayCount, _ error) {
-	counter, ok := h.archive.(ReplayCounter)
-	if !ok {
+	if h.counter == nil {
 		return n, model.Errorf(model.CodeUnavailable, "this node cannot count replays")
 	}
-	return counter.CountReplay(r.ctx(), r.caller.account, in.Filter)
+	return h.counter.CountReplay(r.ctx(), r.caller.account, in.Filter)
 }
 
 func (h *replayHandler) countReplay(r *request) error {

@@ -20,7 +20,7 @@ import (
 // request is one request on its way through the chain. Handlers answer through
 // it or return an error, never both.
 type request struct {
-	s       *Server
+	router  *router
 	http    *http.Request
 	w       *responseWriter
 	route   *route // nil: no route matched
@@ -67,19 +67,19 @@ func (r *request) empty() error {
 
 // write context for changes: bounded by Limits.WriteTimeout.
 func (r *request) writeCtx() (context.Context, context.CancelFunc) {
-	return context.WithTimeout(r.ctx(), r.s.o.Limits.WriteTimeout)
+	return context.WithTimeout(r.ctx(), r.router.o.Limits.WriteTimeout)
 }
 
 // maxBodyAhead is how much memory a body gets by its Content-Length, before it has come.
 const maxBodyAhead = 32 << 10
 
 // body reads the whole body, at most the route's limit, without a byte order mark.
-func (r *request) body() ([]byte, error) { return readBody(r, new(bytes.Buffer)) }
+func (r *request) body() ([]byte, error) { return r.readBody(new(bytes.Buffer)) }
 
 // readBody is body with an empty buffer to read into.
 //
 // INV api-body-bounded: nothing beyond the limit is read.
-func readBody(r *request, b *bytes.Buffer) ([]byte, error) {
+func (r *request) readBody(b *bytes.Buffer) ([]byte, error) {
 	b.Grow(int(min(max(r.http.ContentLength, 0), maxBodyAhead)) + bytes.MinRead)
 	_, err := b.ReadFrom(r.http.Body)
 	if err == nil {

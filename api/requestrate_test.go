@@ -101,7 +101,7 @@ func TestRequestRate_portal(t *testing.T) {
 	t.Parallel()
 	h, key, _ := rateHarness(t)
 	h.addKey(t, key("operator"), model.Key{Account: model.DefaultAccount, Scopes: []model.Scope{model.ScopeAdminAccounts}, RequestRate: 5})
-	links, _ := h.o.PortalLinks.(fakePortal)
+	links, _ := h.opts.PortalLinks.(fakePortal)
 	for name, want := range map[string]int{"held": 5, "usual": 20, "operator": 20} {
 		var sessions []string
 		for range 2 {

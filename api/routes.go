@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"slices"
@@ -51,6 +52,8 @@ type route struct {
 	looks bool
 	// delivers: has something sent, which a disabled account cannot.
 	delivers bool
+	// posts marks the route that takes events: its rejections appear in health and metrics.
+	posts bool
 	// params are the query parameters of a change, for checkSpelling.
 	params []string
 	// read: the state must be current before handle runs.
@@ -84,9 +87,9 @@ func taking(way naming, tables ...[]route) []route {
 	rows := slices.Concat(tables...)
 	for i := range rows {
 		if rows[i].accountInPath() {
-			def(&rows[i].account, byPath)
+			rows[i].account = cmp.Or(rows[i].account, byPath)
 		}
-		def(&rows[i].account, way)
+		rows[i].account = cmp.Or(rows[i].account, way)
 	}
 	return rows
 }
@@ -95,7 +98,7 @@ func (rt *route) accountInPath() bool { return strings.Contains(rt.path, "{"+par
 
 // register checks the rows and gives them to the router. Routes of the
 // contract also answer under the alias prefix.
-func (s *Server) register(table []route) error {
+func (s *router) register(table []route) error {
 	s.table = table
 	for i := range table {
 		r := &table[i]
@@ -111,7 +114,7 @@ func (s *Server) register(table []route) error {
 		case (r.surface == surfaceContract) != isContract(r.path):
 			return fmt.Errorf("api: route %s %s is on the wrong surface", r.method, r.path)
 		}
-		def(&r.maxBody, s.o.Limits.ConfigBody)
+		r.maxBody = cmp.Or(r.maxBody, s.o.Limits.ConfigBody)
 		if r.media == nil {
 			r.media = jsonMedia
 		}
@@ -133,6 +136,7 @@ func (s *Server) register(table []route) error {
 			}
 		}
 	}
+	s.methods = methodsOf(table)
 	return nil
 }
 

@@ -16,7 +16,7 @@ func TestRoutes_matchTheDocument(t *testing.T) {
 		t.Fatal(err)
 	}
 	inTable, inDoc := map[string]bool{}, map[string]bool{}
-	for _, r := range h.table {
+	for _, r := range h.router.Routes() {
 		inTable[r.method+" "+r.path] = true
 	}
 	for p, item := range doc.Paths.Map() {
@@ -54,11 +54,11 @@ func TestRegister_refusesIncompleteRows(t *testing.T) {
 		h := newHarness(t)
 		r := ok
 		change(&r)
-		if err := h.register([]route{r}); err == nil || !strings.HasPrefix(err.Error(), "api: route") {
+		if err := h.router.register([]route{r}); err == nil || !strings.HasPrefix(err.Error(), "api: route") {
 			t.Errorf("%s: register = %v, want a complaint about the route", name, err)
 		}
 	}
-	if err := newHarness(t).register([]route{ok}); err != nil {
+	if err := newHarness(t).router.register([]route{ok}); err != nil {
 		t.Errorf("a complete row is refused: %v", err)
 	}
 	if _, err := New(Options{}); err == nil {

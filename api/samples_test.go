@@ -285,7 +285,7 @@ func (h *harness) send(t *testing.T, r *route, s sample, authorization, remote s
 func TestSamples_areComplete(t *testing.T) {
 	t.Parallel()
 	all := samples()
-	for _, r := range newHarness(t).table {
+	for _, r := range newHarness(t).router.Routes() {
 		k := r.method + " " + r.path
 		if _, ok := all[k]; !ok {
 			t.Errorf("%s has no sample, so that no credentials are tried on it", k)

@@ -32,7 +32,7 @@ func TestScopes_texts(t *testing.T) {
 		if text == "" {
 			t.Errorf("%s has no text", s)
 		}
-		for _, r := range h.table {
+		for _, r := range h.router.Routes() {
 			if !r.scope.Known() || !r.scope.Allows([]model.Scope{s}) {
 				continue
 			}

@@ -20,7 +20,7 @@ func TestResponses_canBeSentBack(t *testing.T) {
 	h := contractHarness(t)
 	apply(t, h, "", sentBackConfiguration)
 	h.addUser(t, model.User{Account: accAcme, Username: "ann", Scopes: []model.Scope{model.ScopeEventsRead}})
-	expired := h.createKey(t, jsonf(`{"scopes":["events:read"],"expiresAt":"%s"}`, h.o.Now().Add(time.Minute).Format(time.RFC3339)))
+	expired := h.createKey(t, jsonf(`{"scopes":["events:read"],"expiresAt":"%s"}`, h.opts.Now().Add(time.Minute).Format(time.RFC3339)))
 	h.advance(time.Hour)
 	const account, endpoint = accountsPath + "/acme", contractPrefix + "/endpoints/p"
 	key, user := account+"/keys/"+expired.KeyID, account+"/users/ann"

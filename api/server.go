@@ -17,11 +17,9 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
-	"github.com/labstack/echo/v4"
 	"github.com/prometheus/client_golang/prometheus"
 
 	"example.com/belfry/api/forwarded"
-	"example.com/belfry/api/internal/authtoken"
 	"example.com/belfry/api/internal/fairshare"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/expr"
@@ -100,17 +98,29 @@ const (
 	defaultTestEvents          = 60
 	// DefaultKeyRequests is more than a node answers: a service that posts events
 	// with one key does not meet it.
-	DefaultKeyRequests    = 100_000
-	defaultAccountTails   = 16
-	defaultTails          = 256
+	DefaultKeyRequests  = 100_000
+	defaultAccountTails = 16
+	defaultTails        = 256
+	defaultAccountPolls = 256
+	defaultPolls        = 1024
+	defaultBackupBytes  = 16 << 30
+	// defaultBodyBytes is 64 of the largest requests with events.
+	defaultBodyBytes      = 256 << 20
 	defaultRateBuckets    = 20_000
 	defaultPasswordHashes = 2
 	defaultFailedLogins   = 10
 	// DefaultSessionLimit is about a working day.
 	DefaultSessionLimit = 12 * time.Hour
-	defaultBatchEvents  = event.MaxBatchEvents
-	maxHeaderBytes      = 32 << 10
-	minTokenKey         = 32
+	// DefaultExportRows is how many rows of a list one export holds, if
+	// Limits.ExportRows does not say otherwise.
+	DefaultExportRows = 10_000
+	// DefaultExports is how many exports of an account run on a node at a time, if
+	// Limits.Exports does not say otherwise. As many of all accounts look into their
+	// lists at once, by turns: that keeps the store of every node busy.
+	DefaultExports     = 4
+	defaultBatchEvents = event.MaxBatchEvents
+	maxHeaderBytes     = 32 << 10
+	minTokenKey        = 32
 )
 
 func (l *Limits) fill() {
@@ -275,22 +285,9 @@ func (o *Options) validate() error {
 type Server struct {
 	o        Options
 	log      hclog.Logger
-	auth     *authenticator
-	tokens   *authtoken.Signer
-	limits   *rateLimits
-	metrics  *metrics
+	router   *router
 	tails    *fairshare.Slots
 	polls    *fairshare.Slots
-	signOuts *signOuts
-	views    *views
-	exports  *exporter
-	bodies   *fairshare.Bytes
-	refusals model.Seldom[refusedFor] // lines of the log
-	echo     *echo.Echo
-	table    []route
-	byPath   map[string]*route // method + " " + echo path
-	methods  string            // of all routes
-
 	draining atomic.Bool
 }
 
@@ -300,36 +297,29 @@ func New(o Options) (*Server, error) {
 	if err := o.validate(); err != nil {
 		return nil, err
 	}
-	s := &Server{
-		o: o, log: o.Logger.Named("api"), echo: echo.New(), byPath: map[string]*route{}, refusals: model.Seldom[refusedFor]{Pause: refusalPause},
-	}
-	s.tokens = &authtoken.Signer{Keys: o.TokenKeys, Now: o.Now}
-	if o.TokenKeys == nil {
-		keys := [][]byte{slices.Clone(o.TokenKey)}
-		s.tokens.Keys = func() [][]byte { return keys }
-	}
-	s.signOuts = newSignOuts(o, s.log)
-	auth, err := newAuthenticator(o, s.tokens, s.signOuts)
-	if err != nil {
+	s := &Server{o: o, log: o.Logger.Named("api")}
+	var err error
+	if s.router, err = newRouter(s.routerOptions()); err != nil {
 		return nil, fmt.Errorf("api: %w", err)
 	}
-	s.auth = auth
-	s.limits = newRateLimits(o.Limits, o.Now)
-	s.metrics = newMetrics(o.Registerer)
 	s.tails = fairshare.NewSlots("live tail", "close one, or try again later", o.Limits.AccountTails, o.Limits.Tails)
 	s.polls = fairshare.NewSlots("open poll", "use one poll per profile at a time, or use another server", o.Limits.AccountPolls, o.Limits.Polls)
-	s.views = newViews(o, s.log)
-	s.exports = &exporter{
-		slots: fairshare.NewSlots("export", exportRemedy, o.Limits.Exports, exportAccounts*o.Limits.Exports),
-		turns: model.NewTurns(o.Limits.Exports), maxRows: o.Limits.ExportRows, now: o.Now, log: s.log,
-	}
-	s.bodies = fairshare.NewBytes(o.Limits.BodyBytes)
-	if err := s.register(s.routes()); err != nil {
+	if err := s.router.register(s.routes()); err != nil {
 		return nil, err
 	}
-	s.methods = methodsOf(s.table)
 	return s, nil
 }
+
+// ServeHTTP answers one request.
+func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.router.ServeHTTP(w, r) }
+
+// FinishSignOuts ends sessions on every node whose end could not be confirmed
+// when it was asked for, as soon as there is a quorum. It returns when ctx ends.
+func (s *Server) FinishSignOuts(ctx context.Context) error { return s.router.signOuts.Run(ctx) }
+
+// FinishViews tells the audit log who opened other accounts while it could not be
+// written: without a quorum, or during an upgrade. It returns when ctx ends.
+func (s *Server) FinishViews(ctx context.Context) error { return s.router.views.Run(ctx) }
 
 // HTTPServer returns an http.Server for addr with the timeouts and limits that
 // a public listener needs. The caller starts it and shuts it down.
@@ -337,7 +327,7 @@ func (s *Server) HTTPServer(addr string) *http.Server {
 	l := s.o.Limits
 	return &http.Server{
 		Addr:              addr,
-		Handler:           s,
+		Handler:           s.router,
 		ReadHeaderTimeout: l.HeaderTimeout,
 		ReadTimeout:       l.ReadTimeout,
 		WriteTimeout:      l.SendTimeout,

@@ -2,7 +2,6 @@ package api
 
 import (
 	"cmp"
-	"errors"
 	"net/http"
 	"time"
 
@@ -110,26 +109,11 @@ func (h *sessionHandler) endSession(r *request) error {
 		return model.Errorf(model.CodeInvalid, "only tokens can be revoked here: send one as Authorization: IBSSO <token> or Bearer <token>. Disable or delete keys and users under /accounts/1")
 	}
 	// Another node may have renewed it: what came of that ends before the session.
-	o := signOut{SignOut: SignOut{Token: model.RevokedToken{ID: cl.ID, Until: h.sessionEnd(cl)}, Actor: r.caller.actor, Account: r.caller.own()}}
-	err := h.signOuts.revoke(r.ctx(), o)
-	if err == nil {
-		if h.signOuts.done(cl.ID) {
-			h.signOuts.save()
-		}
-		return r.empty()
-	}
-	if !unconfirmed(err) || !h.signOuts.add(o) {
+	out := SignOut{Token: model.RevokedToken{ID: cl.ID, Until: h.sessionEnd(cl)}, Actor: r.caller.actor, Account: r.caller.own()}
+	if err := h.signOuts.end(r.ctx(), out); err != nil {
 		return err
 	}
-	h.signOuts.save()
-	e := &model.Error{
-		Code:    model.CodeUnknownOutcome,
-		Message: "the session has ended on this node only, because there is no quorum: the other nodes will end it as soon as there is one",
-	}
-	if was, ok := errors.AsType[*model.Error](err); ok {
-		e.Code, e.RetryAfter = was.Code, was.RetryAfter
-	}
-	return e.WithCause(err)
+	return r.empty()
 }
 
 // showSession says who the credentials of the request are and what they may

@@ -3,8 +3,6 @@ package api
 import (
 	"encoding/json"
 	"maps"
-	"net/http"
-	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
@@ -45,15 +43,10 @@ func signIn(t *testing.T, h *harness, username string) string {
 	return "IBSSO " + out.Token
 }
 
-func mustRequest(t *testing.T, method, url string) *http.Request {
-	t.Helper()
-	return httptest.NewRequestWithContext(t.Context(), method, url, nil)
-}
-
 // node makes another node of the same cluster: the same state and token key.
 func (h *harness) node(t *testing.T) *harness {
 	t.Helper()
-	o := h.o
+	o := h.opts
 	o.Registerer = nil
 	s, err := New(o)
 	if err != nil {
@@ -213,7 +206,7 @@ func TestSession_renewal(t *testing.T) {
 		}
 		return out, body
 	}
-	begun := h.o.Now()
+	begun := h.opts.Now()
 	for scheme, first := range map[string]string{"IBSSO": strings.TrimPrefix(signIn(t, h, "ana"), "IBSSO "), "Bearer": h.bearer(t, tokenForm())} {
 		h.now.Store(begun.UnixNano())
 		end := begun.Add(25 * time.Minute)
@@ -247,9 +240,6 @@ func TestSession_renewal(t *testing.T) {
 			t.Errorf("without a token: %s", body)
 		}
 	}
-	if d := newHarness(t).o.Limits.SessionLimit; d != DefaultSessionLimit {
-		t.Errorf("the default is %v", d)
-	}
 }
 
 // The end of a session ends every token of it, those of other nodes included,
@@ -273,13 +263,13 @@ func TestSession_renewalAndEnd(t *testing.T) {
 		h.with(t, a, 401)
 		scenario{method: "POST", url: sessionPath + "/renewal", header: map[string]string{"Authorization": a}, status: 401}.on(t, h)
 	}
-	cl, ok := h.tokens.Parse(second.Token)
+	cl, ok := h.router.tokens.Parse(second.Token)
 	if until := h.config.revoked[cl.ID]; !ok || !until.Equal(second.SessionEndsAt) {
 		t.Errorf("it is remembered until %v, the session could last until %v", until, second.SessionEndsAt)
 	}
 
 	// A token of a build that did not know when its holder signed in.
-	old := h.tokens.Sign(authtoken.Claims{ID: "old", Kind: authtoken.Session, Subject: "user:ana", Generation: cl.Generation, Expires: cl.Expires})
+	old := h.router.tokens.Sign(authtoken.Claims{ID: "old", Kind: authtoken.Session, Subject: "user:ana", Generation: cl.Generation, Expires: cl.Expires})
 	h.with(t, "IBSSO "+old, 200)
 	scenario{method: "POST", url: sessionPath + "/renewal", header: map[string]string{"Authorization": "IBSSO " + old}, status: 400, has: []string{"earlier version"}}.on(t, h)
 	if who := h.withBody(t, "IBSSO "+old); !who.SessionEndsAt.Equal(who.TokenExpiresAt) {

@@ -13,7 +13,7 @@ import (
 
 const (
 	profileSigningPath = "/events/1/profiles/{profileId}/signing-secret"
-	accountSigningPath = accountPath + "/signing-secret"
+	accountSigningPath = "/accounts/1/accounts/{accountId}/signing-secret"
 )
 
 // signingOverlap is for how long a secret signs on after it was replaced, unless the
@@ -42,9 +42,10 @@ type SuppliedSigningSecrets interface {
 
 // signingHandler serves signing secrets.
 type signingHandler struct {
-	reader  ConfigReader
-	secrets SigningSecrets
-	now     func() time.Time
+	reader   ConfigReader
+	secrets  SigningSecrets
+	supplied SuppliedSigningSecrets // may be nil
+	now      func() time.Time
 }
 
 func (h *signingHandler) routes() []route {
@@ -159,11 +160,10 @@ func (h *signingHandler) rotate(ctx context.Context, r *request, next model.Supp
 	if next.IsZero() {
 		return h.secrets.RotateSigning(ctx, r.caller.actor, r.caller.account, r.param("profileId"), until)
 	}
-	s, ok := h.secrets.(SuppliedSigningSecrets)
-	if !ok {
+	if h.supplied == nil {
 		return model.Signing{}, model.Errorf(model.CodeUnavailable, "this node cannot store supplied signing secrets")
 	}
-	return s.RotateSigningTo(ctx, r.caller.actor, r.caller.account, r.param("profileId"), next, until)
+	return h.supplied.RotateSigningTo(ctx, r.caller.actor, r.caller.account, r.param("profileId"), next, until)
 }
 
 // signingMembers puts the field signing of a profile into p. Only a secret that is given changes

@@ -29,7 +29,7 @@ func TestSigning(t *testing.T) {
 			t.Errorf("%s: %s, want %s", c.url, got, want)
 		}
 		scenario{method: "POST", url: c.url + "/rotate", key: keyRead, body: "{}", status: 403}.on(t, h)
-		until := h.o.Now().Add(24 * time.Hour).UTC().Format(time.RFC3339)
+		until := h.opts.Now().Add(24 * time.Hour).UTC().Format(time.RFC3339)
 		if got, want := h.must(t, "POST", c.url+"/rotate", c.rotator, "", 200), `{"previousSecretKeyValidUntil":"`+until+`"}`; got != want {
 			t.Errorf("rotated %s: %s, want %s", c.url, got, want)
 		}

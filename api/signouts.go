@@ -56,7 +56,7 @@ type signOuts struct {
 	wake    chan struct{} // has an element when there is something to do
 }
 
-func newSignOuts(opts Options, log hclog.Logger) *signOuts {
+func newSignOuts(opts routerOptions, log hclog.Logger) *signOuts {
 	s := &signOuts{writer: opts.Writer, timeout: opts.Limits.WriteTimeout, now: opts.Now, store: opts.SignOuts, log: log, waiting: map[string]signOut{}, wake: make(chan struct{}, 1)}
 	if s.store == nil {
 		return s
@@ -69,6 +69,31 @@ func newSignOuts(opts Options, log hclog.Logger) *signOuts {
 		s.add(signOut{SignOut: o})
 	}
 	return s
+}
+
+// end revokes the tokens of a session on every node. Without a quorum it queues the sign-out, so that
+// this node rejects them at once, and returns an error that says so.
+func (s *signOuts) end(ctx context.Context, out SignOut) error {
+	o := signOut{SignOut: out}
+	err := s.revoke(ctx, o)
+	if err == nil {
+		if s.done(o.Token.ID) {
+			s.save()
+		}
+		return nil
+	}
+	if !unconfirmed(err) || !s.add(o) {
+		return err
+	}
+	s.save()
+	e := &model.Error{
+		Code:    model.CodeUnknownOutcome,
+		Message: "the session has ended on this node only, because there is no quorum: the other nodes will end it as soon as there is one",
+	}
+	if was, ok := errors.AsType[*model.Error](err); ok {
+		e.Code, e.RetryAfter = was.Code, was.RetryAfter
+	}
+	return e.WithCause(err)
 }
 
 // add keeps o until it is done; false: there is no room.
@@ -124,16 +149,15 @@ func (s *signOuts) all() []signOut {
 	return slices.Collect(maps.Values(s.waiting))
 }
 
-// FinishSignOuts ends sessions on every node whose end could not be confirmed
-// when it was asked for, as soon as there is a quorum. It returns when ctx ends.
-func (s *Server) FinishSignOuts(ctx context.Context) error {
+// Run ends the queued sessions on every node as soon as there is a quorum. It returns when ctx ends.
+func (s *signOuts) Run(ctx context.Context) error {
 	for {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-s.signOuts.wake:
+		case <-s.wake:
 		}
-		for s.signOuts.finish(ctx) {
+		for s.finish(ctx) {
 			select {
 			case <-ctx.Done():
 				return ctx.Err()

@@ -23,7 +23,7 @@ func TestSession_endsForGood(t *testing.T) {
 	first := signIn(t, h, "ana")
 	renewed := "IBSSO " + h.renewed(t, first)
 	u := must(h.config.User("ana"))
-	released := "IBSSO " + issue(h.tokens, authtoken.Session, "user:ana", u.CreatedIndex, time.Hour)
+	released := "IBSSO " + issue(h.router.tokens, authtoken.Session, "user:ana", u.CreatedIndex, time.Hour)
 	for _, token := range []string{first, renewed, released} {
 		other.with(t, token, 200)
 	}
@@ -80,7 +80,7 @@ func TestSignOut_withoutQuorum(t *testing.T) {
 		time.Sleep(signOutPause)
 		synctest.Wait()
 		other.with(t, token, 401)
-		if left := h.signOuts.all(); len(left) > 0 {
+		if left := h.router.signOuts.Waiting(); len(left) > 0 {
 			t.Errorf("%d are left", len(left))
 		}
 	})
@@ -89,7 +89,7 @@ func TestSignOut_withoutQuorum(t *testing.T) {
 func TestSignOuts_limit(t *testing.T) {
 	t.Parallel()
 	named := func(id string) signOut { return signOut{SignOut: SignOut{Token: model.RevokedToken{ID: id}}} }
-	s := newSignOuts(Options{}, nil)
+	s := newSignOuts(routerOptions{}, nil)
 	for i := range maxSignOuts {
 		if !s.add(named(strconv.Itoa(i))) {
 			t.Fatalf("sign-out %d is refused", i)

@@ -46,7 +46,7 @@ func (s statsSort) compare(a, b event.ProfileStats) int {
 	return cmp.Or(by, cmp.Compare(a.ProfileID, b.ProfileID))
 }
 
-// statsChoice says which profiles of the figures an answer has.
+// statsChoiceOf says which profiles of the figures an answer has.
 type statsChoice struct {
 	profileID, search string
 	sort              statsSort
@@ -54,8 +54,8 @@ type statsChoice struct {
 	page, size int
 }
 
-// statsChoice reads the parameters of a choice.
-func (p *queryReader) statsChoice() statsChoice {
+// statsChoiceOf reads the parameters of a choice.
+func statsChoiceOf(p *queryReader) statsChoice {
 	p.knows("profileId", "search", "page", "size")
 	c := statsChoice{
 		profileID: p.r.idFilter("profileId", &p.v), search: strings.ToLower(p.r.search(&p.v)),
@@ -110,7 +110,7 @@ func pageOfStats[T any](rows []T, c statsChoice) []T {
 }
 
 // accountOrProfile is accountOrAll for a query that may name a profile.
-func (p *queryReader) accountOrProfile() (string, error) {
+func accountOrProfile(p *queryReader) (string, error) {
 	if p.r.query.Get("allAccounts") == "true" && p.r.query.Has("profileId") {
 		p.v.Add("allAccounts", "cannot be combined with profileId")
 	}

@@ -26,7 +26,7 @@ type stream struct {
 }
 
 func newStream(r *request) stream {
-	return stream{r: r, log: r.s.log, rc: http.NewResponseController(r.w)}
+	return stream{r: r, log: r.router.log, rc: http.NewResponseController(r.w)}
 }
 
 // deadline gives the reader d from now, or as long as it likes for 0. A writer

@@ -12,13 +12,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-const (
-	headerIgnored   = "Belfry-Ignored-Events"
-	maxIgnoredNames = 20 // names in this header and the next
-	// headerIgnoredMembers names members of the body that the contract does not have.
-	headerIgnoredMembers = "Belfry-Ignored-Members"
-	maxCallsConfigID     = 128
-)
+const maxCallsConfigID = 128
 
 // subscriptionHandler serves subscriptions.
 type subscriptionHandler struct {
@@ -249,7 +243,7 @@ func (h *subscriptionHandler) updateSubscription(r *request) error {
 	if err != nil {
 		return err
 	}
-	r.tellRemoved(old, sub)
+	tellRemoved(r, old, sub)
 	h.warnings.review(r, model.EntitySubscription, c.Name, refs.SubscriptionID)
 	return r.json(http.StatusOK, subscriptionRefs(refs))
 }

@@ -74,14 +74,14 @@ func TestSwitch_eventsOnly(t *testing.T) {
 		return s == model.ScopeAdminAccounts || s == model.ScopeAdminCustomers || s == model.ScopeEventsWrite || s == model.ScopeEventsConfirm
 	})})
 	open := []model.Scope{model.ScopeEventsRead, model.ScopeEventsTest, model.ScopeEventsResend, model.ScopeEventsErase}
-	for _, r := range h.table {
+	for _, r := range h.router.Routes() {
 		if r.scope == scopePublic {
 			continue
 		}
 		s := all[r.method+" "+r.path]
 		res := h.do(t, scenario{method: r.method, url: s.url, body: s.body, key: keyEvents, header: inAccount("nobody")})
 		want := slices.Contains(open, r.scope) || r.path == searchPath || strings.HasPrefix(r.path, sessionPath) ||
-			r.method == "GET" && strings.HasPrefix(r.path, cataloguePrefix)
+			r.method == "GET" && strings.HasPrefix(r.path, "/catalogue/1/")
 		if got := res.Code != 403; got != want {
 			t.Errorf("%s %s: %d", r.method, r.path, res.Code)
 		}
@@ -138,16 +138,16 @@ func TestViews_withoutQuorum(t *testing.T) {
 	h, trail, actor := supportHarness(t)
 	trail.err = model.Errorf(model.CodeUnavailable, "there is no leader")
 	for i := range maxWaitingViews - 1 {
-		h.views.push(view{account: fmt.Sprint("a", i)})
+		h.router.views.Queue(fmt.Sprint("a", i))
 	}
 	scenario{method: "GET", url: profiles, key: keySupport, header: inAccount(accAcme), status: 200}.on(t, h)
 	scenario{method: "GET", url: profiles, key: keySupport, header: inAccount(accOther), status: 503}.on(t, h)
-	if !h.views.finish(t.Context()) || !strings.Contains(h.log.String(), "another account was opened") {
+	if !h.router.views.Finish(t.Context()) || !strings.Contains(h.log.String(), "another account was opened") {
 		t.Fatalf("the view neither waits nor is in the log:\n%s", h.log)
 	}
 	trail.err = nil
 	h.advance(time.Minute)
-	if h.views.finish(t.Context()) {
+	if h.router.views.Finish(t.Context()) {
 		t.Fatal("views are left")
 	}
 	scenario{method: "GET", url: profiles, key: keySupport, header: inAccount(accOther), status: 200}.on(t, h)

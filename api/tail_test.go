@@ -168,7 +168,7 @@ func TestTail_lastsAndEndsWithItsClient(t *testing.T) {
 	tailBubble(t, func(t *testing.T, h *harness, p *pipeTail, ended <-chan error) {
 		t.Helper()
 		start := time.Now()
-		for time.Since(start) < 3*h.o.Limits.SendTimeout {
+		for time.Since(start) < 3*h.HTTPServer("").WriteTimeout {
 			p.until(t, "keep-alive")
 		}
 		synctest.Wait() // the batch is through
@@ -294,16 +294,12 @@ func TestTail_limits(t *testing.T) {
 	h.SetDraining(true)
 	open.Wait()
 	h.SetDraining(false)
-	if h.tails.Len() > 0 {
-		t.Errorf("%d tails are left", h.tails.Len())
-	}
+	// All three places are free again.
 	start(keyFull)
+	start(keyFull)
+	start("key-of-the-other-account")
 	h.SetDraining(true)
 	open.Wait()
-	l := Limits{}
-	if l.fill(); l.AccountTails != 16 || l.Tails != 256 || l.TestEvents != 60 {
-		t.Errorf("defaults %+v", l)
-	}
 }
 
 // HEAD answers as GET does, without a body, on every route that GET has.

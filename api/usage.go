@@ -57,8 +57,8 @@ func usageRowOf(u event.UsageDay) exportRow {
 	return exportRow{json: row, lines: [][]string{cells}}
 }
 
-// date gives a day of UTC.
-func (p *queryReader) date(name string, def time.Time) time.Time {
+// dateParam gives a day of UTC.
+func dateParam(p *queryReader, name string, def time.Time) time.Time {
 	s, given := p.one(name)
 	if !given {
 		return def
@@ -74,8 +74,8 @@ func (p *queryReader) date(name string, def time.Time) time.Time {
 func (h *usageHandler) exportUsage(r *request) error {
 	p, today := r.strictQuery(), h.now().UTC().Truncate(24*time.Hour)
 	oldest := today.AddDate(0, 0, -event.UsageDays)
-	last := p.date("to", today)
-	first := p.date("from", today.Add(-event.MaxStatsWindow))
+	last := dateParam(p, "to", today)
+	first := dateParam(p, "from", today.Add(-event.MaxStatsWindow))
 	switch {
 	case first.Before(oldest):
 		p.v.Add("from", "must be %s or later: usage is kept for %d days", oldest.Format(time.DateOnly), event.UsageDays)

@@ -49,7 +49,7 @@ func checkNewPassword(v *model.Violations, field string, p model.Secret) {
 func (h *userHandler) createUser(r *request) error {
 	account := r.caller.account
 	var in userIn
-	by, err := r.decodeCredentials(h.reader, &in)
+	by, err := decodeCredentials(r, h.reader, &in)
 	if err != nil {
 		return err
 	}
@@ -57,7 +57,7 @@ func (h *userHandler) createUser(r *request) error {
 	checkUsername(&v, in.Username)
 	checkNewPassword(&v, "password", in.Password)
 	u := model.User{Account: account, Username: in.Username, Disabled: in.Disabled}
-	if u.Scopes, err = r.caller.grant(in.Scopes, &v); err != nil {
+	if u.Scopes, err = grant(&r.caller, in.Scopes, &v); err != nil {
 		return err
 	}
 	if err := givesUser(by, nil, u.Reach()); err != nil {
@@ -93,7 +93,7 @@ func (h *userHandler) updateUser(r *request) error {
 		return err
 	}
 	var in userPatchIn
-	by, err := r.decodeCredentials(h.reader, &in)
+	by, err := decodeCredentials(r, h.reader, &in)
 	if err != nil {
 		return err
 	}
@@ -111,11 +111,11 @@ func (h *userHandler) updateUser(r *request) error {
 		checkNewPassword(&v, "password", in.Password.Value)
 		before = nil // whoever sets the password becomes that user
 	}
-	if p.Scopes, err = r.caller.grantChange(in.Scopes, &after, &v); err != nil {
+	if p.Scopes, err = grantChange(&r.caller, in.Scopes, &after, &v); err != nil {
 		return err
 	}
 	onlyDisables := in.Disabled.Value && !in.Password.Set && !in.Scopes.Set
-	if err := r.caller.mayChange(&v, u.Scopes, onlyDisables); err != nil {
+	if err := mayChange(&r.caller, &v, u.Scopes, onlyDisables); err != nil {
 		return err
 	}
 	if err := givesUser(by, before, after); err != nil {

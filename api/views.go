@@ -51,7 +51,7 @@ type views struct {
 	waiting []view // oldest first
 }
 
-func newViews(o Options, log hclog.Logger) *views {
+func newViews(o routerOptions, log hclog.Logger) *views {
 	return &views{reader: o.Reader, audit: o.ReplayAudit, now: o.Now, log: log, recent: model.Seldom[viewer]{Pause: viewPause}, wake: make(chan struct{}, 1)}
 }
 
@@ -112,18 +112,17 @@ func (vs *views) record(ctx context.Context, v view, object string) error {
 	return vs.audit.AuditReplay(ctx, v.by, v.account, actionView, object)
 }
 
-// FinishViews tells the audit log who opened other accounts while it could not be
-// written: without a quorum, or during an upgrade. It returns when ctx ends.
-func (s *Server) FinishViews(ctx context.Context) error {
+// Run writes the queued records as soon as the audit log can be written. It returns when ctx ends.
+func (vs *views) Run(ctx context.Context) error {
 	for {
 		var again <-chan time.Time
-		if s.views.finish(ctx) {
+		if vs.finish(ctx) {
 			again = time.After(viewPatience)
 		}
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-s.views.wake:
+		case <-vs.wake:
 		case <-again:
 		}
 	}

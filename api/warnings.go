@@ -24,31 +24,41 @@ const (
 	// maxWarningBytes bounds all of them together, and maxWarningLength each one. By default,
 	// nginx turns a response with more than 4 KiB of headers into a 502.
 	maxWarningBytes, maxWarningLength = 2500, 1000
-	// maxReviewTime bounds the search for warnings, and maxDropCountTime the count before a single deletion.
-	maxReviewTime, maxDropCountTime = 2 * time.Second, 250 * time.Millisecond
+	// maxReviewTime bounds the search for warnings.
+	maxReviewTime = 2 * time.Second
 )
 
-// warner gives responses the warnings that the console shows.
-type warner struct {
-	reader ConfigReader
-	drops  Drops
+// maxDropCountTime bounds the count of pending deliveries before a single deletion.
+const maxDropCountTime = 250 * time.Millisecond
+
+// reviewer gives responses the warnings that the console shows.
+type reviewer struct {
+	config advice.Config
 	level  featureLevel
 	now    func() time.Time
 }
 
+// warner adds the warnings about dropped deliveries and client certificates to those of a review.
+type warner struct {
+	*reviewer
+	reader ConfigReader
+	drops  Drops
+	now    func() time.Time
+}
+
 // review warns of a stored object.
-func (w *warner) review(r *request, entity model.Entity, channel, id string) {
+func (w *reviewer) review(r *request, entity model.Entity, channel, id string) {
 	w.reviewChanges(r, nil, []advice.Ref{{Entity: entity, Channel: channel, ID: id}}, r.catalogue())
 }
 
 // reviewChanges warns of changes, which need not be stored yet, and of the named objects.
-func (w *warner) reviewChanges(r *request, changes []model.ObjectOutcome, named []advice.Ref, catalogue *model.Catalogue) {
+func (w *reviewer) reviewChanges(r *request, changes []model.ObjectOutcome, named []advice.Ref, catalogue *model.Catalogue) {
 	if !model.ScopeSubscriptionsRead.Allows(r.caller.scopes) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(r.ctx(), maxReviewTime)
 	defer cancel()
-	v := advice.Review{Config: w.reader, Account: r.caller.account, Catalogue: catalogue, Now: w.now(), KeepsMissed: !w.level.belowThree()}
+	v := advice.Review{Config: w.config, Account: r.caller.account, Catalogue: catalogue, Now: w.now(), KeepsMissed: !w.level.belowThree()}
 	v.Warn = func(text string) {
 		r.warn(text)
 		if slices.Contains(r.header().Values(headerWarning), moreWarnings) {

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"encoding/json"
 	"net/http"
 	"slices"
 	"strings"
@@ -67,14 +68,14 @@ func TestWarnings_everyWayToSave(t *testing.T) {
 	} {
 		h := newHarness(t)
 		for id, left := range map[string]time.Duration{"soon": advice.ExpiringWithin - time.Second, "later": advice.ExpiringWithin} {
-			c := model.Certificate{Account: accAcme, ID: id, ValidUntil: h.o.Now().Add(left)}
+			c := model.Certificate{Account: accAcme, ID: id, ValidUntil: h.opts.Now().Add(left)}
 			if _, err := h.config.CreateCertificate(t.Context(), model.Actor{Name: "system"}, c, model.NewSecret("key")); err != nil {
 				t.Fatal(err)
 			}
 		}
 		sms, _ := model.ChannelByName("SMS")
 		const rest = `"channel":"SMS","profile":{"profileId":"p"}}`
-		events := `"events":` + string(rawJSON(sms.Events)) + `,`
+		events := `"events":` + string(must(json.Marshal(sms.Events))) + `,`
 		apply(t, h, "", `{"profiles":[{"profileId":"p",`+tc.profile+hook+`}],"subscriptions":[
 			{"subscriptionId":"old","subscriptionGroupId":"g","resources":["1"],`+events+rest+`,
 			{"subscriptionId":"all","subscriptionGroupId":"h","events":[],`+rest+`]}`)

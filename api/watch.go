@@ -37,7 +37,7 @@ const testEventTimeout = 45 * time.Second
 // watchHandler serves match previews, test events and statistics.
 type watchHandler struct {
 	watcher       Watcher
-	urls          URLPolicy
+	overrides     overrideChecker
 	now           func() time.Time
 	maxEventBytes int
 	rates         *rateLimits
@@ -119,7 +119,7 @@ func (h *watchHandler) decodeMatch(r *request, b []byte) (*event.Event, error) {
 	if err := r.admit(es); err != nil {
 		return nil, (&submission.Post{Single: true}).Repoint(err)
 	}
-	return es[0], r.checkOverrides(h.urls, es, true)
+	return es[0], h.overrides.checkAll(es, true)
 }
 
 // knownToMatch knows the reserved channel too: who subscribes to it may ask
@@ -181,8 +181,8 @@ func errNoProfile() error {
 func (h *watchHandler) showStats(r *request) error {
 	p := r.strictQuery()
 	window := p.window("window", defaultStatsWindow, minStatsWindow, event.MaxStatsWindow)
-	chosen := p.statsChoice()
-	account, err := p.accountOrProfile()
+	chosen := statsChoiceOf(p)
+	account, err := accountOrProfile(p)
 	if err != nil {
 		return err
 	}
@@ -208,7 +208,7 @@ func (h *watchHandler) showSeries(r *request) error {
 	p := r.strictQuery()
 	window := p.window("window", defaultSeriesWindow, minStatsWindow, event.MaxStatsWindow)
 	profile := p.text("profileId")
-	account, err := p.accountOrProfile()
+	account, err := accountOrProfile(p)
 	if err != nil {
 		return err
 	}

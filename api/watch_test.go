@@ -21,7 +21,7 @@ func TestMatch(t *testing.T) {
 		if got := h.must(t, "POST", matchPath, keyFull, body, 200); got != `{"matched":[],"unmatched":[],"more":false}` {
 			t.Errorf("%s: %s", body, got)
 		}
-		if e := watcher.matched; e == nil || string(e.Payload) != payload || e.ID == "" || e.GivenID || e.Account != accAcme || !e.ReceivedAt.Equal(h.o.Now()) {
+		if e := watcher.matched; e == nil || string(e.Payload) != payload || e.ID == "" || e.GivenID || e.Account != accAcme || !e.ReceivedAt.Equal(h.opts.Now()) {
 			t.Errorf("%s: %+v", body, e)
 		}
 	}

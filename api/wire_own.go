@@ -10,7 +10,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// The wire types of /auth/1, /accounts/1, /cluster/1 and /events/1. A PUT
+// The wire types of /auth/1 and /accounts/1. A PUT
 // changes what it names: an absent member stays, null clears.
 type (
 	sessionIn struct {
@@ -103,13 +103,6 @@ type (
 		Password  model.Opt[model.Secret] `json:"password"`
 		Scopes    model.Opt[[]string]     `json:"scopes"`
 		Disabled  model.Opt[bool]         `json:"disabled"`
-	}
-
-	nodesOut struct {
-		Nodes []NodeStatus `json:"nodes"`
-	}
-	partitionsOut struct {
-		Partitions []PartitionStatus `json:"partitions"`
 	}
 )
 

@@ -1,0 +1,32 @@
+package api
+
+import (
+	"testing"
+
+	"example.com/belfry/dispatch/event"
+)
+
+func TestLimits_defaults(t *testing.T) {
+	t.Parallel()
+	var l Limits
+	l.fill()
+	if l.ExportRows != DefaultExportRows || l.Exports != DefaultExports || l.FailedLogins != 10 {
+		t.Errorf("the defaults are %d rows, %d exports and %d failed sign-ins", l.ExportRows, l.Exports, l.FailedLogins)
+	}
+	if l.AccountTails != 16 || l.Tails != 256 || l.TestEvents != 60 {
+		t.Errorf("defaults %+v", l)
+	}
+	if l.SessionLimit != DefaultSessionLimit {
+		t.Errorf("a session lasts %v", l.SessionLimit)
+	}
+}
+
+func TestLimits_mostBatchEvents(t *testing.T) {
+	t.Parallel()
+	for set, want := range map[int]int{0: event.MaxBatchEvents, 1: 1, event.MaxBatchEvents: event.MaxBatchEvents, event.MaxBatchEvents + 1: event.MaxBatchEvents} {
+		l := Limits{BatchEvents: set}
+		if l.fill(); l.BatchEvents != want {
+			t.Errorf("%d counts as %d, want %d", set, l.BatchEvents, want)
+		}
+	}
+}
