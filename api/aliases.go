@@ -1,8 +1,17 @@
 package api
 
-import "example.com/belfry/api/client"
+import (
+	"example.com/belfry/api/client"
+	"example.com/belfry/api/internal/cluster"
+	"example.com/belfry/api/internal/rest"
+	"example.com/belfry/api/internal/subscriptions"
+)
 
 type (
+	// ConnectionTest is the outcome of a connection test: Success, or FailReasons and a Hint.
+	ConnectionTest = subscriptions.ConnectionTest
+	// SignOut is the end of a session that no quorum has confirmed yet: its Token, Actor and Account.
+	SignOut = rest.SignOut
 	// NodeStatus is a member of the cluster.
 	NodeStatus = client.Node
 	// PartitionStatus is a group of destinations and the node that delivers to them.
@@ -48,3 +57,14 @@ const (
 	HistoryWaiting  = client.HistoryWaiting
 	HistoryNoCopies = client.HistoryNoCopies
 )
+
+// GroupConfig and GroupEvents name what GET /cluster/1/digests sums up: the
+// configuration, and pending deliveries with dead letters. GroupEvents is the
+// first event group; each also goes by its model.EventGroupName.
+const (
+	GroupConfig = cluster.GroupConfig
+	GroupEvents = cluster.GroupEvents
+)
+
+// AnyOrigin as one of Options.Origins allows every page.
+const AnyOrigin = rest.AnyOrigin

@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"bytes"
@@ -7,49 +7,19 @@ import (
 	"errors"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"reflect"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"example.com/belfry/api"
 	"example.com/belfry/api/client"
+	"example.com/belfry/api/internal/apitest"
+	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
-
-// inProcess brings the requests of a client to a server without a network, and
-// checks each exchange against the document.
-type inProcess struct {
-	t *testing.T
-	h *harness
-}
-
-func (p inProcess) RoundTrip(req *http.Request) (*http.Response, error) {
-	var body []byte
-	if req.Body != nil {
-		body, _ = io.ReadAll(req.Body)
-	}
-	in := httptest.NewRequestWithContext(req.Context(), req.Method, req.URL.RequestURI(), bytes.NewReader(body))
-	in.Header = req.Header.Clone()
-	res := httptest.NewRecorder()
-	p.h.ServeHTTP(res, in)
-	p.h.checkAgainstDocument(p.t, in, body, res, false)
-	return res.Result(), nil
-}
-
-// clientOf makes a client of a harness.
-func clientOf(t *testing.T, h *harness, key string) *client.Client {
-	t.Helper()
-	c, err := client.New(client.Options{
-		BaseURLs: []string{"http://node"}, Key: model.NewSecret(key), HTTPClient: &http.Client{Transport: inProcess{t, h}},
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return c
-}
 
 // tried counts the methods of the client that a test calls.
 type tried map[string]bool
@@ -75,9 +45,9 @@ func answerOf[T any](t *testing.T, m tried, name string) func(T, error) T {
 // gets is what the document says.
 func TestClient_everyMethod(t *testing.T) {
 	t.Parallel()
-	h := sampleHarness(t)
-	h.addKey(t, keyEverything, model.Key{Account: accAcme, Scopes: model.AllScopes()})
-	c, m := clientOf(t, h, keyEverything), tried{}
+	h := apitest.SampleHarness(t)
+	h.AddKey(t, apitest.KeyEverything, model.Key{Account: apitest.Acme, Scopes: model.AllScopes()})
+	c, m := apitest.ClientOf(t, h, apitest.KeyEverything), tried{}
 	clientConfig(t, c, m)
 	clientAccounts(t, c, m)
 	clientDeleted(t, c, m)
@@ -87,7 +57,7 @@ func TestClient_everyMethod(t *testing.T) {
 	clientRenews(t, h, m)
 	clientRenewal(t, m)
 	clientCatalogue(t, m)
-	if who := answerOf[client.Caller](t, m, "AsAccount")(c.AsAccount(accOther).Session(t.Context())); who.AccountID != accOther || who.OwnAccountID == "" {
+	if who := answerOf[client.Caller](t, m, "AsAccount")(c.AsAccount(apitest.Other).Session(t.Context())); who.AccountID != apitest.Other || who.OwnAccountID == "" {
 		t.Errorf("in another account the caller is %+v", who)
 	}
 	m["ForAccount"] = true // has a test of its own
@@ -98,10 +68,10 @@ func TestClient_everyMethod(t *testing.T) {
 	}
 }
 
-func clientRenews(t *testing.T, h *harness, m tried) {
+func clientRenews(t *testing.T, h *apitest.Harness, m tried) {
 	t.Helper()
 	c, err := client.New(client.Options{
-		BaseURLs: []string{"http://node"}, Token: model.NewSecret(h.bearer(t, tokenForm())), TokenScheme: "Bearer", HTTPClient: &http.Client{Transport: inProcess{t, h}},
+		BaseURLs: []string{"http://node"}, Token: model.NewSecret(h.Bearer(t, apitest.TokenForm())), TokenScheme: "Bearer", HTTPClient: &http.Client{Transport: apitest.InProcess{t, h}},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -118,13 +88,13 @@ func clientRenews(t *testing.T, h *harness, m tried) {
 func clientConfig(t *testing.T, c *client.Client, m tried) {
 	t.Helper()
 	ctx, stale := t.Context(), client.Read{Stale: true, Size: 1}
-	hmac := &client.Credentials{SecretKey: canary, Algorithm: "HMAC_SHA_256"}
+	hmac := &client.Credentials{SecretKey: apitest.Canary, Algorithm: "HMAC_SHA_256"}
 	answerOf[client.Security](t, m, "CreateSecurity")(c.CreateSecurity(ctx, client.Security{AuthID: "sec-2", Type: "HMAC", Credentials: hmac}))
-	answerOf[client.Security](t, m, "UpdateSecurity")(c.UpdateSecurity(ctx, "sec-2", client.Security{Credentials: &client.Credentials{SecretKey: canary + "2"}}))
-	if s := answerOf[client.Security](t, m, "Security")(c.Security(ctx, "sec-2", stale)); s.Credentials == nil || strings.Contains(s.Credentials.SecretKey, canary) {
+	answerOf[client.Security](t, m, "UpdateSecurity")(c.UpdateSecurity(ctx, "sec-2", client.Security{Credentials: &client.Credentials{SecretKey: apitest.Canary + "2"}}))
+	if s := answerOf[client.Security](t, m, "Security")(c.Security(ctx, "sec-2", stale)); s.Credentials == nil || strings.Contains(s.Credentials.SecretKey, apitest.Canary) {
 		t.Errorf("Security: %+v", s)
 	}
-	if s := answerOf[client.Security](t, m, "RevealSecurity")(c.RevealSecurity(ctx, "sec-2")); s.Credentials == nil || s.Credentials.SecretKey != canary+"2" {
+	if s := answerOf[client.Security](t, m, "RevealSecurity")(c.RevealSecurity(ctx, "sec-2")); s.Credentials == nil || s.Credentials.SecretKey != apitest.Canary+"2" {
 		t.Errorf("RevealSecurity: %+v", s)
 	}
 	m.ok(t, "ReplaceSigningSecret", c.ReplaceSigningSecret(ctx, "prof-free", client.Secret("next"), time.Time{}))
@@ -136,7 +106,7 @@ func clientConfig(t *testing.T, c *client.Client, m tried) {
 		t.Errorf("SecuritySettings: %+v", p)
 	}
 
-	chain := base64.StdEncoding.EncodeToString([]byte(testPEM()))
+	chain := base64.StdEncoding.EncodeToString([]byte(apitest.TestPEM()))
 	answerOf[client.CertificateStatus](t, m, "CreateCertificate")(c.CreateCertificate(ctx, client.NewCertificate{CertificateID: "cert-2", Content: chain}))
 	if s := answerOf[client.CertificateStatus](t, m, "CertificateStatus")(c.CertificateStatus(ctx, "cert-2", stale)); s.Status != "READY" {
 		t.Errorf("CertificateStatus: %+v", s)
@@ -160,7 +130,7 @@ func clientConfig(t *testing.T, c *client.Client, m tried) {
 
 	off := false
 	full := client.Profile{
-		ProfileID: "prof-2", Webhook: &client.Webhook{NotifyURL: "https://hooks.acme.example/2", ContentType: typeJSON}, Security: &client.Security{AuthID: "sec-2"}, ClientCertificateID: "cert-2",
+		ProfileID: "prof-2", Webhook: &client.Webhook{NotifyURL: "https://hooks.acme.example/2", ContentType: apitest.TypeJSON}, Security: &client.Security{AuthID: "sec-2"}, ClientCertificateID: "cert-2",
 		MaxBucketSize: 50, WindowSize: 30, ConnectTimeout: 500, ReadTimeout: 2000, EnabledSSLProtocols: []string{"TLSv1.3"}, Headers: map[string]string{"X-A": "b"}, ResponseRegex: "^2",
 		ResponseBodyRegex: "ok", RateLimit: 7, Retry: &client.RetryPolicy{Policy: "custom", Schedule: []int64{1, 2}, MaxAttempts: 3}, Ordering: "NONE", Enabled: &off,
 	}
@@ -257,7 +227,7 @@ func clientAccounts(t *testing.T, c *client.Client, m tried) {
 		t.Errorf("%d accounts, want 5", n)
 	}
 	k := answerOf[client.Key](t, m, "CreateKey")(c.CreateKey(ctx, "acc-2", client.NewKey{Scopes: []model.Scope{model.ScopeSubscriptionsRead}, ExpiresAt: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC), CIDRs: []string{"192.0.2.0/24"}}))
-	if id, _ := HashKey(k.Secret.Reveal()); id != k.KeyID || k.AccountID != "acc-2" {
+	if id, _ := api.HashKey(k.Secret.Reveal()); id != k.KeyID || k.AccountID != "acc-2" {
 		t.Errorf("CreateKey: %+v", k)
 	}
 	tok := answerOf[client.Token](t, m, "IssueToken")(c.IssueToken(ctx, k.KeyID, k.Secret))
@@ -285,11 +255,11 @@ func clientAccounts(t *testing.T, c *client.Client, m tried) {
 		t.Errorf("a token of a deleted key: %v", err)
 	}
 
-	answerOf[client.User](t, m, "CreateUser")(c.CreateUser(ctx, "acc-2", client.NewUser{Username: "eva/x", Password: password, Scopes: []model.Scope{}}))
-	if token := answerOf[model.Secret](t, m, "OpenSession")(c.OpenSession(ctx, "eva/x", password)); token.IsZero() {
+	answerOf[client.User](t, m, "CreateUser")(c.CreateUser(ctx, "acc-2", client.NewUser{Username: "eva/x", Password: apitest.Password, Scopes: []model.Scope{}}))
+	if token := answerOf[model.Secret](t, m, "OpenSession")(c.OpenSession(ctx, "eva/x", apitest.Password)); token.IsZero() {
 		t.Error("OpenSession gives no token")
 	}
-	if token := answerOf[model.Secret](t, m, "ChangePassword")(c.ChangePassword(ctx, "eva/x", password, password+" too")); token.IsZero() {
+	if token := answerOf[model.Secret](t, m, "ChangePassword")(c.ChangePassword(ctx, "eva/x", apitest.Password, apitest.Password+" too")); token.IsZero() {
 		t.Error("ChangePassword gives no token")
 	}
 	if u := answerOf[client.User](t, m, "UpdateUser")(c.UpdateUser(ctx, "acc-2", "eva/x", client.UserUpdate{Disabled: model.Some(true)})); !u.Disabled {
@@ -313,13 +283,13 @@ func clientNode(t *testing.T, c *client.Client, m tried) {
 	if r := answerOf[[]event.Receipt](t, m, "Publish")(c.Publish(ctx, e, client.Event{Channel: "SMS", Event: "DELIVERY", Payload: struct{}{}})); len(r) != 2 || r[0].EventID != e.EventID || r[1].EventID == "" {
 		t.Errorf("Publish: %+v", r)
 	}
-	if r := answerOf[[]event.Receipt](t, m, "PublishRaw")(c.PublishRaw(ctx, typeNDJSON, []byte(least+"\n"+least), false)); len(r) != 2 {
+	if r := answerOf[[]event.Receipt](t, m, "PublishRaw")(c.PublishRaw(ctx, apitest.TypeNDJSON, []byte(apitest.SmallestEvent+"\n"+apitest.SmallestEvent), false)); len(r) != 2 {
 		t.Errorf("PublishRaw: %+v", r)
 	}
 	if r := answerOf[[]event.Receipt](t, m, "PublishLenient")(c.PublishLenient(ctx, client.Event{Channel: "SMS", Event: "INBOUND_MESSAGE", AccountID: "nobody", Payload: struct{}{}})); len(r) != 1 || r[0].Field != "/accountId" {
 		t.Errorf("PublishLenient: %+v", r)
 	}
-	if r := answerOf[[]event.Receipt](t, m, "PublishRawLenient")(c.PublishRawLenient(ctx, typeNDJSON, []byte("?"), false)); len(r) != 1 || r[0].Status != event.Rejected {
+	if r := answerOf[[]event.Receipt](t, m, "PublishRawLenient")(c.PublishRawLenient(ctx, apitest.TypeNDJSON, []byte("?"), false)); len(r) != 1 || r[0].Status != event.Rejected {
 		t.Errorf("PublishRawLenient: %+v", r)
 	}
 	if r := answerOf[event.Record](t, m, "Event")(c.Event(ctx, e.EventID)); r.ID != e.EventID || string(r.Payload) != `{"a":1}` {
@@ -368,10 +338,10 @@ func clientNode(t *testing.T, c *client.Client, m tried) {
 		t.Errorf("JoinTokens: %+v", js)
 	}
 	m.ok(t, "RevokeJoinToken", c.RevokeJoinToken(ctx, "j1"))
-	link := answerOf[client.PortalLink](t, m, "CreatePortalLink")(c.CreatePortalLink(ctx, accAcme, client.PortalLinkRequest{}))
+	link := answerOf[client.PortalLink](t, m, "CreatePortalLink")(c.CreatePortalLink(ctx, apitest.Acme, client.PortalLinkRequest{}))
 	_, linkToken, _ := strings.Cut(link.URL.Reveal(), "token=")
 	answerOf[model.Secret](t, m, "OpenPortalSession")(c.OpenPortalSession(ctx, model.NewSecret(linkToken)))
-	m.ok(t, "RevokePortalLink", c.RevokePortalLink(ctx, accAcme, link.LinkID))
+	m.ok(t, "RevokePortalLink", c.RevokePortalLink(ctx, apitest.Acme, link.LinkID))
 	m.ok(t, "TransferLeadership", c.TransferLeadership(ctx))
 	m.ok(t, "RemoveNode", c.RemoveNode(ctx, "n2"))
 	m.ok(t, "Live", c.Live(ctx))
@@ -381,10 +351,10 @@ func clientNode(t *testing.T, c *client.Client, m tried) {
 	if b := answerOf[[]byte](t, m, "Metrics")(c.Metrics(ctx)); !bytes.Contains(b, []byte("belfry_http_requests_total")) {
 		t.Error("Metrics lacks those of the server")
 	}
-	if b := answerOf[[]byte](t, m, "OpenAPI")(c.OpenAPI(ctx)); !bytes.Equal(b, OpenAPI()) {
+	if b := answerOf[[]byte](t, m, "OpenAPI")(c.OpenAPI(ctx)); !bytes.Equal(b, api.OpenAPI()) {
 		t.Error("OpenAPI is another document")
 	}
-	var page pageOf[map[string]any]
+	var page rest.Page[map[string]any]
 	m.ok(t, "Do", c.Do(ctx, http.MethodGet, "/accounts/1/accounts?size=1", nil, &page))
 	c.CloseIdle()
 	m["CloseIdle"] = true
@@ -410,8 +380,8 @@ func clientWatch(t *testing.T, c *client.Client, m tried) {
 		},
 		"ExportDeadLetters": func(b *bytes.Buffer) error { return c.ExportDeadLetters(ctx, dead, client.NDJSON, "", b) },
 		"ExportUsage":       func(b *bytes.Buffer) error { return c.ExportUsage(ctx, client.UsageFilter{}, client.CSV, b) },
-		"ExportAuditIn":     func(b *bytes.Buffer) error { return c.ExportAuditIn(ctx, accAcme, model.Period{}, client.CSV, b) },
-		"ExportAudit":       func(b *bytes.Buffer) error { return c.ExportAudit(ctx, accAcme, client.CSV, b) },
+		"ExportAuditIn":     func(b *bytes.Buffer) error { return c.ExportAuditIn(ctx, apitest.Acme, model.Period{}, client.CSV, b) },
+		"ExportAudit":       func(b *bytes.Buffer) error { return c.ExportAudit(ctx, apitest.Acme, client.CSV, b) },
 	} {
 		var b bytes.Buffer
 		m.ok(t, name, export(&b))
@@ -425,7 +395,7 @@ func clientWatch(t *testing.T, c *client.Client, m tried) {
 	if found := answerOf[client.SearchResults](t, m, "Search")(c.Search(ctx, client.Search{Text: "x", Only: client.OnlyEvents, Limit: 1})); len(found.Events) != 1 {
 		t.Errorf("Search: %+v", found)
 	}
-	if p := answerOf[client.Page[client.AuditRecord]](t, m, "AuditIn")(c.AuditIn(ctx, accAcme, model.Period{}, client.Read{})); len(p.Results) == 0 {
+	if p := answerOf[client.Page[client.AuditRecord]](t, m, "AuditIn")(c.AuditIn(ctx, apitest.Acme, model.Period{}, client.Read{})); len(p.Results) == 0 {
 		t.Errorf("AuditIn: %+v", p)
 	}
 	m.ok(t, "ReplayDeadLetter", c.ReplayDeadLetter(ctx, "d1"))
@@ -494,9 +464,9 @@ func clientWatch(t *testing.T, c *client.Client, m tried) {
 // credentials of that account does, and nothing with what else the two own.
 func TestClient_forAccount(t *testing.T) {
 	t.Parallel()
-	h := sampleHarness(t)
-	h.addKey(t, keyEverything, model.Key{Account: accOther, Scopes: model.AllScopes()})
-	c := clientOf(t, h, keyEverything).ForAccount(accAcme)
+	h := apitest.SampleHarness(t)
+	h.AddKey(t, apitest.KeyEverything, model.Key{Account: apitest.Other, Scopes: model.AllScopes()})
+	c := apitest.ClientOf(t, h, apitest.KeyEverything).ForAccount(apitest.Acme)
 	clientWatch(t, c, tried{})
 	if _, err := c.Publish(t.Context(), client.Event{EventID: "of-acme", Channel: "SMS", Event: "DELIVERY", Payload: json.RawMessage(`{}`)}); err != nil {
 		t.Error(err)
@@ -504,13 +474,13 @@ func TestClient_forAccount(t *testing.T) {
 	if _, err := c.Event(t.Context(), "of-acme"); err != nil {
 		t.Errorf("the event that was posted: %v", err)
 	}
-	if _, err := clientOf(t, h, keyEverything).Event(t.Context(), "of-acme"); model.CodeOf(err) != model.CodeNotFound {
+	if _, err := apitest.ClientOf(t, h, apitest.KeyEverything).Event(t.Context(), "of-acme"); model.CodeOf(err) != model.CodeNotFound {
 		t.Errorf("the same in the other account: %v", err)
 	}
-	if _, err := c.PublishRaw(t.Context(), typeJSON, []byte(least), false); model.CodeOf(err) != model.CodeInvalid {
+	if _, err := c.PublishRaw(t.Context(), apitest.TypeJSON, []byte(apitest.SmallestEvent), false); model.CodeOf(err) != model.CodeInvalid {
 		t.Errorf("a body that names no account: %v", err)
 	}
-	if err := c.DeleteProfile(t.Context(), "prof-1"); model.CodeOf(err) != model.CodeInvalid || !strings.Contains(err.Error(), accAcme) {
+	if err := c.DeleteProfile(t.Context(), "prof-1"); model.CodeOf(err) != model.CodeInvalid || !strings.Contains(err.Error(), apitest.Acme) {
 		t.Errorf("a profile: %v", err)
 	}
 }
@@ -518,9 +488,9 @@ func TestClient_forAccount(t *testing.T) {
 // What the server says of waiting reaches the caller.
 func TestClient_retryAfter(t *testing.T) {
 	t.Parallel()
-	h, plane := eventsHarness(t)
-	plane.fail = &model.Error{Code: model.CodeLimit, Message: "too much is on its way already", RetryAfter: 7}
-	_, err := clientOf(t, h, keyFull).PublishRaw(t.Context(), typeJSON, []byte(least), false)
+	h, plane := apitest.EventsHarness(t)
+	plane.Fail = &model.Error{Code: model.CodeLimit, Message: "too much is on its way already", RetryAfter: 7}
+	_, err := apitest.ClientOf(t, h, apitest.KeyFull).PublishRaw(t.Context(), apitest.TypeJSON, []byte(apitest.SmallestEvent), false)
 	if e, ok := errors.AsType[*model.Error](err); !ok || e.Code != model.CodeLimit || e.RetryAfter != 7 || e.Message != "too much is on its way already" {
 		t.Errorf("%v", err)
 	}

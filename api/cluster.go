@@ -1,112 +1,102 @@
 package api
 
 import (
-	"net/http"
-	"strconv"
+	"context"
+	"io"
 	"time"
 
-	"example.com/belfry/api/client"
 	"example.com/belfry/fsm/model"
 )
 
-const drainPath = "/cluster/1/nodes/{nodeId}/drain"
-
-// clusterHandler serves nodes, partitions and leadership.
-type clusterHandler struct{ cluster Cluster }
-
-func (h *clusterHandler) routes() []route {
-	const admin = model.ScopeAdminCluster
-	return []route{
-		{method: http.MethodGet, path: "/cluster/1/nodes", scope: admin, handle: h.listNodes},
-		{method: http.MethodGet, path: "/cluster/1/partitions", scope: admin, handle: h.listPartitions},
-		{method: http.MethodPost, path: "/cluster/1/leader/transfer", scope: admin, noBody: true, handle: h.transferLeader},
-		{method: http.MethodDelete, path: "/cluster/1/nodes/{nodeId}", scope: admin, handle: h.removeNode},
-		{method: http.MethodPost, path: drainPath, scope: admin, noBody: true, handle: func(r *request) error { return h.setDraining(r, true) }},
-		{method: http.MethodDelete, path: drainPath, scope: admin, handle: func(r *request) error { return h.setDraining(r, false) }},
-	}
+// Backup writes the configuration as of one index, with secrets as they are
+// stored, sealed. An error ends it wherever it is; what was written then is
+// recognisable as incomplete when it is restored.
+type Backup interface {
+	Backup(ctx context.Context, w io.Writer) (index uint64, err error)
 }
 
-// staleUnknown is what is said of the age of an answer when there is no bound.
-// A word and not a number or nothing, which a client may take for no age at all.
-const staleUnknown = "unknown"
-
-// showStaleness says how old what follows may be at most, in whole
-// milliseconds, rounded up. It must come before the local state is read.
-func (r *request) showStaleness() {
-	said := staleUnknown
-	if age, known := r.router.o.Cluster.StateAge(); known {
-		ms := age.Milliseconds()
-		if age%time.Millisecond > 0 {
-			ms++
-		}
-		said = strconv.FormatInt(ms, 10)
-	}
-	r.header().Set(headerStaleness, said)
+// EventsBackup writes a backup with the pending events, dead letters and
+// event ids too. It calls current when it has them, before the configuration: that
+// returns when the node has all of it that was acknowledged.
+type EventsBackup interface {
+	BackupEvents(ctx context.Context, current func(context.Context) error, w io.Writer) (index uint64, err error)
 }
 
-type (
-	nodesOut struct {
-		Nodes []client.Node `json:"nodes"`
-	}
-	partitionsOut struct {
-		Partitions []client.Partition `json:"partitions"`
-	}
-)
-
-// listNodes answers without a quorum too, like listPartitions.
-func (h *clusterHandler) listNodes(r *request) error {
-	r.showStaleness()
-	return r.json(http.StatusOK, nodesOut{Nodes: listOf(h.cluster.Nodes())})
+// Cluster is what the API asks of the node's membership.
+type Cluster interface {
+	// Linearize returns once local reads are current. CodeUnavailable when
+	// there is no leader or no quorum in time.
+	Linearize(ctx context.Context) error
+	// StateAge bounds how old local reads of the config are: they show
+	// everything that was acknowledged anywhere longer ago than age. Not known:
+	// there is no bound, because this node has not caught up with a leader
+	// since its start.
+	StateAge() (age time.Duration, known bool)
+	// AppliedEverywhere reports whether every voter has applied index.
+	AppliedEverywhere(index uint64) bool
+	Nodes() []NodeStatus
+	Partitions() []PartitionStatus
+	TransferLeadership(ctx context.Context) error
+	RemoveNode(ctx context.Context, nodeID string) error
+	// SetDraining has a node give its partitions away and be given none, or ends
+	// that. It returns when the node has noted it; CodeConflict when the node
+	// does not answer or none would be left that delivers.
+	SetDraining(ctx context.Context, nodeID string, on bool) error
+	// NodeID is this node's id, for the Belfry-Node response header.
+	NodeID() string
 }
 
-func (h *clusterHandler) listPartitions(r *request) error {
-	r.showStaleness()
-	return r.json(http.StatusOK, partitionsOut{Partitions: listOf(h.cluster.Partitions())})
+// EventGroups shows the raft groups that store events, and adds more.
+type EventGroups interface {
+	// EventGroups lists them as this node knows them, in the order of their numbers.
+	EventGroups() ([]EventGroup, error)
+	// SetEventGroups returns when the number is committed; the groups start after that.
+	// Errors: CodeInvalid, CodeConflict for a lower number or while a node runs an older
+	// version, CodeUnavailable, CodeUnknownOutcome.
+	SetEventGroups(ctx context.Context, by model.Actor, count int) error
 }
 
-// listOf never gives null.
-func listOf[T any](in []T) []T {
-	if in == nil {
-		return []T{}
-	}
-	return in
+// Fleet asks all nodes of the cluster, and names those that did not answer.
+// It works without a quorum.
+type Fleet interface {
+	// Health says how every node is.
+	Health(ctx context.Context) ClusterHealth
+	// Digests sums up the replicated state of a group (see
+	// GroupConfig) on every node, or on one; "" is every. Nodes whose rows have
+	// an equal index must have an equal digest.
+	Digests(ctx context.Context, group, nodeID string) ClusterDigests
 }
 
-// transferLeader moves leadership to a node of the cluster's choice. It
-// answers when another node leads.
-func (h *clusterHandler) transferLeader(r *request) error {
-	ctx, cancel := r.writeCtx()
-	defer cancel()
-	if err := h.cluster.TransferLeadership(ctx); err != nil {
-		return err
-	}
-	return r.empty()
+// JoinTokens lets nodes into the cluster, and shows the authority that issues their
+// certificates.
+type JoinTokens interface {
+	// CreateJoinToken gives a token for one node. CodeConflict: the nodes of this
+	// cluster have certificates of another authority.
+	CreateJoinToken(ctx context.Context, by model.Actor) (model.JoinToken, model.Secret, error)
+	JoinTokens() ([]model.JoinToken, error)
+	// RevokeJoinToken ends a token. CodeNotFound: there is none.
+	RevokeJoinToken(ctx context.Context, by model.Actor, id string) error
+	// Authority is the certificate of the cluster's authority, in PEM form.
+	// CodeNotFound: it has none.
+	Authority() (string, error)
 }
 
-func (h *clusterHandler) removeNode(r *request) error {
-	id := r.param("nodeId")
-	if !knowsNode(h.cluster, id) {
-		return errNoNode()
-	}
-	ctx, cancel := r.writeCtx()
-	defer cancel()
-	if err := h.cluster.RemoveNode(ctx, id); err != nil {
-		return err
-	}
-	return r.empty()
+// MasterKeys looks at the master keys of all nodes, and changes the one in use.
+type MasterKeys interface {
+	// MasterKeys says which keys the nodes have and which are needed, also
+	// without a quorum.
+	MasterKeys(ctx context.Context) (MasterKeyStatus, error)
+	// RotateMasterKey has the cluster use the newest key, when all nodes have it.
+	// CodeConflict names a node that has not; CodeUnavailable: there is no quorum.
+	RotateMasterKey(ctx context.Context, by model.Actor) error
 }
 
-// setDraining answers when the node has noted it. Its partitions move after
-// that.
-func (h *clusterHandler) setDraining(r *request, on bool) error {
-	id := r.param("nodeId")
-	if !knowsNode(h.cluster, id) {
-		return errNoNode()
-	}
-	ctx, cancel := r.writeCtx()
-	defer cancel()
-	if err := h.cluster.SetDraining(ctx, id, on); err != nil {
-		return err
-	}
-	return r.empty()
+// Freshness may be implemented by a Cluster whose changes wait for the other nodes.
+type Freshness interface {
+	// Fresh reports whether local reads of the config show every change that was answered,
+	// on any node. It does not wait.
+	Fresh() bool
+	// Refresh makes them do so, before events are accepted with the context that it returns.
+	// CodeUnavailable: it cannot.
+	Refresh(ctx context.Context) (context.Context, error)
 }

@@ -1,15 +1,17 @@
-package api
+package api_test
 
 import (
 	"strings"
 	"testing"
+
+	"example.com/belfry/api/internal/apitest"
 )
 
 // The page says of members what the document says: names, types, limits and meaning, of
 // inner objects too, and links to what stands elsewhere.
 func TestDocsPage_members(t *testing.T) {
 	t.Parallel()
-	page := scenario{method: "GET", url: "/docs", status: 200}.on(t, newHarness(t))
+	page := apitest.Scenario{Method: "GET", URL: "/docs", Status: 200}.On(t, apitest.New(t))
 	article := func(id string) string {
 		_, rest, _ := strings.Cut(page, ` id="`+id+`"`)
 		one, _, _ := strings.Cut(rest, ` id="`)

@@ -10,6 +10,7 @@ import (
 
 	"example.com/belfry/api/configfile"
 	"example.com/belfry/api/internal/apidocs"
+	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/fsm/model"
 )
 
@@ -47,53 +48,53 @@ var configurationSchema = sync.OnceValues(func() ([]byte, error) { return config
 func ConfigurationSchema() ([]byte, error) { return configurationSchema() }
 
 // documentRoute serves a public document. read may add headers.
-func documentRoute(path, media string, read func(*request) ([]byte, error)) route {
-	return route{method: http.MethodGet, path: path, scope: scopePublic, quiet: true, handle: func(r *request) error {
+func documentRoute(path, media string, read func(*rest.Request) ([]byte, error)) rest.Route {
+	return rest.Route{Method: http.MethodGet, Path: path, Scope: rest.ScopePublic, Quiet: true, Handle: func(r *rest.Request) error {
 		b, err := read(r)
 		if err != nil {
 			return err
 		}
-		r.header().Set("Cache-Control", "no-cache")
-		r.write(http.StatusOK, media, b)
+		r.Header().Set("Cache-Control", "no-cache")
+		r.Write(http.StatusOK, media, b)
 		return nil
 	}}
 }
 
-func documentRoutes() []route {
-	return []route{
-		documentRoute("/openapi.yaml", "application/yaml", func(r *request) ([]byte, error) {
-			if !r.catalogue().Undeclared() {
+func documentRoutes() []rest.Route {
+	return []rest.Route{
+		documentRoute("/openapi.yaml", "application/yaml", func(r *rest.Request) ([]byte, error) {
+			if !r.Catalogue().Undeclared() {
 				return openedAPI(), nil
 			}
 			return openAPI, nil
 		}),
-		documentRoute("/configuration.schema.json", "application/schema+json", func(*request) ([]byte, error) { return ConfigurationSchema() }),
+		documentRoute("/configuration.schema.json", "application/schema+json", func(*rest.Request) ([]byte, error) { return ConfigurationSchema() }),
 	}
 }
 
 // docsRoutes serves the home page and /docs, rendered from table at the first request.
-func docsRoutes(table func() []route, version string) []route {
+func docsRoutes(table func() []rest.Route, version string) []rest.Route {
 	render := sync.OnceValues(func() (*apidocs.Pages, error) {
 		var routes []apidocs.Route
 		for _, r := range table() {
-			scope := map[model.Scope]string{scopePublic: "none needed", scopeCaller: "any valid credentials"}[r.scope]
-			if r.forCustomers {
-				scope = string(r.scope + " or " + model.ScopeAdminCustomers)
+			scope := map[model.Scope]string{rest.ScopePublic: "none needed", rest.ScopeCaller: "any valid credentials"}[r.Scope]
+			if r.ForCustomers {
+				scope = string(r.Scope + " or " + model.ScopeAdminCustomers)
 			}
-			routes = append(routes, apidocs.Route{Method: r.method, Path: r.path, Scope: cmp.Or(scope, string(r.scope)), Public: r.scope == scopePublic})
+			routes = append(routes, apidocs.Route{Method: r.Method, Path: r.Path, Scope: cmp.Or(scope, string(r.Scope)), Public: r.Scope == rest.ScopePublic})
 		}
 		return apidocs.Render(openAPI, routes, version)
 	})
-	page := func(path string, body func(*apidocs.Pages) []byte) route {
-		return documentRoute(path, "text/html; charset=utf-8", func(r *request) ([]byte, error) {
+	page := func(path string, body func(*apidocs.Pages) []byte) rest.Route {
+		return documentRoute(path, "text/html; charset=utf-8", func(r *rest.Request) ([]byte, error) {
 			pages, err := render()
 			if err != nil {
 				return nil, err
 			}
-			r.header().Set("Content-Security-Policy", pages.Policy)
-			r.header().Set("Referrer-Policy", "no-referrer")
+			r.Header().Set("Content-Security-Policy", pages.Policy)
+			r.Header().Set("Referrer-Policy", "no-referrer")
 			return body(pages), nil
 		})
 	}
-	return []route{page("/", func(p *apidocs.Pages) []byte { return p.Home }), page("/docs", func(p *apidocs.Pages) []byte { return p.Docs })}
+	return []rest.Route{page("/", func(p *apidocs.Pages) []byte { return p.Home }), page("/docs", func(p *apidocs.Pages) []byte { return p.Docs })}
 }

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"example.com/belfry/api/internal/rest"
 )
 
 // checkTimeout bounds the readiness checks of one request together.
@@ -24,10 +26,10 @@ type healthHandler struct {
 	draining *atomic.Bool
 }
 
-func (h *healthHandler) routes() []route {
-	return []route{
-		{method: http.MethodGet, path: "/livez", scope: scopePublic, quiet: true, handle: h.livez},
-		{method: http.MethodGet, path: "/readyz", scope: scopePublic, quiet: true, handle: h.readyz},
+func (h *healthHandler) routes() []rest.Route {
+	return []rest.Route{
+		{Method: http.MethodGet, Path: "/livez", Scope: rest.ScopePublic, Quiet: true, Handle: h.livez},
+		{Method: http.MethodGet, Path: "/readyz", Scope: rest.ScopePublic, Quiet: true, Handle: h.readyz},
 	}
 }
 
@@ -39,7 +41,7 @@ func StartingServer(nodeID string, limits Limits, log hclog.Logger, reason func(
 	s := &Server{o: Options{Limits: limits}, log: log.Named("api")}
 	probes := &healthHandler{checks: []Check{{Name: "start", Run: reason}}, draining: &s.draining}
 	server := s.HTTPServer("")
-	server.Handler = startingHandler(nodeID, s.log, probes.routes())
+	server.Handler = rest.StartingHandler(nodeID, s.log, probes.routes())
 	return server
 }
 
@@ -53,14 +55,14 @@ func (s *Server) SetDraining(draining bool) {
 }
 
 // livez answers 200 as long as the node works, be it slow or without a quorum.
-func (h *healthHandler) livez(r *request) error {
+func (h *healthHandler) livez(r *rest.Request) error {
 	if h.alive != nil {
 		if hangs := h.alive(); hangs != nil {
-			r.write(http.StatusServiceUnavailable, "text/plain; charset=utf-8", []byte("failed: "+hangs.Error()+"\n"))
+			r.Write(http.StatusServiceUnavailable, "text/plain; charset=utf-8", []byte("failed: "+hangs.Error()+"\n"))
 			return nil //nolint:nilerr // it is the answer
 		}
 	}
-	r.write(http.StatusOK, "text/plain; charset=utf-8", []byte("ok\n"))
+	r.Write(http.StatusOK, "text/plain; charset=utf-8", []byte("ok\n"))
 	return nil
 }
 
@@ -78,19 +80,19 @@ type (
 	}
 )
 
-func (h *healthHandler) readyz(r *request) error {
-	_, balancer := r.query["balancer"]
-	out := h.check(r.ctx(), balancer)
+func (h *healthHandler) readyz(r *rest.Request) error {
+	_, balancer := r.Query["balancer"]
+	out := h.check(r.Context(), balancer)
 	status := http.StatusOK
 	if out.Status != "ok" {
 		status = http.StatusServiceUnavailable
-		r.header().Set("Retry-After", "1")
+		r.Header().Set("Retry-After", "1")
 	}
-	if strings.Contains(r.http.Header.Get("Accept"), typeJSON) {
-		return r.json(status, out)
+	if strings.Contains(r.HTTP.Header.Get("Accept"), rest.TypeJSON) {
+		return r.JSON(status, out)
 	}
 	var text strings.Builder
-	_, verbose := r.query["verbose"]
+	_, verbose := r.Query["verbose"]
 	for _, c := range out.Checks {
 		switch {
 		case c.Warning != "" && verbose:
@@ -102,7 +104,7 @@ func (h *healthHandler) readyz(r *request) error {
 		}
 	}
 	text.WriteString(out.Status + "\n")
-	r.write(status, "text/plain; charset=utf-8", []byte(text.String()))
+	r.Write(status, "text/plain; charset=utf-8", []byte(text.String()))
 	return nil
 }
 
@@ -148,4 +150,11 @@ func (h *healthHandler) check(ctx context.Context, balancer bool) readyOut {
 		}
 	}
 	return out
+}
+
+// Check is one named readiness check.
+type Check struct {
+	Name string
+	// Run returns nil when the check passes. Its error text is shown.
+	Run func(ctx context.Context) error
 }

@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"context"
@@ -14,6 +14,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/hashicorp/go-hclog"
+
+	"example.com/belfry/api"
+	"example.com/belfry/api/internal/apitest"
 )
 
 // The page lists what fails, with ?verbose what does not, and the same as JSON
@@ -21,8 +24,8 @@ import (
 func TestReady(t *testing.T) {
 	t.Parallel()
 	var broken atomic.Bool
-	h := newHarness(t, func(o *Options) {
-		o.Ready = []Check{
+	h := apitest.New(t, func(o *api.Options) {
+		o.Ready = []api.Check{
 			{"cluster", func(context.Context) error { return nil }},
 			{"disk", func(context.Context) error {
 				if broken.Load() {
@@ -34,11 +37,11 @@ func TestReady(t *testing.T) {
 	})
 	ask := func(accept, query string, status int) string {
 		t.Helper()
-		sc := scenario{method: "GET", url: "/readyz" + query, header: map[string]string{"Accept": accept}, status: status, headers: map[string]string{"Retry-After": ""}}
+		sc := apitest.Scenario{Method: "GET", URL: "/readyz" + query, Header: map[string]string{"Accept": accept}, Status: status, Headers: map[string]string{"Retry-After": ""}}
 		if status == 503 {
-			sc.headers["Retry-After"] = "1"
+			sc.Headers["Retry-After"] = "1"
 		}
-		return sc.on(t, h)
+		return sc.On(t, h)
 	}
 	for _, row := range []struct {
 		broken, drains  bool
@@ -49,8 +52,8 @@ func TestReady(t *testing.T) {
 	}{
 		{false, false, 200, "ok\n", "[+]draining ok\n[+]cluster ok\n[+]disk ok\nok\n", nil, "ok", ""},
 		{true, false, 503, "[-]disk failed: no space left\nfailed\n", "[+]draining ok\n[+]cluster ok\n[-]disk failed: no space left\nfailed\n", []string{"disk"}, "failed", "no space left"},
-		{true, true, 503, "[-]draining failed: " + errDraining.Error() + "\n[-]disk failed: no space left\nfailed\n", "", []string{"draining", "disk"}, "failed", errDraining.Error()},
-		{false, true, 503, "[-]draining failed: " + errDraining.Error() + "\nfailed\n", "", []string{"draining"}, "failed", errDraining.Error()},
+		{true, true, 503, "[-]draining failed: " + api.ErrDraining.Error() + "\n[-]disk failed: no space left\nfailed\n", "", []string{"draining", "disk"}, "failed", api.ErrDraining.Error()},
+		{false, true, 503, "[-]draining failed: " + api.ErrDraining.Error() + "\nfailed\n", "", []string{"draining"}, "failed", api.ErrDraining.Error()},
 		{false, false, 200, "ok\n", "", nil, "ok", ""},
 	} {
 		broken.Store(row.broken)
@@ -61,8 +64,8 @@ func TestReady(t *testing.T) {
 		if got := ask("", "?verbose", row.status); row.long != "" && got != row.long {
 			t.Errorf("verbose: got %q, want %q", got, row.long)
 		}
-		var out readyOut
-		if err := json.Unmarshal([]byte(ask(typeJSON, "", row.status)), &out); err != nil {
+		var out api.ReadyOut
+		if err := json.Unmarshal([]byte(ask(apitest.TypeJSON, "", row.status)), &out); err != nil {
 			t.Fatal(err)
 		}
 		var failed []string
@@ -74,8 +77,8 @@ func TestReady(t *testing.T) {
 		if out.Status != row.word || len(out.Checks) != 3 || !slices.Equal(failed, row.failed) {
 			t.Errorf("as JSON: %+v", out)
 		}
-		h.must(t, "GET", "/livez", "", "", 200)
-		h.must(t, "GET", profiles, keyManage, "", 200) // a draining node still serves
+		h.Must(t, "GET", "/livez", "", "", 200)
+		h.Must(t, "GET", apitest.Profiles, apitest.KeyManage, "", 200) // a draining node still serves
 	}
 }
 
@@ -83,15 +86,15 @@ func TestReady(t *testing.T) {
 func TestLive(t *testing.T) {
 	t.Parallel()
 	var hangs error
-	h := newHarness(t, func(o *Options) {
-		o.Ready = []Check{{"cluster", func(context.Context) error { return errors.New("no leader") }}}
+	h := apitest.New(t, func(o *api.Options) {
+		o.Ready = []api.Check{{"cluster", func(context.Context) error { return errors.New("no leader") }}}
 		o.Alive = func() error { return hangs }
 	})
 	h.SetDraining(true)
-	h.must(t, "GET", "/readyz", "", "", 503)
-	h.must(t, "GET", "/livez", "", "", 200)
+	h.Must(t, "GET", "/readyz", "", "", 503)
+	h.Must(t, "GET", "/livez", "", "", 200)
 	hangs = errors.New("the dispatcher has not answered for 5m0s")
-	if body := h.must(t, "GET", "/livez", "", "", 503); body != "failed: the dispatcher has not answered for 5m0s\n" {
+	if body := h.Must(t, "GET", "/livez", "", "", 503); body != "failed: the dispatcher has not answered for 5m0s\n" {
 		t.Errorf("got %q", body)
 	}
 }
@@ -101,11 +104,11 @@ func TestReady_slowChecks(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		slow := func(ctx context.Context) error { <-ctx.Done(); return context.Cause(ctx) }
-		h := newHarness(t, func(o *Options) { o.Ready = []Check{{"one", slow}, {"two", slow}} })
+		h := apitest.New(t, func(o *api.Options) { o.Ready = []api.Check{{"one", slow}, {"two", slow}} })
 		start := time.Now()
-		body := h.must(t, "GET", "/readyz", "", "", 503)
+		body := h.Must(t, "GET", "/readyz", "", "", 503)
 		want := "[-]one failed: context deadline exceeded\n[-]two failed: context deadline exceeded\nfailed\n"
-		if diff := cmp.Diff(want, body); diff != "" || time.Since(start) != checkTimeout {
+		if diff := cmp.Diff(want, body); diff != "" || time.Since(start) != api.CheckTimeout {
 			t.Errorf("after %v: %s", time.Since(start), diff)
 		}
 	})
@@ -114,12 +117,12 @@ func TestReady_slowChecks(t *testing.T) {
 // The address of the document and the pages need no key and cannot run code.
 func TestPages(t *testing.T) {
 	t.Parallel()
-	h := newHarness(t, func(o *Options) { o.Version = "v1 <script>" })
+	h := apitest.New(t, func(o *api.Options) { o.Version = "v1 <script>" })
 	for url, want := range map[string][]string{
 		"/":     {"v1 &lt;script&gt;", `href="/console/"`, `href="/docs"`, `href="/openapi.yaml"`, `href="/readyz?verbose"`, `href="/metrics"`},
 		"/docs": {"v1 &lt;script&gt;", "$KEY", "$API/events/1/events", "Scope: <code>events:write</code>", "<code>any valid credentials</code>", "<code>none needed</code>"},
 	} {
-		res := h.do(t, scenario{method: "GET", url: url})
+		res := h.Do(t, apitest.Scenario{Method: "GET", URL: url})
 		policy := res.Header().Get("Content-Security-Policy")
 		if res.Code != 200 || res.Header().Get("Content-Type") != "text/html; charset=utf-8" || !strings.HasPrefix(policy, "default-src 'none'; style-src 'sha256-") || strings.Contains(policy, "unsafe") {
 			t.Errorf("%s: %d %v", url, res.Code, res.Header())
@@ -135,44 +138,44 @@ func TestPages(t *testing.T) {
 			}
 		}
 	}
-	doc := scenario{method: "GET", url: "/openapi.yaml", status: 200, headers: map[string]string{"Content-Type": "application/yaml", "Cache-Control": "no-cache"}}.on(t, h)
-	if doc != string(OpenAPI()) {
+	doc := apitest.Scenario{Method: "GET", URL: "/openapi.yaml", Status: 200, Headers: map[string]string{"Content-Type": "application/yaml", "Cache-Control": "no-cache"}}.On(t, h)
+	if doc != string(api.OpenAPI()) {
 		t.Error("the document is not the one of the package")
 	}
 	for _, url := range []string{"/", "/docs", "/openapi.yaml", "/livez", "/readyz", "/metrics"} {
-		scenario{method: "POST", url: url, status: 405, headers: map[string]string{"Allow": "OPTIONS, GET, HEAD"}}.on(t, h)
+		apitest.Scenario{Method: "POST", URL: url, Status: 405, Headers: map[string]string{"Allow": "OPTIONS, GET, HEAD"}}.On(t, h)
 	}
 }
 
 // A warning is told, and the node stays ready.
 func TestReady_warning(t *testing.T) {
 	t.Parallel()
-	h := newHarness(t, func(o *Options) {
-		o.Ready = []Check{{"one", func(context.Context) error { return nil }}}
-		o.Warnings = []Check{{"disk", func(context.Context) error { return errors.New("nearly full") }}}
+	h := apitest.New(t, func(o *api.Options) {
+		o.Ready = []api.Check{{"one", func(context.Context) error { return nil }}}
+		o.Warnings = []api.Check{{"disk", func(context.Context) error { return errors.New("nearly full") }}}
 	})
-	if got := h.must(t, "GET", "/readyz", "", "", 200); got != "ok\n" {
+	if got := h.Must(t, "GET", "/readyz", "", "", 200); got != "ok\n" {
 		t.Errorf("got %q", got)
 	}
-	if got, want := h.must(t, "GET", "/readyz?verbose", "", "", 200), "[+]draining ok\n[+]one ok\n[!]disk warning: nearly full\nok\n"; got != want {
+	if got, want := h.Must(t, "GET", "/readyz?verbose", "", "", 200), "[+]draining ok\n[+]one ok\n[!]disk warning: nearly full\nok\n"; got != want {
 		t.Errorf("verbose: got %q, want %q", got, want)
 	}
 }
 
 func TestReady_balancer(t *testing.T) {
 	t.Parallel()
-	h := newHarness(t, func(o *Options) {
-		o.Balancer = []Check{{"room", func(context.Context) error { return errors.New("nearly full") }}}
+	h := apitest.New(t, func(o *api.Options) {
+		o.Balancer = []api.Check{{"room", func(context.Context) error { return errors.New("nearly full") }}}
 	})
-	h.must(t, "GET", "/readyz", "", "", 200)
-	if got, want := h.must(t, "GET", "/readyz?balancer", "", "", 503), "[-]room failed: nearly full\nfailed\n"; got != want {
+	h.Must(t, "GET", "/readyz", "", "", 200)
+	if got, want := h.Must(t, "GET", "/readyz?balancer", "", "", 503), "[-]room failed: nearly full\nfailed\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
 func TestStartingServer(t *testing.T) {
 	t.Parallel()
-	server := StartingServer("n1", Limits{IdleTimeout: time.Hour}, hclog.NewNullLogger(), func(context.Context) error { return errors.New("it waits") })
+	server := api.StartingServer("n1", api.Limits{IdleTimeout: time.Hour}, hclog.NewNullLogger(), func(context.Context) error { return errors.New("it waits") })
 	if server.IdleTimeout != time.Hour || server.ReadHeaderTimeout == 0 {
 		t.Errorf("timeouts: idle %s, header %s", server.IdleTimeout, server.ReadHeaderTimeout)
 	}
@@ -184,15 +187,15 @@ func TestStartingServer(t *testing.T) {
 		{"GET", "/livez", "", 200, "ok\n"},
 		{"HEAD", "/livez", "", 200, ""},
 		{"GET", "/readyz", "", 503, "[-]start failed: it waits\nfailed\n"},
-		{"GET", "/readyz", typeJSON, 503, `{"name":"start","ok":false,"error":"it waits"}`},
+		{"GET", "/readyz", apitest.TypeJSON, 503, `{"name":"start","ok":false,"error":"it waits"}`},
 		{"POST", "/events/1/events", "", 503, `"code":"unavailable"`},
-		{"GET", profiles, "", 503, `"serviceException"`},
+		{"GET", apitest.Profiles, "", 503, `"serviceException"`},
 	} {
 		w, r := httptest.NewRecorder(), httptest.NewRequest(tt.method, tt.path, nil)
 		r.Header.Set("Accept", tt.accept)
 		server.Handler.ServeHTTP(w, r)
 		retry := w.Header().Get("Retry-After") != ""
-		if w.Code != tt.status || !strings.Contains(w.Body.String(), tt.body) || w.Header().Get(headerNode) != "n1" || retry != (tt.status == 503) {
+		if w.Code != tt.status || !strings.Contains(w.Body.String(), tt.body) || w.Header().Get(apitest.HeaderNode) != "n1" || retry != (tt.status == 503) {
 			t.Errorf("%s %s: %d %v %s", tt.method, tt.path, w.Code, w.Header(), w.Body)
 		}
 	}

@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"bytes"
@@ -12,14 +12,17 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"example.com/belfry/api"
+	"example.com/belfry/api/internal/apitest"
+	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/fsm/model"
 )
 
 // scrape reads the series of the HTTP layer from the page: name and labels.
-func (h *harness) scrape(t *testing.T) map[string]string {
+func scrape(t *testing.T, h *apitest.Harness) map[string]string {
 	t.Helper()
 	out := map[string]string{}
-	for line := range strings.Lines(h.must(t, "GET", "/metrics", "", "", 200)) {
+	for line := range strings.Lines(h.Must(t, "GET", "/metrics", "", "", 200)) {
 		if series, value, ok := strings.Cut(strings.TrimSpace(line), " "); ok && strings.HasPrefix(series, "belfry_http_") {
 			out[series] = value
 		}
@@ -30,22 +33,22 @@ func (h *harness) scrape(t *testing.T) map[string]string {
 // A series is there once it has counted, and no request makes one of its own.
 func TestMetrics_closedLabels(t *testing.T) {
 	t.Parallel()
-	h, _ := eventsHarness(t)
-	if before := h.scrape(t); len(before) != 0 {
+	h, _ := apitest.EventsHarness(t)
+	if before := scrape(t, h); len(before) != 0 {
 		t.Errorf("before the first request there are %v", before)
 	}
-	h.publish(t, typeJSON, least, 202)
-	h.publish(t, typeJSON, "x", 400)
-	h.scrape(t)
-	h.must(t, "GET", "/subscriptions/v1/profiles", keyManage, "", 200)
-	h.must(t, "GET", "/nowhere/"+canary, keyManage, "", 404)
-	h.must(t, "PATCH", eventsPath, keyManage, "", 405)
+	h.Publish(t, apitest.TypeJSON, apitest.SmallestEvent, 202)
+	h.Publish(t, apitest.TypeJSON, "x", 400)
+	scrape(t, h)
+	h.Must(t, "GET", "/subscriptions/v1/profiles", apitest.KeyManage, "", 200)
+	h.Must(t, "GET", "/nowhere/"+apitest.Canary, apitest.KeyManage, "", 404)
+	h.Must(t, "PATCH", apitest.EventsPath, apitest.KeyManage, "", 405)
 	for range 2 {
-		h.do(t, scenario{method: "BREW", url: "/" + canary})
+		h.Do(t, apitest.Scenario{Method: "BREW", URL: "/" + apitest.Canary})
 	}
-	h.config.fail = model.Errorf(model.CodeUnavailable, "there is no leader right now")
-	h.must(t, "DELETE", profiles+"/"+canary, keyManage, "", 503)
-	after := h.scrape(t)
+	h.Config.Fail = model.Errorf(model.CodeUnavailable, "there is no leader right now")
+	h.Must(t, "DELETE", apitest.Profiles+"/"+apitest.Canary, apitest.KeyManage, "", 503)
+	after := scrape(t, h)
 	for series, want := range map[string]string{
 		`belfry_http_requests_total{class="2xx",method="POST",route="/events/1/events"}`:                        "1",
 		`belfry_http_requests_total{class="4xx",method="POST",route="/events/1/events"}`:                        "1",
@@ -61,9 +64,9 @@ func TestMetrics_closedLabels(t *testing.T) {
 			t.Errorf("%s is %q, want %s", series, after[series], want)
 		}
 	}
-	routes := map[string]bool{noRoute: true}
-	for _, r := range h.router.Routes() {
-		routes[r.path] = true
+	routes := map[string]bool{rest.NoRoute: true}
+	for _, r := range h.Router.Routes() {
+		routes[r.Path] = true
 	}
 	label := regexp.MustCompile(`route="([^"]*)"`)
 	for series := range after {
@@ -83,24 +86,24 @@ func (c slowCollector) Collect(chan<- prometheus.Metric) { <-c }
 // at once.
 func TestMetrics_page(t *testing.T) {
 	t.Parallel()
-	newHarness(t, func(o *Options) { o.Gatherer, o.Registerer = nil, nil }).must(t, "GET", "/metrics", "", "", 503)
+	apitest.New(t, func(o *api.Options) { o.Gatherer, o.Registerer = nil, nil }).Must(t, "GET", "/metrics", "", "", 503)
 	synctest.Test(t, func(t *testing.T) {
 		gate := make(chan struct{})
-		h := newHarness(t)
-		h.reg.MustRegister(slowCollector(gate))
+		h := apitest.New(t)
+		h.Registry.MustRegister(slowCollector(gate))
 		var wg sync.WaitGroup
-		for range maxScrapes {
+		for range api.MaxScrapes {
 			wg.Go(func() {
-				if res := h.do(t, scenario{method: "GET", url: "/metrics"}); res.Code != 200 || !strings.HasPrefix(res.Header().Get("Content-Type"), "text/plain") {
+				if res := h.Do(t, apitest.Scenario{Method: "GET", URL: "/metrics"}); res.Code != 200 || !strings.HasPrefix(res.Header().Get("Content-Type"), "text/plain") {
 					t.Errorf("within the limit: %d %v", res.Code, res.Header())
 				}
 			})
 		}
 		synctest.Wait()
-		h.must(t, "GET", "/metrics", "", "", 503)
+		h.Must(t, "GET", "/metrics", "", "", 503)
 		close(gate)
 		wg.Wait()
-		h.must(t, "GET", "/metrics", "", "", 200)
+		h.Must(t, "GET", "/metrics", "", "", 200)
 	})
 }
 
@@ -130,16 +133,16 @@ func TestAccessLog_levels(t *testing.T) {
 		hclog.Warn: nil,
 	} {
 		var log bytes.Buffer
-		h, plane := eventsHarness(t, func(o *Options) { o.Logger = hclog.New(&hclog.LoggerOptions{Output: &log, Level: level}) })
-		h.publish(t, typeJSON, least, 202)
-		h.publish(t, typeJSON, "x", 400)
-		h.must(t, "POST", eventsPath, "", least, 401)
-		plane.fail = model.Errorf(model.CodeUnavailable, "there is no leader right now")
-		h.publish(t, typeJSON, least, 503)
-		plane.fail = nil
-		h.must(t, "GET", eventsPath+"/none", keyFull, "", 404)
-		for _, url := range []string{"/livez", "/metrics", profiles + "?size=7", "/nowhere"} {
-			h.do(t, scenario{method: "GET", url: url, key: keyManage})
+		h, plane := apitest.EventsHarness(t, func(o *api.Options) { o.Logger = hclog.New(&hclog.LoggerOptions{Output: &log, Level: level}) })
+		h.Publish(t, apitest.TypeJSON, apitest.SmallestEvent, 202)
+		h.Publish(t, apitest.TypeJSON, "x", 400)
+		h.Must(t, "POST", apitest.EventsPath, "", apitest.SmallestEvent, 401)
+		plane.Fail = model.Errorf(model.CodeUnavailable, "there is no leader right now")
+		h.Publish(t, apitest.TypeJSON, apitest.SmallestEvent, 503)
+		plane.Fail = nil
+		h.Must(t, "GET", apitest.EventsPath+"/none", apitest.KeyFull, "", 404)
+		for _, url := range []string{"/livez", "/metrics", apitest.Profiles + "?size=7", "/nowhere"} {
+			h.Do(t, apitest.Scenario{Method: "GET", URL: url, Key: apitest.KeyManage})
 		}
 		if strings.Contains(log.String(), "size=7") {
 			t.Error("the log holds a query string")

@@ -7,10 +7,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/fsm/model"
 )
-
-const metricsPath = "/metrics"
 
 // maxScrapes is how many answers of GET /metrics are made at once.
 const maxScrapes = 4
@@ -26,18 +25,18 @@ const (
 	MetricsOff  MetricsAccess = "off"  // nobody
 )
 
-func metricsRoutes(access MetricsAccess, gatherer prometheus.Gatherer, log hclog.Logger) []route {
-	scope := scopePublic
+func metricsRoutes(access MetricsAccess, gatherer prometheus.Gatherer, log hclog.Logger) []rest.Route {
+	scope := rest.ScopePublic
 	switch access {
 	case MetricsOpen:
 	case MetricsKey:
 		scope = model.ScopeAdminCluster
 	case MetricsOff:
-		return []route{{method: http.MethodGet, path: metricsPath, scope: scopePublic, quiet: true, handle: func(*request) error {
+		return []rest.Route{{Method: http.MethodGet, Path: rest.MetricsPath, Scope: rest.ScopePublic, Quiet: true, Handle: func(*rest.Request) error {
 			return model.Errorf(model.CodeNotFound, "metrics are disabled at this address: enable them with --metrics")
 		}}}
 	}
-	handle := func(*request) error {
+	handle := func(*rest.Request) error {
 		return model.Errorf(model.CodeUnavailable, "this node has no metrics")
 	}
 	if gatherer != nil {
@@ -47,16 +46,16 @@ func metricsRoutes(access MetricsAccess, gatherer prometheus.Gatherer, log hclog
 			EnableOpenMetrics: true,
 		})
 		slots := make(chan struct{}, maxScrapes)
-		handle = func(r *request) error {
+		handle = func(r *rest.Request) error {
 			select {
 			case slots <- struct{}{}:
 			default:
 				return model.Errorf(model.CodeUnavailable, "the metrics are already being read by %d clients: try again", maxScrapes)
 			}
 			defer func() { <-slots }()
-			h.ServeHTTP(r.w, r.http)
+			h.ServeHTTP(r.Response, r.HTTP)
 			return nil
 		}
 	}
-	return []route{{method: http.MethodGet, path: metricsPath, scope: scope, quiet: true, handle: handle}}
+	return []rest.Route{{Method: http.MethodGet, Path: rest.MetricsPath, Scope: scope, Quiet: true, Handle: handle}}
 }

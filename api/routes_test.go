@@ -1,23 +1,27 @@
-package api
+package api_test
 
 import (
 	"maps"
 	"slices"
 	"strings"
 	"testing"
+
+	"example.com/belfry/api"
+	"example.com/belfry/api/internal/apitest"
+	"example.com/belfry/api/internal/rest"
 )
 
 // The table and the document must name the same operations, both ways.
 func TestRoutes_matchTheDocument(t *testing.T) {
 	t.Parallel()
-	h := newHarness(t)
-	doc, err := document()
+	h := apitest.New(t)
+	doc, err := apitest.Document()
 	if err != nil {
 		t.Fatal(err)
 	}
 	inTable, inDoc := map[string]bool{}, map[string]bool{}
-	for _, r := range h.router.Routes() {
-		inTable[r.method+" "+r.path] = true
+	for _, r := range h.Router.Routes() {
+		inTable[r.Method+" "+r.Path] = true
 	}
 	for p, item := range doc.Paths.Map() {
 		for m := range item.Operations() {
@@ -39,29 +43,29 @@ func TestRoutes_matchTheDocument(t *testing.T) {
 // INV api-route-has-scope: a route without a scope cannot be registered.
 func TestRegister_refusesIncompleteRows(t *testing.T) {
 	t.Parallel()
-	ok := route{method: "GET", path: "/x", scope: scopePublic, account: noAccount, handle: func(*request) error { return nil }}
-	tests := map[string]func(*route){
-		"no scope":      func(r *route) { r.scope = "" },
-		"unknown scope": func(r *route) { r.scope = "root" },
-		"no naming":     func(r *route) { r.account = 0 },
-		"path not read": func(r *route) { r.path = "/x/{accountId}" },
-		"no handler":    func(r *route) { r.handle = nil },
-		"no slash":      func(r *route) { r.path = "x" },
-		"wrong surface": func(r *route) { r.surface = surfaceContract },
-		"twice":         func(r *route) { r.path = "/openapi.yaml" },
+	ok := rest.Route{Method: "GET", Path: "/x", Scope: rest.ScopePublic, Account: rest.NoAccount, Handle: func(*rest.Request) error { return nil }}
+	tests := map[string]func(*rest.Route){
+		"no scope":      func(r *rest.Route) { r.Scope = "" },
+		"unknown scope": func(r *rest.Route) { r.Scope = "root" },
+		"no naming":     func(r *rest.Route) { r.Account = 0 },
+		"path not read": func(r *rest.Route) { r.Path = "/x/{accountId}" },
+		"no handler":    func(r *rest.Route) { r.Handle = nil },
+		"no slash":      func(r *rest.Route) { r.Path = "x" },
+		"wrong surface": func(r *rest.Route) { r.Surface = rest.SurfaceContract },
+		"twice":         func(r *rest.Route) { r.Path = "/openapi.yaml" },
 	}
 	for name, change := range tests {
-		h := newHarness(t)
+		h := apitest.New(t)
 		r := ok
 		change(&r)
-		if err := h.router.register([]route{r}); err == nil || !strings.HasPrefix(err.Error(), "api: route") {
+		if err := h.Router.Register([]rest.Route{r}); err == nil || !strings.HasPrefix(err.Error(), "api: route") {
 			t.Errorf("%s: register = %v, want a complaint about the route", name, err)
 		}
 	}
-	if err := newHarness(t).router.register([]route{ok}); err != nil {
+	if err := apitest.New(t).Router.Register([]rest.Route{ok}); err != nil {
 		t.Errorf("a complete row is refused: %v", err)
 	}
-	if _, err := New(Options{}); err == nil {
+	if _, err := api.New(api.Options{}); err == nil {
 		t.Error("New takes empty Options")
 	}
 }

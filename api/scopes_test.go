@@ -1,10 +1,11 @@
-package api
+package api_test
 
 import (
 	"os"
 	"strings"
 	"testing"
 
+	"example.com/belfry/api/internal/apitest"
 	"example.com/belfry/fsm/model"
 )
 
@@ -26,27 +27,27 @@ var opened = map[string]string{
 // The text of a scope names all that the routes open which it is enough for.
 func TestScopes_texts(t *testing.T) {
 	t.Parallel()
-	h := newHarness(t)
+	h := apitest.New(t)
 	for _, s := range model.AllScopes() {
 		text := strings.ToLower(s.Text())
 		if text == "" {
 			t.Errorf("%s has no text", s)
 		}
-		for _, r := range h.router.Routes() {
-			if !r.scope.Known() || !r.scope.Allows([]model.Scope{s}) {
+		for _, r := range h.Router.Routes() {
+			if !r.Scope.Known() || !r.Scope.Allows([]model.Scope{s}) {
 				continue
 			}
 			last := ""
-			for part := range strings.SplitSeq(r.path, "/") {
+			for part := range strings.SplitSeq(r.Path, "/") {
 				if part != "" && part[0] != '{' && part != "rotate" {
 					last = part
 				}
 			}
 			switch word := opened[last]; {
 			case word == "":
-				t.Errorf("%s %s: say in opened what %q is called", r.method, r.path, last)
+				t.Errorf("%s %s: say in opened what %q is called", r.Method, r.Path, last)
 			case !strings.Contains(text, word):
-				t.Errorf("%s opens %s %s, and its text does not say %q: %s", s, r.method, r.path, word, s.Text())
+				t.Errorf("%s opens %s %s, and its text does not say %q: %s", s, r.Method, r.Path, word, s.Text())
 			}
 		}
 	}
@@ -55,7 +56,7 @@ func TestScopes_texts(t *testing.T) {
 // The API document and the manual say of scopes what the console says.
 func TestScopes_documents(t *testing.T) {
 	t.Parallel()
-	doc, err := document()
+	doc, err := apitest.Document()
 	if err != nil {
 		t.Fatal(err)
 	}

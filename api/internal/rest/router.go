@@ -1,0 +1,121 @@
+// Package rest is what all routes of the API share: the request and its caller, the route table and
+// the middleware chain, authentication, errors, paging and exports.
+//
+// The packages beside it each return a table of [Route], which package api gives to one [Router].
+// It has no handlers of its own. See DESIGN.md.
+package rest
+
+import (
+	"net/http"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/labstack/echo/v4"
+	"github.com/prometheus/client_golang/prometheus"
+
+	"example.com/belfry/api/forwarded"
+	"example.com/belfry/api/internal/authtoken"
+	"example.com/belfry/api/internal/fairshare"
+	"example.com/belfry/fsm/model"
+)
+
+// Options says what a Router works with. The fields are those of api.Options, with their defaults filled in.
+type Options struct {
+	Reader  ConfigReader
+	Writer  ConfigWriter
+	Cluster Cluster
+	// These may be nil.
+	Freshness   Freshness
+	PortalLinks PortalLinks
+	SignOuts    SignOutStore
+	ReplayAudit ReplayAudit
+	Batches     Batches
+	EventHealth EventHealth
+	Older       OlderLists
+	Sorted      SortedLists
+	Activities  Activities
+	Catalogue   func() *model.Catalogue
+	Registerer  prometheus.Registerer
+
+	TrustedProxies forwarded.Proxies
+	Origins        []string
+	TokenKeys      func() [][]byte
+	Logger         hclog.Logger
+	Now            func() time.Time
+	Limits         Limits
+}
+
+// Limits are those of api.Limits that hold for all routes. None may be zero.
+type Limits struct {
+	ConfigBody, BodyBytes                        int64
+	KeyRequests, CertificateRequests, TestEvents int
+	RateBuckets, PasswordHashes, FailedLogins    int
+	Exports, ExportRows                          int
+	FailedLoginWindow                            time.Duration
+	LinearizeTimeout, WriteTimeout               time.Duration
+}
+
+// Router runs each request through the middleware chain to the handler of its route. Its exported
+// fields are the services that handlers share.
+type Router struct {
+	Auth     *Authenticator
+	Tokens   *authtoken.Signer
+	SignOuts *SignOuts
+	Audit    *AccessAudit
+	Rates    *RateLimits
+	Lists    *Lister
+	Exports  *Exporter
+
+	o        Options
+	log      hclog.Logger
+	metrics  *metrics
+	bodies   *fairshare.Bytes
+	refusals model.Seldom[refusedFor] // lines of the log
+	echo     *echo.Echo
+	table    []Route
+	byPath   map[string]*Route // method + " " + echo path
+	methods  string            // of all routes
+}
+
+// NewRouter returns a router without routes; see [Router.Register].
+func NewRouter(o Options) (*Router, error) {
+	s := &Router{o: o, log: o.Logger, echo: echo.New(), byPath: map[string]*Route{}, refusals: model.Seldom[refusedFor]{Pause: RefusalPause}}
+	s.Tokens = &authtoken.Signer{Keys: o.TokenKeys, Now: o.Now}
+	s.SignOuts = newSignOuts(o, s.log)
+	var err error
+	if s.Auth, err = newAuthenticator(o, s.Tokens, s.SignOuts); err != nil {
+		return nil, err
+	}
+	s.Rates = newRateLimits(o.Limits, o.Now)
+	s.metrics = newMetrics(o.Registerer)
+	s.Audit = newAccessAudit(o, s.log)
+	s.Lists = &Lister{older: o.Older, health: o.EventHealth, activities: o.Activities, sorted: o.Sorted, tokens: s.Tokens, turns: model.NewTurns(maxSorting)}
+	s.Exports = &Exporter{
+		slots: fairshare.NewSlots("export", exportRemedy, o.Limits.Exports, exportAccounts*o.Limits.Exports),
+		turns: model.NewTurns(o.Limits.Exports), MaxRows: o.Limits.ExportRows, now: o.Now, log: s.log,
+	}
+	s.bodies = fairshare.NewBytes(o.Limits.BodyBytes)
+	return s, nil
+}
+
+// Routes returns the registered routes. The caller must not change them.
+func (s *Router) Routes() []Route { return s.table }
+
+// StartingHandler serves a node that cannot make a Router yet: it answers the probes, and all other
+// requests with 503.
+func StartingHandler(nodeID string, log hclog.Logger, probes []Route) http.Handler {
+	s := &Router{log: log}
+	return http.HandlerFunc(func(w http.ResponseWriter, hr *http.Request) {
+		r := &Request{router: s, HTTP: hr, Response: &responseWriter{ResponseWriter: w}, ID: requestID(hr), Query: hr.URL.Query()}
+		setCommonHeaders(w.Header(), r.ID, nodeID)
+		var err error = model.Errorf(model.CodeUnavailable, "this node is still starting, and /readyz says why; try again, or use another node")
+		for _, probe := range probes {
+			if hr.URL.Path == probe.Path && (hr.Method == http.MethodGet || hr.Method == http.MethodHead) {
+				err = probe.Handle(r)
+			}
+		}
+		if err != nil {
+			r.fail(err)
+		}
+	})
+}

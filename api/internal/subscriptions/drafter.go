@@ -1,0 +1,35 @@
+package subscriptions
+
+import (
+	"time"
+
+	"example.com/belfry/api/internal/rest"
+	"example.com/belfry/dispatch/expr"
+	"example.com/belfry/fsm/model"
+)
+
+// drafter turns request bodies into validated drafts and patches,
+// for single requests and configurations alike.
+type drafter struct {
+	urls       URLPolicy
+	processors *expr.Processors
+	now        func() time.Time
+	level      rest.FeatureLevel
+}
+
+// checkURL asks the policy about a URL and reports whether it may be saved.
+func (dr *drafter) checkURL(raw, at string, v *model.Violations) bool {
+	if raw == "" {
+		v.Add(at, "must not be empty")
+		return false
+	}
+	if dr.urls == nil {
+		return true
+	}
+	if err := dr.urls.CheckURL(raw); err != nil {
+		e, _ := rest.AsError(err)
+		v.Add(at, "%s", e.Message)
+		return false
+	}
+	return true
+}

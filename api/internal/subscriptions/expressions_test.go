@@ -1,0 +1,79 @@
+package subscriptions_test
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"example.com/belfry/api"
+	"example.com/belfry/api/internal/apitest"
+	"example.com/belfry/dispatch/expr"
+	"example.com/belfry/fsm/model"
+)
+
+// storing are the requests that store an expression; the later ones need the first.
+func storing(filter, transform string) []apitest.Scenario {
+	profile := fmt.Sprintf(`{"profileId":"p","webhook":{"notifyUrl":"https://example.com/hook"},"transform":%q}`, transform)
+	subscription := fmt.Sprintf(`"subscriptionId":"s","events":["DELIVERY"],"profile":{"profileId":"p"},"filter":%q`, filter)
+	return []apitest.Scenario{
+		{Method: http.MethodPost, URL: "/subscriptions/1/profiles", Body: profile},
+		{Method: http.MethodPut, URL: "/subscriptions/1/profiles/p", Body: fmt.Sprintf(`{"transform":%q}`, transform)},
+		{Method: http.MethodPost, URL: "/subscriptions/1/subscription/SMS", Body: "{" + subscription + "}"},
+		{Method: http.MethodPut, URL: "/accounts/1/configuration", Body: `{"profiles":[` + profile + `]}`},
+		{Method: http.MethodPut, URL: "/accounts/1/configuration", Body: `{"subscriptions":[{"channel":"SMS",` + subscription + `}]}`},
+	}
+}
+
+func TestExpressions_featureLevel(t *testing.T) {
+	t.Parallel()
+	for _, level := range []uint64{model.LevelTwo, model.LevelThree} {
+		h := apitest.New(t, func(o *api.Options) { o.FeatureLevel = func() uint64 { return level } })
+		extended := storing(`math.abs(payload.n) > 1`, `payload.transformMap(k, v, v)`)
+		for i, sc := range storing(`payload.n > 1`, `[payload.n]`) {
+			sc.Key, extended[i].Key = apitest.KeyFull, apitest.KeyFull
+			if level == model.LevelThree {
+				sc = extended[i]
+			} else if res := h.Do(t, extended[i]); res.Header().Get(apitest.HeaderErrorCode) != string(model.CodeConflict) || !strings.Contains(res.Body.String(), model.NeedsUpgrade) {
+				t.Errorf("%s %s with older nodes: %d %s", sc.Method, sc.URL, res.Code, res.Body)
+			}
+			if res := h.Do(t, sc); res.Code >= http.StatusMultipleChoices {
+				t.Errorf("%s %s at level %d: %d %s", sc.Method, sc.URL, level, res.Code, res.Body)
+			}
+		}
+	}
+}
+
+// held keeps a turn for a while.
+type held time.Duration
+
+func (h held) Check() error {
+	time.Sleep(time.Duration(h))
+	return nil
+}
+
+func TestExpressions_overTheirShare(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		processors := expr.NewProcessors(1, nil)
+		h := apitest.New(t, func(o *api.Options) { o.Processors = processors })
+		for _, sc := range append(storing(`payload.n > 1`, `[payload.n]`), apitest.Scenario{Method: http.MethodPost, URL: apitest.EvaluatePath, Body: `{"filter":"true","transform":"[1]"}`}) {
+			go func() {
+				work := processors.Begin(t.Context(), apitest.Other, expr.ForPeople)
+				work.Check(held(expr.MaxWait + time.Second))
+				work.End()
+			}()
+			synctest.Wait()
+			sc.Key = apitest.KeyFull
+			if res := h.Do(t, sc); res.Code != http.StatusTooManyRequests || res.Header().Get("Retry-After") == "" || !strings.Contains(res.Body.String(), apitest.Acme) {
+				t.Errorf("%s %s: %d %s", sc.Method, sc.URL, res.Code, res.Body)
+			}
+			time.Sleep(2 * time.Second)
+			if res := h.Do(t, sc); res.Code >= http.StatusMultipleChoices && sc.URL != apitest.EvaluatePath { // which has no events here
+				t.Errorf("%s %s afterwards: %d %s", sc.Method, sc.URL, res.Code, res.Body)
+			}
+		}
+	})
+}

@@ -1,0 +1,60 @@
+package subscriptions
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"example.com/belfry/api/internal/rest"
+	"example.com/belfry/fsm/model"
+)
+
+// maxDropCountTime bounds the count of pending deliveries before a single deletion.
+const maxDropCountTime = 250 * time.Millisecond
+
+// warner adds the warnings about dropped deliveries and client certificates to those of a review.
+type warner struct {
+	*rest.Reviewer
+	reader ConfigReader
+	drops  Drops
+	now    func() time.Time
+}
+
+// warnOfDrops counts the pending deliveries of a subscription or profile that is about to be deleted.
+func (w *warner) warnOfDrops(r *rest.Request, subject string, object any) {
+	if w.drops == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), maxDropCountTime)
+	defer cancel()
+	switch each, all := w.drops.Drops(ctx, r.Caller.Account, []model.ObjectOutcome{{Before: object}}); {
+	case !all:
+		r.Warn(fmt.Sprintf("%s: its pending deliveries are dropped (%d or more)", subject, each[0]))
+	case each[0] > 0:
+		r.Warn(fmt.Sprintf("%s: its pending deliveries are dropped (%d)", subject, each[0]))
+	}
+}
+
+func (w *warner) warnOfUse(r *rest.Request, p model.Profile, c model.Certificate) {
+	if problem := p.CertificateProblem(c, w.now()); problem != "" {
+		r.WarnOfProfile(p.ID, problem.Text(c.ID))
+	}
+}
+
+// certificateProblem says why a stored profile cannot deliver with its client certificate.
+func (w *warner) certificateProblem(p model.Profile) model.CertificateProblem {
+	if c, ok := w.certificateOf(p); ok {
+		return p.CertificateProblem(c, w.now())
+	}
+	return ""
+}
+
+// certificateOf reads the client certificate of a profile. One that cannot be read was deleted
+// after the profile was read, and is no reason for a warning.
+func (w *warner) certificateOf(p model.Profile) (model.Certificate, bool) {
+	if p.CertificateID == "" {
+		return model.Certificate{}, false
+	}
+	c, err := w.reader.Certificate(p.Account, p.CertificateID)
+	return c, err == nil
+}
