@@ -74,12 +74,12 @@ func (t *ackTransport) awaitFollower(id raft.ServerID, target raft.ServerAddress
 // outOfOffice reports whether this node has resigned a term or was deposed, and so must send nothing
 // of it. Raft goes on until its last append to a follower returns, which over a slow link prevents
 // an election for seconds.
-func outOfOffice(g *Group, term uint64) bool {
-	return g.office.Resigned(term) || deposed(g, term)
+func (g *Group) outOfOffice(term uint64) bool {
+	return g.office.Resigned(term) || g.deposed(term)
 }
 
 // deposed reports whether raft runs and this node does not lead in the term.
-func deposed(g *Group, term uint64) bool {
+func (g *Group) deposed(term uint64) bool {
 	return g.started.Load() && (g.raft.State() != raft.Leader || g.Term() != term)
 }
 
@@ -88,7 +88,7 @@ func deposed(g *Group, term uint64) bool {
 // last heartbeat has just left a connection free, and a new one could take seconds.
 func (t *ackTransport) withholds(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest) bool {
 	if !t.g.office.Resigned(args.Term) {
-		return deposed(t.g, args.Term)
+		return t.g.deposed(args.Term)
 	}
 	if isHeartbeat(args) && t.g.office.Nominate(id) {
 		if err := t.TimeoutNow(id, target, &raft.TimeoutNowRequest{RPCHeader: t.g.rpcHeader()}, &raft.TimeoutNowResponse{}); err != nil {
@@ -106,7 +106,7 @@ func isHeartbeat(a *raft.AppendEntriesRequest) bool {
 
 // feeds reports whether this node leads in the term and replicates to the server.
 func (g *Group) feeds(id raft.ServerID, term uint64) bool {
-	return g.started.Load() && !deposed(g, term) && hasServer(g.servers(), id)
+	return g.started.Load() && !g.deposed(term) && hasServer(g.servers(), id)
 }
 
 type ack struct {

@@ -47,7 +47,7 @@ func (p peer) clock() clock.Reading {
 }
 
 // knowsTime reports whether a leader has the agreed time, which takes reports from a majority.
-func knowsTime(g *Group) bool {
+func (g *Group) knowsTime() bool {
 	if !g.n.clock.Known() {
 		g.n.clock.Update(g.clockReadings(g.otherVoters()))
 	}
@@ -65,7 +65,7 @@ func (g *Group) stampedWell(cmd []byte) error {
 	if !ok {
 		return nil
 	}
-	if !knowsTime(g) {
+	if !g.knowsTime() {
 		return unavailable("the leader was just elected and has not compared the clocks of the nodes yet")
 	}
 	if d := at.Sub(g.n.Now().Round(0)); d.Abs() > MaxClockSkew {
@@ -93,7 +93,7 @@ func (g *Group) watchClock(ctx context.Context) {
 		}
 		if g == g.n.groups[0] {
 			wrong = g.n.logClock(wrong)
-			saveClock(g.n)
+			g.n.saveClock()
 		}
 		if !leader {
 			continue
@@ -129,7 +129,7 @@ func (n *Node) logClock(wasWrong bool) bool {
 	return wrong
 }
 
-func saveClock(n *Node) {
+func (n *Node) saveClock() {
 	if err := n.clockFile.Save(); err != nil {
 		n.log.Warn("cannot save the setting of the clock, so a jump may go unnoticed after a restart", "error", err)
 	}

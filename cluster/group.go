@@ -99,7 +99,7 @@ func (n *Node) openGroup(spec GroupSpec, founders []model.Founder) (g *Group, er
 		g.first = n.groups[0]
 	} else {
 		n.discovery.group = g
-		g.machine.finished = func(last uint64, took time.Duration) { awaitSlower(n, last, took) }
+		g.machine.finished = func(last uint64, took time.Duration) { n.awaitSlower(last, took) }
 	}
 	g.leaderReads.run, g.reads.run = g.leaderRead, g.read
 	g.support.at = time.Now()

@@ -164,7 +164,7 @@ func (h *hints) run(s raft.Server, f *hinted) {
 			}
 			continue
 		}
-		if outOfOffice(h.g, x.leading) {
+		if h.g.outOfOffice(x.leading) {
 			done, tries = x, 0
 			continue
 		}

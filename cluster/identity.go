@@ -33,7 +33,7 @@ type Identity struct {
 //
 // INV cluster-copy-expels-nobody: an older build would take the answer for its removal. This one
 // checks it, see sameCluster.
-func refuseForeign(n *Node, r nodeReport) error {
+func (n *Node) refuseForeign(r nodeReport) error {
 	own := n.o.Identity()
 	if own.RestoredAt.IsZero() || r.Cluster == own.ID || hasServer(n.groups[0].servers(), raft.ServerID(r.ServerID)) || n.origin.superseded(r.ServerID) != "" {
 		return nil

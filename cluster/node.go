@@ -138,7 +138,7 @@ func Open(ctx context.Context, o Options) (n *Node, err error) {
 	n.boot.recovered = len(n.origin.Servers) > 0 || o.Identity().Drill // a drill runs beside its original
 	if o.DataDir != "" && !simulated {
 		n.clockFile = n.clock.Resume(filepath.Join(o.DataDir, clockFile), clock.MachineBoot())
-		saveClock(n)
+		n.saveClock()
 	}
 	n.tasks.start(ctx)
 	n.metrics = newMetrics(o.Registerer, n)

@@ -34,7 +34,7 @@ type whileInOffice struct {
 
 // AppendEntries implements raft.AppendPipeline.
 func (p whileInOffice) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
-	if outOfOffice(p.g, args.Term) {
+	if p.g.outOfOffice(args.Term) {
 		return nil, errNotLeader
 	}
 	return p.AppendPipeline.AppendEntries(args, resp)

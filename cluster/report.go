@@ -171,7 +171,7 @@ func (n *Node) ownReport() nodeReport {
 		}
 	}
 	r.Self, r.Cluster = n.rollback.ownSummary(), n.o.Identity().ID
-	r.SlowTo, r.Stale = n.slow.from(), !n.groups[0].IsLeader() && cannotStayFresh(n, n.slow.latest())
+	r.SlowTo, r.Stale = n.slow.from(), !n.groups[0].IsLeader() && n.cannotStayFresh(n.slow.latest())
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.reports++
@@ -379,7 +379,7 @@ func (n *Node) serveReport(_ context.Context, _ string, body []byte) ([]byte, er
 	if err := json.Unmarshal(body, &r); err != nil || r.NodeID == "" || !strings.HasPrefix(r.ServerID, r.NodeID+".") {
 		return nil, model.Errorf(model.CodeInvalid, "the report could not be read")
 	}
-	if err := refuseForeign(n, r); err != nil {
+	if err := n.refuseForeign(r); err != nil {
 		return nil, err
 	}
 	a := n.receive(r)
@@ -434,7 +434,7 @@ func (n *Node) receive(r nodeReport) reportReply {
 	if leading {
 		n.leads(g.name, term)
 	}
-	excused := outOfOffice(g, term) || ownLinksSlow(n, r.NodeID)
+	excused := g.outOfOffice(term) || n.ownLinksSlow(r.NodeID)
 	voters := len(votersIn(g.servers()))
 	n.mu.Lock()
 	p, leaves, lags, leased := n.heard[r.NodeID], n.leaves(r.NodeID), false, false
@@ -442,11 +442,11 @@ func (n *Node) receive(r nodeReport) reportReply {
 	r = latest(r, p.report)
 	news := p.report.Draining != r.Draining || p.report.Drained != r.Drained || p.report.Ready != r.Ready || p.report.ServerID != r.ServerID
 	if isMember || p.report.ServerID != "" && p.report.ServerID == r.ServerID {
-		far := r.SlowTo == n.o.NodeID || leading && r.Stale && outOfReach(n, r.NodeID, now)
+		far := r.SlowTo == n.o.NodeID || leading && r.Stale && n.outOfReach(r.NodeID, now)
 		p.report, p.at, p.behind = r, now, n.levels.behind(now, r.Applied, p.behind) || far && (p.behind || !excused)
 		lags = p.behind != n.heard[r.NodeID].behind
 		n.heard[r.NodeID] = p
-		leased = r.Ready && isMember && !leaves && !leaseRunsOut(n, r.NodeID, voters, now)
+		leased = r.Ready && isMember && !leaves && !n.leaseRunsOut(r.NodeID, voters, now)
 	}
 	if leased {
 		p.lease = now // INV cluster-lease-after-note: noted before it is granted
@@ -486,10 +486,10 @@ func (n *Node) receive(r nodeReport) reportReply {
 		// INV cluster-removed-node-ends: a node is told only once its removal is committed.
 		return reportReply{Stranger: !leaves && g.barrier.Load() == term}
 	}
-	a := reportReply{Members: n.leaderView(now), Slowest: slowest(n, r.NodeID)}
+	a := reportReply{Members: n.leaderView(now), Slowest: n.slowest(r.NodeID)}
 	// INV cluster-lease-with-time: no node gets a lease without the agreed time. By a clock that is
 	// ahead, it would give up deliveries as too old.
-	if !knowsTime(g) {
+	if !g.knowsTime() {
 		return a
 	}
 	a.ClockNs = n.Now().UnixNano()
@@ -503,7 +503,7 @@ func (n *Node) receive(r nodeReport) reportReply {
 			return a
 		}
 		a.Granted, a.BehindNs, a.Commands = true, max(0, now.Sub(quorum).Nanoseconds()), commands
-		a.Applying = commands - min(commands, lastShown(n))
+		a.Applying = commands - min(commands, n.lastShown())
 	}
 	return a
 }

@@ -120,7 +120,7 @@ func (t *ackTransport) RequestPreVote(id raft.ServerID, target raft.ServerAddres
 // InstallSnapshot sends a snapshot, and records that the follower has it. Raft learns of a
 // failure only when the follower responds again, for the reason given at AppendEntries.
 func (t *ackTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
-	if outOfOffice(t.g, args.Term) {
+	if t.g.outOfOffice(args.Term) {
 		return errNotLeader
 	}
 	if tell := t.g.spec.SendingSnapshot; tell != nil {

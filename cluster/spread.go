@@ -45,7 +45,7 @@ func (n *Node) Fresh() bool {
 //
 // INV cluster-fresh-while-applying: a command that all nodes are still applying makes none of them
 // stale. Spread cannot have begun for it, since Propose returns only when the leader has applied it.
-func lastShown(n *Node) uint64 {
+func (n *Node) lastShown() uint64 {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	last := n.groups[0].AppliedIndex()
@@ -58,7 +58,7 @@ func lastShown(n *Node) uint64 {
 // awaitSlower holds a long command back from counting as applied until the other nodes have stored it,
 // for at most half the time that it took. Once it counts anywhere, they become stale and their posts wait.
 // To every other rule, this is only a slower state machine.
-func awaitSlower(n *Node, index uint64, took time.Duration) {
+func (n *Node) awaitSlower(index uint64, took time.Duration) {
 	if took <= n.freshFor() {
 		return
 	}
@@ -84,7 +84,7 @@ func awaitSlower(n *Node, index uint64, took time.Duration) {
 }
 
 // slowest returns, on a leader, reportReply.Slowest for a node.
-func slowest(n *Node, nodeID string) (index uint64) {
+func (n *Node) slowest(nodeID string) (index uint64) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for id, p := range n.heard {
@@ -96,7 +96,7 @@ func slowest(n *Node, nodeID string) (index uint64) {
 }
 
 // shownUntil returns the end of the last lease whose shown commands this node has; zero: there was none.
-func shownUntil(n *Node) time.Time {
+func (n *Node) shownUntil() time.Time {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.useGrants()
@@ -107,7 +107,7 @@ func shownUntil(n *Node) time.Time {
 // takes more than a minute.
 func Staleness(n *Node) time.Duration {
 	age := n.StateAge()
-	if until := shownUntil(n); age <= maxApplying && !until.IsZero() {
+	if until := n.shownUntil(); age <= maxApplying && !until.IsZero() {
 		return min(age, time.Since(until)+n.o.LeaseTTL)
 	}
 	return age
@@ -116,8 +116,8 @@ func Staleness(n *Node) time.Duration {
 // cannotStayFresh reports whether a follower's leases arrive or take effect too late to keep it
 // Fresh, given how long its last report took. Such a node would delay every change in the
 // cluster, and still have to ask the leader for many of its requests.
-func cannotStayFresh(n *Node, took time.Duration) bool {
-	until := shownUntil(n)
+func (n *Node) cannotStayFresh(took time.Duration) bool {
+	until := n.shownUntil()
 	return took > n.silence()/2 || !until.IsZero() && time.Since(until)+n.o.LeaseTTL > n.silence()
 }
 

@@ -69,7 +69,7 @@ func (t *txn) grants(before *model.Reach, after model.Reach) error {
 }
 
 // grantsLink is grants for a portal link.
-func grantsLink(t *txn, l model.PortalLink) error {
+func (t *txn) grantsLink(l model.PortalLink) error {
 	own, by, known := actorOf(t.tx, t.head.By.Name)
 	if !known {
 		return nil

@@ -73,7 +73,7 @@ func allHidden(tx *bbolt.Tx) bool {
 // buildIn brings the names of feature level four into the catalogue. Their channel starts hidden
 // where all others are, or it would turn up in the portal of a platform that sends no messages.
 // Below that level, hiding them all was the only way to say HideBuiltIn.
-func buildIn(t *txn) {
+func (t *txn) buildIn() {
 	if t.level() < model.LevelFour && allHidden(t.tx) {
 		t.put(bCluster, key(kHiding), []byte{1})
 	}

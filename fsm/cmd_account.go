@@ -175,7 +175,7 @@ func (c CreateAccount) apply(t *txn) (any, error) {
 		a.Generation = t.index
 	}
 	t.clearID(a.ID)
-	retains(t, nil, a.PayloadRetention)
+	t.retains(nil, a.PayloadRetention)
 	insert(t, accounts, &a)
 	return a, nil
 }
@@ -205,8 +205,8 @@ func (c UpdateAccount) apply(t *txn) (any, error) {
 			a.TokensEnded = t.index
 		}
 	}
-	retains(t, retention, a.PayloadRetention)
-	keepGone(t, &a, retention)
+	t.retains(retention, a.PayloadRetention)
+	t.keepGone(&a, retention)
 	update(t, accounts, &a, a.Meta)
 	return a, nil
 }
@@ -242,7 +242,7 @@ func (c DeleteAccount) apply(t *txn) (any, error) {
 		}
 	}
 	t.leave(a)
-	eraseWith(t, a)
+	t.eraseWith(a)
 	remove(t, accounts, &a)
 	t.putQuotas(a.ID, nil)
 	t.del(bCluster, key(kMismatches, a.ID))

@@ -146,7 +146,7 @@ func (c DeleteChannel) apply(t *txn) (any, error) {
 		t.put(bCluster, key(kChannel, c.Name), encodeRow(e.now))
 	}
 	if c.Name == model.ChannelInstagram && t.level() >= model.LevelFour {
-		buildIn(t)
+		t.buildIn()
 	}
 	return nil, nil
 }

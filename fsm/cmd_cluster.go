@@ -63,7 +63,7 @@ func (c SetFeatureLevel) apply(t *txn) (any, error) {
 		return nil, model.Errorf(model.CodeConflict, "the feature level is already %d", cur)
 	}
 	if t.level() < model.LevelFour && c.Level >= model.LevelFour {
-		buildIn(t)
+		t.buildIn()
 	}
 	t.put(bCluster, kFeature, be64(c.Level))
 	t.changes = append(t.changes, model.Change{Entity: model.EntityFeature})

@@ -116,7 +116,7 @@ func (c StartErasure) apply(t *txn) (any, error) {
 		members["terms"] = strconv.Itoa(x.Terms)
 	}
 	t.notes = erasureNotes(x, members)
-	return startErasure(t, x), nil
+	return t.startErasure(x), nil
 }
 
 func errListsNeedUpgrade() error {
@@ -143,32 +143,32 @@ func orderAt(tx *bbolt.Tx, k []byte) time.Time {
 	return time.UnixMilli(int64(ms)).UTC() //nolint:gosec // a time
 }
 
-func startErasure(t *txn, x model.Erasure) model.Erasure {
+func (t *txn) startErasure(x model.Erasure) model.Erasure {
 	ms := max(t.at().UnixMilli(), orderAt(t.tx, kErasureOrder).UnixMilli()+1, 1)
 	x.CreatedBy, x.Order = t.head.By.Name, time.UnixMilli(ms).UTC()
 	insert(t, erasures, &x)
 	t.put(bCluster, kErasureOrder, be64(uint64(ms)))
 	t.put(bCluster, orderKey(x.Order), erasures.key(&x))
-	countErasure(t, x, 1)
-	trimErasures(t, x.Account)
+	t.countErasure(x, 1)
+	t.trimErasures(x.Account)
 	return x
 }
 
 // trimErasures removes an account's oldest jobs beyond the limit, if they are finished.
-func trimErasures(t *txn, account string) {
+func (t *txn) trimErasures(account string) {
 	for erasures.count(t.tx, erasuresOf(account)) > t.limits.erasures.kept {
 		_, k := t.tx.Bucket(bCluster).Cursor().Seek(erasuresOf(account))
 		oldest, _ := erasures.get(t.tx, k)
 		if oldest.FinishedAt.IsZero() {
 			return
 		}
-		removeErasure(t, oldest)
+		t.removeErasure(oldest)
 	}
 }
 
-func removeErasure(t *txn, x model.Erasure) {
+func (t *txn) removeErasure(x model.Erasure) {
 	if x.FinishedAt.IsZero() {
-		closeErasure(t, x)
+		t.closeErasure(x)
 	}
 	if x.Kind == model.ErasureOfAccount {
 		t.del(bCluster, erasedKey(x.Of))
@@ -176,13 +176,13 @@ func removeErasure(t *txn, x model.Erasure) {
 	remove(t, erasures, &x)
 }
 
-func closeErasure(t *txn, x model.Erasure) {
+func (t *txn) closeErasure(x model.Erasure) {
 	t.del(bCluster, orderKey(x.Order))
-	countErasure(t, x, -1)
+	t.countErasure(x, -1)
 }
 
 // countErasure adds a job to the unfinished ones, or with -1 takes it from them.
-func countErasure(t *txn, x model.Erasure, sign int) {
+func (t *txn) countErasure(x model.Erasure, sign int) {
 	t.bump(countUnfinished, prefix(x.Account), sign)
 	t.bump(countUnfinished, nil, sign)
 	if x.Terms != 0 {
@@ -193,27 +193,27 @@ func countErasure(t *txn, x model.Erasure, sign int) {
 func erasedKey(eventName string) []byte { return append(slices.Clip(erasedAccounts), eventName...) }
 
 // eraseAccount starts the job of a deleted account.
-func eraseAccount(t *txn, eventName string, before time.Time) {
+func (t *txn) eraseAccount(eventName string, before time.Time) {
 	id := fmt.Sprintf("account-%d-%d", t.index, t.step)
-	startErasure(t, model.Erasure{Account: model.DefaultAccount, ID: id, Kind: model.ErasureOfAccount, Of: eventName, Before: before})
+	t.startErasure(model.Erasure{Account: model.DefaultAccount, ID: id, Kind: model.ErasureOfAccount, Of: eventName, Before: before})
 	t.put(bCluster, erasedKey(eventName), []byte(id))
 }
 
 // eraseWith replaces the jobs of an account that is being deleted by one for all its events.
-func eraseWith(t *txn, a model.Account) {
+func (t *txn) eraseWith(a model.Account) {
 	if t.level() < model.LevelThree {
 		return
 	}
 	for _, k := range t.listed(bCluster, erasuresOf(a.ID)) {
 		x, _ := erasures.get(t.tx, k)
-		removeErasure(t, x)
+		t.removeErasure(x)
 	}
-	retains(t, a.PayloadRetention, nil)
-	eraseAccount(t, a.EventName(), time.Time{})
+	t.retains(a.PayloadRetention, nil)
+	t.eraseAccount(a.EventName(), time.Time{})
 }
 
 // retains counts the accounts with a payload retention.
-func retains(t *txn, was, is *int64) {
+func (t *txn) retains(was, is *int64) {
 	switch {
 	case was == nil && is != nil:
 		t.bump(countRetaining, nil, 1)
@@ -225,7 +225,7 @@ func retains(t *txn, was, is *int64) {
 // keepGone is for an account that had a payload retention until this command.
 //
 // INV fsm-retention-never-returns: what has outlived a retention stays gone when that is raised or removed.
-func keepGone(t *txn, a *model.Account, was *int64) {
+func (t *txn) keepGone(a *model.Account, was *int64) {
 	if t.level() < model.LevelFour || was == nil || a.PayloadRetention != nil && *a.PayloadRetention <= *was {
 		return
 	}
@@ -258,7 +258,7 @@ func (c EraseDeleted) apply(t *txn) (any, error) {
 	for _, name := range c.EventNames {
 		if before, ok := unerased(t.tx, name); ok {
 			t.put(bCluster, kDeleted, be64(t.index)) // the next account with its id gets another name
-			eraseAccount(t, name, before)
+			t.eraseAccount(name, before)
 			t.step++
 		}
 	}
@@ -317,14 +317,14 @@ func (c AdvanceErasures) advance(t *txn) {
 		if left--; !x.Erased {
 			ahead[x.Of] = x.Order
 			if !x.Order.After(all) {
-				raiseErased(t, x.Order)
+				t.raiseErased(x.Order)
 			}
 		}
-		advanceErasure(t, x)
+		t.advanceErasure(x)
 	}
 	for _, of := range slices.Sorted(maps.Keys(ahead)) {
 		if !ahead[of].After(all) {
-			raiseErased(t, ahead[of])
+			t.raiseErased(ahead[of])
 			delete(ahead, of)
 		}
 	}
@@ -344,7 +344,7 @@ func earlier(a, b time.Time) time.Time {
 	return a
 }
 
-func raiseErased(t *txn, order time.Time) {
+func (t *txn) raiseErased(order time.Time) {
 	if order.After(orderAt(t.tx, kErasedOrder)) {
 		t.put(bCluster, kErasedOrder, be64(uint64(order.UnixMilli())))
 	}
@@ -358,7 +358,7 @@ func erasedAhead(tx *bbolt.Tx) map[string]time.Time {
 }
 
 // advanceErasure takes a job to its next stage.
-func advanceErasure(t *txn, x model.Erasure) {
+func (t *txn) advanceErasure(x model.Erasure) {
 	if !x.Erased {
 		x.Erased, x.Search = true, nil
 		update(t, erasures, &x, x.Meta)
@@ -366,7 +366,7 @@ func advanceErasure(t *txn, x model.Erasure) {
 	}
 	x.FinishedAt = t.at()
 	update(t, erasures, &x, x.Meta)
-	closeErasure(t, x)
+	t.closeErasure(x)
 	members, action := map[string]string{"events": strconv.Itoa(x.Events), "startedBy": x.CreatedBy}, "erasure.finish"
 	if x.Estimated {
 		members["events"] = "about " + members["events"]
@@ -380,5 +380,5 @@ func advanceErasure(t *txn, x model.Erasure) {
 	t.notes = erasureNotes(x, members)
 	t.audit(x.Account, action, x.ID)
 	t.step++
-	trimErasures(t, x.Account)
+	t.trimErasures(x.Account)
 }

@@ -98,7 +98,7 @@ func (c CreateSubscription) apply(t *txn) (any, error) {
 	if err := t.account(s.Account); err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(subscriptionWithin(t.level(), &s), t.checkSubscribed(s, nil), mayTouch(t, s)); err != nil {
+	if err := cmp.Or(subscriptionWithin(t.level(), &s), t.checkSubscribed(s, nil), t.mayTouch(s)); err != nil {
 		return nil, err
 	}
 	if subscriptions.has(t.tx, subscriptions.key(&s)) {
@@ -125,8 +125,8 @@ func (c CreateSubscription) apply(t *txn) (any, error) {
 		s.ProfileID = np.Profile.ID
 		refs.ProfileID, refs.SecurityID = np.Profile.ID, t.insertProfile(np)
 	}
-	isolateListener(t, &s)
-	endCustomerLinks(t, s)
+	t.isolateListener(&s)
+	t.endCustomerLinks(s)
 	insert(t, subscriptions, &s)
 	t.recount(s.Channel, nil, &s)
 	t.relink(refProfile, s.Account, s.Channel+"\x00"+s.ID, "", s.ProfileID)
@@ -137,7 +137,7 @@ func (c CreateSubscription) apply(t *txn) (any, error) {
 // the actor had admin:events in its request and its key or user still has it.
 //
 // INV fsm-all-accounts-guarded: nobody else changes such a subscription, its profile or the secrets of that.
-func mayTouch(t *txn, s model.Subscription) error {
+func (t *txn) mayTouch(s model.Subscription) error {
 	if !s.AllAccounts {
 		return nil
 	}
@@ -149,20 +149,20 @@ func mayTouch(t *txn, s model.Subscription) error {
 
 // mayTouchProfile is mayTouch for the subscriptions of a profile. It guards every field, because many
 // besides the URL can divert or silence deliveries.
-func mayTouchProfile(t *txn, p model.Profile) error {
+func (t *txn) mayTouchProfile(p model.Profile) error {
 	for row := range subscriptions.referring(t.tx, refProfile, p.Account, p.ID, model.ChannelNotices) {
 		if s := decodeRow[model.Subscription](subscriptions.rows, row); s.AllAccounts {
-			return mayTouch(t, s)
+			return t.mayTouch(s)
 		}
 	}
 	return nil
 }
 
 // mayTouchSecurity is mayTouchProfile for the profiles that use authentication settings.
-func mayTouchSecurity(t *txn, settings model.Security) error {
+func (t *txn) mayTouchSecurity(settings model.Security) error {
 	for s := range toAllAccounts(t.tx, settings.Account) {
 		if p, _ := t.referredProfile(s); p.SecurityID == settings.ID {
-			return mayTouch(t, s)
+			return t.mayTouch(s)
 		}
 	}
 	return nil
@@ -170,7 +170,7 @@ func mayTouchSecurity(t *txn, settings model.Security) error {
 
 // isolateListener keeps a new subscription of a temporary profile out of the default group, where it
 // would take events from the real receivers. The released "belfry listen" sets no group.
-func isolateListener(t *txn, s *model.Subscription) {
+func (t *txn) isolateListener(s *model.Subscription) {
 	if a, _ := accounts.get(t.tx, key(s.Account)); a.Routing == model.RoutingBest && s.GroupID == "" {
 		if p, _ := t.referredProfile(*s); p.Temporary {
 			s.GroupID = p.ID
@@ -192,7 +192,7 @@ func (c ReplaceSubscription) apply(t *txn) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(subscriptionWithin(t.level(), &s), t.checkSubscribed(s, &old), mayTouch(t, s), mayTouch(t, old)); err != nil {
+	if err := cmp.Or(subscriptionWithin(t.level(), &s), t.checkSubscribed(s, &old), t.mayTouch(s), t.mayTouch(old)); err != nil {
 		return nil, err
 	}
 	p, err := t.referredProfile(s)
@@ -200,7 +200,7 @@ func (c ReplaceSubscription) apply(t *txn) (any, error) {
 		return nil, err
 	}
 	t.relink(refProfile, s.Account, s.Channel+"\x00"+s.ID, old.ProfileID, s.ProfileID)
-	endCustomerLinks(t, s)
+	t.endCustomerLinks(s)
 	if s.Rerouted = (model.Moment{}); t.level() >= model.LevelFive && routeAlike(old, s) {
 		s.Rerouted = old.RoutesSince()
 	}
@@ -220,7 +220,7 @@ func (c DeleteSubscription) apply(t *txn) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := mayTouch(t, s); err != nil {
+	if err := t.mayTouch(s); err != nil {
 		return nil, err
 	}
 	p, _ := profiles.get(t.tx, key(s.Account, s.ProfileID))
@@ -339,7 +339,7 @@ func (c UpdateProfile) apply(t *txn) (any, error) {
 		return nil, err
 	}
 	p := c.Patch.Apply(old)
-	if err := cmp.Or(mayTouchProfile(t, old), t.allowsProfile(&p, "")); err != nil {
+	if err := cmp.Or(t.mayTouchProfile(old), t.allowsProfile(&p, "")); err != nil {
 		return nil, err
 	}
 	t.switched(old, &p, c.Patch)

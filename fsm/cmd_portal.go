@@ -65,7 +65,7 @@ func (c CreatePortalLink) apply(t *txn) (any, error) {
 	if slices.ContainsFunc(l.Scopes, func(s model.Scope) bool { return s.Level() > t.level() }) {
 		return nil, model.Invalid("scopes", "must be scopes that all nodes support")
 	}
-	if err := cmp.Or(linkWithin(t.level(), l), grantsLink(t, l)); err != nil {
+	if err := cmp.Or(linkWithin(t.level(), l), t.grantsLink(l)); err != nil {
 		return nil, err
 	}
 	switch a, found := accounts.get(t.tx, key(l.Account)); {
@@ -168,7 +168,7 @@ func (t *txn) forgetExpiredLinks() {
 
 // endCustomerLinks revokes the links that were given into a customer's account when a subscription
 // makes it the platform's. Their sessions could read the notices of all accounts.
-func endCustomerLinks(t *txn, s model.Subscription) {
+func (t *txn) endCustomerLinks(s model.Subscription) {
 	if !s.AllAccounts {
 		return
 	}

@@ -73,7 +73,7 @@ func (c SupplySigning) apply(t *txn) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := mayTouchProfile(t, p); err != nil {
+	if err := t.mayTouchProfile(p); err != nil {
 		return nil, err
 	}
 	if p.Signing, p.PreviousSigningSecret, err = c.next(t, p.SigningOwner()); err != nil {
@@ -146,14 +146,14 @@ func (w *Writer) RotateSigningTo(ctx context.Context, by model.Actor, account, p
 	if err := w.allowsFrom(model.LevelThree, "secretKey"); err != nil {
 		return model.Signing{}, err
 	}
-	if next, err = sealSigning(ctx, w, account, profileID, next); err != nil {
+	if next, err = w.sealSigning(ctx, account, profileID, next); err != nil {
 		return model.Signing{}, err
 	}
 	return ask[model.Signing](ctx, w, SupplySigning{RotateSigning{w.head(by), account, profileID, previousUntil.UTC().Truncate(time.Millisecond)}, next})
 }
 
 // sealSigning seals a supplied signing secret, if there is one.
-func sealSigning(ctx context.Context, w *Writer, account, profileID string, s model.SuppliedSecret) (_ model.SuppliedSecret, err error) {
+func (w *Writer) sealSigning(ctx context.Context, account, profileID string, s model.SuppliedSecret) (_ model.SuppliedSecret, err error) {
 	if s.Plain.IsZero() {
 		return model.SuppliedSecret{}, nil
 	}
@@ -168,7 +168,7 @@ func sealSigning(ctx context.Context, w *Writer, account, profileID string, s mo
 }
 
 // sealSigningPatch seals the signing secret of a change, and notes if the profile has it already.
-func sealSigningPatch(ctx context.Context, w *Writer, account, id string, c model.ProfilePatch) (model.ProfilePatch, error) {
+func (w *Writer) sealSigningPatch(ctx context.Context, account, id string, c model.ProfilePatch) (model.ProfilePatch, error) {
 	given := c.SigningSecret.Value
 	if c.SigningSecret = (model.Opt[model.SuppliedSecret]{}); given.Plain.IsZero() {
 		return c, nil
@@ -180,7 +180,7 @@ func sealSigningPatch(ctx context.Context, w *Writer, account, id string, c mode
 	if signsWith(w.o.Sealer, old, given.Plain) {
 		given.SameAt = old.Version()
 	}
-	given, err = sealSigning(ctx, w, account, id, given)
+	given, err = w.sealSigning(ctx, account, id, given)
 	c.SigningSecret = model.Some(given)
 	return c, err
 }

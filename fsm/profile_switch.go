@@ -54,18 +54,18 @@ func skipping(old, p *model.Profile, now model.Moment) *model.Interval {
 // INV fsm-gone-of-current-url: the change names the version of the profile that has this URL, so
 // Apply refuses it if the profile was changed in between. That needs feature level two.
 func (w *Writer) DisableGone(ctx context.Context, account, id string, createdIndex uint64, url string) (bool, error) {
-	return disableIf(ctx, w, account, id, model.ReasonGone, func(p *model.Profile) bool {
+	return w.disableIf(ctx, account, id, model.ReasonGone, func(p *model.Profile) bool {
 		return p.CreatedIndex == createdIndex && p.URL == url && !p.Pulls() && !p.Disabled
 	})
 }
 
 // DisableAbandoned is Writer.DisableGone for a profile that has been failing for DisableAfterDays.
 func (d Defaults) DisableAbandoned(ctx context.Context, account string, p model.Abandoned) (bool, error) {
-	return disableIf(ctx, d.Writer, account, p.ID, p.Reason(), p.Is)
+	return d.Writer.disableIf(ctx, account, p.ID, p.Reason(), p.Is)
 }
 
 // disableIf disables a profile in belfry's name, if it is still the one that is meant.
-func disableIf(ctx context.Context, w *Writer, account, id, reason string, meant func(*model.Profile) bool) (bool, error) {
+func (w *Writer) disableIf(ctx context.Context, account, id, reason string, meant func(*model.Profile) bool) (bool, error) {
 	ctx, cancel := w.bound(ctx)
 	defer cancel()
 	for try := 1; ; try++ {

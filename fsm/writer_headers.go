@@ -27,7 +27,7 @@ func (w *Writer) sealsHeaders(ctx context.Context) (bool, error) {
 // INV fsm-secret-headers-sealed: from feature level three on no value of a secret header is proposed
 // in the clear.
 func (w *Writer) sealProfile(ctx context.Context, p model.Profile, path string) (_ model.Profile, err error) {
-	if p.SigningSecret, err = sealSigning(ctx, w, p.Account, p.ID, p.SigningSecret); err != nil {
+	if p.SigningSecret, err = w.sealSigning(ctx, p.Account, p.ID, p.SigningSecret); err != nil {
 		return p, err
 	}
 	p.SealedHeaders = nil
@@ -45,7 +45,7 @@ func (w *Writer) sealProfile(ctx context.Context, p model.Profile, path string) 
 
 // sealProfilePatch seals the signing secret and the secret headers of a change.
 func (w *Writer) sealProfilePatch(ctx context.Context, account, id string, c model.ProfilePatch) (model.ProfilePatch, error) {
-	c, err := sealSigningPatch(ctx, w, account, id, c)
+	c, err := w.sealSigningPatch(ctx, account, id, c)
 	if err != nil {
 		return c, err
 	}

@@ -45,7 +45,7 @@ func (w *Writer) Together(ctx context.Context, by model.Actor, changes []model.O
 		return nil, err
 	}
 	c := Together{Header: w.head(by)}
-	c.Endpoint = seenEndpoint(w, changes)
+	c.Endpoint = w.seenEndpoint(changes)
 	var out []model.ObjectOutcome
 	for _, s := range steps {
 		c.Steps = append(c.Steps, Step{s.Command})
@@ -91,7 +91,7 @@ func inKeyOrder(c Together, steps []preparedStep) Together {
 
 // seenEndpoint is the condition among changes. Below feature level four there is none, and only the
 // objects that change are held to their versions.
-func seenEndpoint(w *Writer, changes []model.ObjectChange) SeenEndpoint {
+func (w *Writer) seenEndpoint(changes []model.ObjectChange) SeenEndpoint {
 	i := slices.IndexFunc(changes, func(c model.ObjectChange) bool { return c.Endpoint })
 	if i < 0 || w.allowsFrom(model.LevelFour, "") != nil {
 		return SeenEndpoint{}
@@ -335,13 +335,13 @@ func (d *dryRun) givesWay(step int) bool {
 func (s *Store) try(c Command) error {
 	d := &dryRun{waiting: &s.waiting}
 	for {
-		if err := d.attempt(s, c); !errors.Is(err, errGaveWay) {
+		if err := s.tryOnce(d, c); !errors.Is(err, errGaveWay) {
 			return err
 		}
 	}
 }
 
-func (d *dryRun) attempt(s *Store, c Command) (err error) {
+func (s *Store) tryOnce(d *dryRun, c Command) (err error) {
 	f, err := s.acquire()
 	if err != nil {
 		return err
