@@ -71,33 +71,6 @@ func (t *ackTransport) awaitFollower(id raft.ServerID, target raft.ServerAddress
 	}
 }
 
-// outOfOffice reports whether this node has resigned a term or was deposed, and so must send nothing
-// of it. Raft goes on until its last append to a follower returns, which over a slow link prevents
-// an election for seconds.
-func (g *Group) outOfOffice(term uint64) bool {
-	return g.office.Resigned(term) || g.deposed(term)
-}
-
-// deposed reports whether raft runs and this node does not lead in the term.
-func (g *Group) deposed(term uint64) bool {
-	return g.started.Load() && (g.raft.State() != raft.Leader || g.Term() != term)
-}
-
-// withholds reports whether a request is of a term in which this node is outOfOffice. In place of
-// its next heartbeat a chosen successor is told to start an election, which only saves time. The
-// last heartbeat has just left a connection free, and a new one could take seconds.
-func (t *ackTransport) withholds(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest) bool {
-	if !t.g.office.Resigned(args.Term) {
-		return t.g.deposed(args.Term)
-	}
-	if isHeartbeat(args) && t.g.office.Nominate(id) {
-		if err := t.TimeoutNow(id, target, &raft.TimeoutNowRequest{RPCHeader: t.g.rpcHeader()}, &raft.TimeoutNowResponse{}); err != nil {
-			t.g.log.Debug("the successor did not respond", "node", nodeOf(id), "error", err)
-		}
-	}
-	return true
-}
-
 // isHeartbeat reports whether the request is one of raft's heartbeats, which are
 // sent on a timer and need no retry.
 func isHeartbeat(a *raft.AppendEntriesRequest) bool {

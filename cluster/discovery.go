@@ -11,8 +11,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
-
-	"example.com/belfry/fsm/datafile"
 )
 
 const (
@@ -242,27 +240,4 @@ func (d *discovery) warnIfOverdue() {
 	d.log.Error("the cluster has no leader because too few nodes are reachable: start the nodes that are down; "+
 		"if nodes have new addresses, start this one with --join and the peer address of a running one",
 		"for", searchWarnAfter, "found", reachable, "of", len(voters), "needed", needed, "missing", strings.Join(missing, ", "), "join", strings.Join(d.join, ","))
-}
-
-// sameCluster reports whether the reply from addr is that of a known member, or of the leader that
-// one has just named. No id can tell: a copy that an older build has restored has the original's.
-//
-// INV cluster-copy-expels-nobody: a copy shares no server with its original.
-func (d *discovery) sameCluster(addr string, a reportReply) bool {
-	known := a.ServerID == "" || hasServer(d.group.servers(), raft.ServerID(a.ServerID))
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	switch {
-	case known:
-		d.named = cmp.Or(a.LeaderAddress, d.named)
-		return true
-	case addr == d.named:
-		d.named = "" // the address may pass to another node
-		return true
-	case a.Stranger && d.warned && !d.disowned:
-		d.disowned = true
-		d.log.Error("a leader that this node does not know says that it is not a member. Ignore that if it leads another cluster, such as a restored copy. "+
-			"Otherwise this node was removed: stop it and, to join again, "+datafile.AdviceRejoin, "leader", nodeOf(raft.ServerID(a.ServerID)), "address", addr)
-	}
-	return false
 }

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"time"
 
-	"github.com/hashicorp/raft"
-
 	"example.com/belfry/cluster/transport"
 	"example.com/belfry/fsm/datafile"
 	"example.com/belfry/fsm/model"
@@ -17,34 +15,6 @@ const duplicateInterval = 2 * time.Second
 
 // errDisabled ends what Run does when the node has been disabled.
 var errDisabled = errors.New("this node has stopped participating in its cluster")
-
-// Identity tells a cluster from the copies that are restored from its backups, which have its
-// certificate authority and may have its addresses.
-type Identity struct {
-	// ID is empty while the node does not know it.
-	ID string
-	// RestoredAt is zero unless the cluster is such a copy.
-	RestoredAt time.Time
-	// Drill reports whether the copy is for practice. Builds that know no drills cannot join it.
-	Drill bool
-}
-
-// refuseForeign keeps a restored cluster from answering the report of a node that was never its own.
-//
-// INV cluster-copy-expels-nobody: an older build would take the answer for its removal. This one
-// checks it, see sameCluster.
-func (n *Node) refuseForeign(r nodeReport) error {
-	own := n.o.Identity()
-	if own.RestoredAt.IsZero() || r.Cluster == own.ID || hasServer(n.groups[0].servers(), raft.ServerID(r.ServerID)) || n.origin.superseded(r.ServerID) != "" {
-		return nil
-	}
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.heard[r.NodeID].report.ServerID == r.ServerID { // it was removed, and its build names no cluster
-		return nil
-	}
-	return unavailable("the node at this address belongs to another cluster, which was restored from a backup")
-}
 
 // identityCheck disables a node whose data directory belongs to another node, or is a copy
 // that runs beside its original.

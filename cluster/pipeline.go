@@ -25,21 +25,6 @@ func (t *ackTransport) AppendEntriesPipeline(id raft.ServerID, target raft.Serve
 	}), nil
 }
 
-// whileInOffice is a pipeline that sends nothing of a term that this node no longer leads.
-type whileInOffice struct {
-	raft.AppendPipeline
-
-	g *Group
-}
-
-// AppendEntries implements raft.AppendPipeline.
-func (p whileInOffice) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
-	if p.g.outOfOffice(args.Term) {
-		return nil, errNotLeader
-	}
-	return p.AppendPipeline.AppendEntries(args, resp)
-}
-
 // pipeline reads the answers of the inner one at once and buffers them for raft. There
 // are few: raft reads them, or it is about to close the pipeline.
 type pipeline struct {

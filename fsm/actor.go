@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"iter"
 	"strings"
 
 	"go.etcd.io/bbolt"
@@ -66,38 +65,6 @@ func (t *txn) grants(before *model.Reach, after model.Reach) error {
 		return staysWithin(by, after)
 	}
 	return nil
-}
-
-// grantsLink is grants for a portal link.
-func (t *txn) grantsLink(l model.PortalLink) error {
-	own, by, known := actorOf(t.tx, t.head.By.Name)
-	if !known {
-		return nil
-	}
-	if asCustomer(t.tx, t.head.By.Name, l.Account) {
-		for range toAllAccounts(t.tx, l.Account) {
-			return model.Errorf(model.CodeForbidden, "the account %s gets the notices of all accounts, so a link into it requires the scope %s", l.Account, model.ScopeAdminAccounts)
-		}
-	}
-	return staysWithin(by.ForLinks(own, l.Account), l.Reach())
-}
-
-// asCustomer reports whether an actor can give links into an account only if that is a customer's.
-func asCustomer(tx *bbolt.Tx, actor, account string) bool {
-	own, by, known := actorOf(tx, actor)
-	return known && own != account && !model.ScopeAdminAccounts.Allows(by.Scopes)
-}
-
-// toAllAccounts returns an account's subscriptions with allAccounts. With one, it is the platform's
-// and no customer's.
-func toAllAccounts(tx *bbolt.Tx, account string) iter.Seq[model.Subscription] {
-	return func(yield func(model.Subscription) bool) {
-		for row := range subscriptions.below(tx, prefix(account, model.ChannelNotices)) {
-			if rawMember(row, "allAccounts") != nil && !yield(decodeRow[model.Subscription](subscriptions.rows, row)) {
-				return
-			}
-		}
-	}
 }
 
 func staysWithin(by, given model.Reach) error {

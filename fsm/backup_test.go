@@ -9,6 +9,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"example.com/belfry/fsm/model"
 )
@@ -113,5 +114,22 @@ func TestStore_backupLevel(t *testing.T) {
 	want := fmt.Sprintf("needs feature level %d, and this version of belfry supports only %d", SupportedFeatureLevel+1, SupportedFeatureLevel)
 	if _, err := CheckBackup(&b, t.TempDir()); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("a backup of a later level: %v", err)
+	}
+}
+
+// The time needs no new format. An older build keeps its row, which does not date later backups.
+func TestDatedBackup(t *testing.T) {
+	t.Parallel()
+	s := newStore(t)
+	mustDo(t, s, bootstrap(), SetFeatureLevel{head(epoch), model.LevelFour})
+	s, format, taken := restoredFrom(t, s, epoch)
+	if format != levelFormat || !taken.Equal(epoch) {
+		t.Errorf("format %d, taken at %s", format, taken)
+	}
+	mustDo(t, s, CreateAccount{head(epoch), testAccount("a")})
+	for _, at := range []time.Time{{}, epoch.Add(time.Hour)} {
+		if _, _, taken := restoredFrom(t, s, at); !taken.Equal(at) {
+			t.Errorf("taken at %s, want %s", taken, at)
+		}
 	}
 }

@@ -3,7 +3,6 @@ package fsm
 import (
 	"encoding/json"
 	"iter"
-	"slices"
 	"strings"
 
 	"go.etcd.io/bbolt"
@@ -51,46 +50,6 @@ func channelsIn(tx *bbolt.Tx) iter.Seq2[string, channelRow] {
 			}
 		}
 	}
-}
-
-// hiding is model.Catalogue.HidesBuiltIn.
-func hiding(tx *bbolt.Tx) bool { return tx.Bucket(bCluster).Get(key(kHiding)) != nil }
-
-// hiddenByDefault reports whether a channel is a built-in one that is hidden while nothing is declared of it.
-func hiddenByDefault(tx *bbolt.Tx, name string) bool {
-	c, builtIn := model.BuiltInAt(levelIn(tx)).Channel(name)
-	return builtIn && !c.Reserved && hiding(tx)
-}
-
-// allHidden reports whether the platform hides all channels of the contract that release 0.3 had.
-func allHidden(tx *bbolt.Tx) bool {
-	return !slices.ContainsFunc(model.BuiltInAt(model.LevelThree).Channels(), func(c model.Channel) bool {
-		row, _ := channelAt(tx, c.Name)
-		return !row.Hidden && !c.Reserved
-	})
-}
-
-// buildIn brings the names of feature level four into the catalogue. Their channel starts hidden
-// where all others are, or it would turn up in the portal of a platform that sends no messages.
-// Below that level, hiding them all was the only way to say HideBuiltIn.
-func (t *txn) buildIn() {
-	if t.level() < model.LevelFour && allHidden(t.tx) {
-		t.put(bCluster, key(kHiding), []byte{1})
-	}
-	if _, declared := channelAt(t.tx, model.ChannelInstagram); !declared && allHidden(t.tx) {
-		t.put(bCluster, key(kChannel, model.ChannelInstagram), encodeRow(channelRow{Hidden: true, Version: t.index}))
-	}
-	t.redeclared.note(model.ChannelInstagram, nil)
-}
-
-// subscribed reports whether any account subscribes to a channel. Built-in ones have no counter.
-func subscribed(tx *bbolt.Tx, channel string) bool {
-	for account := range scan(tx, bAccount, nil) {
-		for range subscriptions.all(tx, prefix(string(account), channel)) {
-			return true
-		}
-	}
-	return false
 }
 
 // typesOf runs over the names and rows of a channel's event types.

@@ -145,14 +145,6 @@ func checkNames(id, name string) error {
 	return nil
 }
 
-// storedRouting omits ALL, as the rows of every release do.
-func storedRouting(r model.Routing) model.Routing {
-	if r == model.RoutingAll {
-		return ""
-	}
-	return r
-}
-
 func (c CreateAccount) apply(t *txn) (any, error) {
 	a := c.Account
 	if err := checkNames(a.ID, a.Name); err != nil {

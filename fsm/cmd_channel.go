@@ -28,42 +28,6 @@ type (
 	}
 )
 
-// HideBuiltIn says whether built-in channels of which nothing is declared are hidden, such as those
-// of a later release. It leaves the present ones as they are, because a configuration can show some
-// and hide others with it. It needs feature level four.
-type HideBuiltIn struct {
-	Header
-	Hide bool `json:"hide"`
-}
-
-func (HideBuiltIn) tag() tag { return tagHideBuiltIn }
-
-func (HideBuiltIn) record() (account, action, object string) {
-	return model.DefaultAccount, "channel.update", "built-in channels"
-}
-
-func (c HideBuiltIn) apply(t *txn) (any, error) {
-	was := hiding(t.tx)
-	if was == c.Hide {
-		return nil, nil
-	}
-	for _, ch := range model.BuiltInAt(t.level()).Channels() {
-		if _, declared := channelAt(t.tx, ch.Name); !declared && !ch.Reserved {
-			t.put(bCluster, key(kChannel, ch.Name), encodeRow(channelRow{Hidden: was}))
-		}
-	}
-	if c.Hide {
-		t.put(bCluster, key(kHiding), []byte{1})
-	} else {
-		t.del(bCluster, key(kHiding))
-	}
-	t.put(bCluster, key(kDeclared), be64(t.index))
-	t.redeclared.note("", nil)
-	t.changes = append(t.changes, model.Change{Entity: model.EntityChannel})
-	t.notes = append(t.notes, model.AuditChange{Object: "catalogue", Member: "hideBuiltInChannels", Before: strconv.FormatBool(was), After: strconv.FormatBool(c.Hide)})
-	return nil, nil
-}
-
 func (ChangeChannel) tag() tag { return tagChangeChannel }
 func (DeleteChannel) tag() tag { return tagDeleteChannel }
 

@@ -212,29 +212,6 @@ func (t *txn) eraseWith(a model.Account) {
 	t.eraseAccount(a.EventName(), time.Time{})
 }
 
-// retains counts the accounts with a payload retention.
-func (t *txn) retains(was, is *int64) {
-	switch {
-	case was == nil && is != nil:
-		t.bump(countRetaining, nil, 1)
-	case was != nil && is == nil:
-		t.bump(countRetaining, nil, -1)
-	}
-}
-
-// keepGone is for an account that had a payload retention until this command.
-//
-// INV fsm-retention-never-returns: what has outlived a retention stays gone when that is raised or removed.
-func (t *txn) keepGone(a *model.Account, was *int64) {
-	if t.level() < model.LevelFour || was == nil || a.PayloadRetention != nil && *a.PayloadRetention <= *was {
-		return
-	}
-	void := t.level() >= model.LevelFive && a.PayloadsGoneBy.Sub(t.at()) > model.MaxClockLead // the clocks have gone back
-	if by := t.at().Add(-time.Duration(*was) * time.Second); void || by.After(a.PayloadsGoneBy) {
-		a.PayloadsGoneBy = by
-	}
-}
-
 // unerased reports whether events with that name are of a deleted account that has no job,
 // and before when; zero: all are.
 //

@@ -3,7 +3,6 @@ package fsm
 import (
 	"cmp"
 	"maps"
-	"reflect"
 	"slices"
 
 	"example.com/belfry/fsm/model"
@@ -133,51 +132,6 @@ func (c CreateSubscription) apply(t *txn) (any, error) {
 	return refs, nil
 }
 
-// mayTouch refuses to create, change or delete a subscription to the notices of all accounts, unless
-// the actor had admin:events in its request and its key or user still has it.
-//
-// INV fsm-all-accounts-guarded: nobody else changes such a subscription, its profile or the secrets of that.
-func (t *txn) mayTouch(s model.Subscription) error {
-	if !s.AllAccounts {
-		return nil
-	}
-	if by, known := t.actorReach(); !known || t.head.By.AdminEvents && model.ScopeAdminEvents.Allows(by.Scopes) {
-		return nil
-	}
-	return model.Errorf(model.CodeForbidden, "the subscription %s has allAccounts, so creating, changing or deleting it, or changing its profile, requires the %s scope", s.ID, model.ScopeAdminEvents)
-}
-
-// mayTouchProfile is mayTouch for the subscriptions of a profile. It guards every field, because many
-// besides the URL can divert or silence deliveries.
-func (t *txn) mayTouchProfile(p model.Profile) error {
-	for row := range subscriptions.referring(t.tx, refProfile, p.Account, p.ID, model.ChannelNotices) {
-		if s := decodeRow[model.Subscription](subscriptions.rows, row); s.AllAccounts {
-			return t.mayTouch(s)
-		}
-	}
-	return nil
-}
-
-// mayTouchSecurity is mayTouchProfile for the profiles that use authentication settings.
-func (t *txn) mayTouchSecurity(settings model.Security) error {
-	for s := range toAllAccounts(t.tx, settings.Account) {
-		if p, _ := t.referredProfile(s); p.SecurityID == settings.ID {
-			return t.mayTouch(s)
-		}
-	}
-	return nil
-}
-
-// isolateListener keeps a new subscription of a temporary profile out of the default group, where it
-// would take events from the real receivers. The released "belfry listen" sets no group.
-func (t *txn) isolateListener(s *model.Subscription) {
-	if a, _ := accounts.get(t.tx, key(s.Account)); a.Routing == model.RoutingBest && s.GroupID == "" {
-		if p, _ := t.referredProfile(*s); p.Temporary {
-			s.GroupID = p.ID
-		}
-	}
-}
-
 func (t *txn) referredProfile(s model.Subscription) (model.Profile, error) {
 	p, ok := profiles.get(t.tx, key(s.Account, s.ProfileID))
 	if !ok {
@@ -207,12 +161,6 @@ func (c ReplaceSubscription) apply(t *txn) (any, error) {
 	update(t, subscriptions, &s, old.Meta)
 	t.recount(s.Channel, &old, &s)
 	return model.Refs{SubscriptionID: s.ID, ProfileID: p.ID, SecurityID: p.SecurityID}, nil
-}
-
-// routeAlike reports whether two versions of a subscription give the same events to the same profile.
-func routeAlike(a, b model.Subscription) bool {
-	a.Name, a.Rerouted, a.Meta = b.Name, b.Rerouted, b.Meta
-	return reflect.DeepEqual(a, b)
 }
 
 func (c DeleteSubscription) apply(t *txn) (any, error) {

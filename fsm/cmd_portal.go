@@ -166,23 +166,6 @@ func (t *txn) forgetExpiredLinks() {
 	}
 }
 
-// endCustomerLinks revokes the links that were given into a customer's account when a subscription
-// makes it the platform's. Their sessions could read the notices of all accounts.
-func (t *txn) endCustomerLinks(s model.Subscription) {
-	if !s.AllAccounts {
-		return
-	}
-	var ended []model.PortalLink
-	for _, id := range scan(t.tx, bCluster, prefix(string(kPortalExpiry), s.Account)) {
-		if l, _ := portalLink(t.tx, string(id)); asCustomer(t.tx, l.CreatedBy, s.Account) {
-			ended = append(ended, l)
-		}
-	}
-	for _, l := range ended {
-		t.removeLink(l)
-	}
-}
-
 func (t *txn) removeLink(l model.PortalLink) {
 	for _, k := range append(expiryKeys(l), portalLinkKey(l.ID)) {
 		t.del(bCluster, k)

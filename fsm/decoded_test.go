@@ -4,7 +4,6 @@ import (
 	"maps"
 	"reflect"
 	"slices"
-	"strings"
 	"testing"
 
 	"example.com/belfry/fsm/model"
@@ -67,19 +66,6 @@ func TestDecoded_next(t *testing.T) {
 	before.put(written, "old", 1) // by a slow reader
 	if after.get(written) != nil || after.get(other) != "same" || after.bytes != 1 {
 		t.Errorf("kept: %v", after.rows)
-	}
-}
-
-func TestListed_bounded(t *testing.T) {
-	t.Parallel()
-	const small = `{"users":["u"]}`
-	for above, wantKept := range []bool{true, false} {
-		var l listed
-		first := l.decode([]byte(small))
-		l.decode([]byte("{}" + strings.Repeat(" ", maxListedBytes-len(small)-len("{}")+above)))
-		if again := l.decode([]byte(small)); (&again.Users[0] == &first.Users[0]) != wantKept || l.bytes > maxListedBytes {
-			t.Errorf("%d above the limit: %d rows of %d bytes", above, len(l.byRow), l.bytes)
-		}
 	}
 }
 

@@ -163,15 +163,6 @@ func (e Erasures) EraseDeleted(ctx context.Context, eventNames []string) error {
 	return nil
 }
 
-// PayloadRetention returns that of the account with an EventName. limited is false if it has none.
-func (s Shared) PayloadRetention(eventName string) (keep time.Duration, limited bool) {
-	a, err := s.Account(model.AccountOf(eventName))
-	if err != nil || a.PayloadRetention == nil || a.EventName() != eventName {
-		return 0, false
-	}
-	return time.Duration(*a.PayloadRetention) * time.Second, true
-}
-
 // HasErasures reports whether an account lists any. In doubt, it does.
 func (s Shared) HasErasures(id string) bool {
 	p, err := newest(s.Store, erasures, erasuresOf(id), 0, 1)
@@ -182,13 +173,4 @@ func (s Shared) HasErasures(id string) bool {
 func (s Shared) HadNamesake(id string) bool {
 	had, err := read(s.Store, func(tx *bbolt.Tx) bool { return closedEnd(tx, id) != 0 })
 	return had || err != nil
-}
-
-// PayloadsGoneBy returns that of the account with an EventName.
-func (s Shared) PayloadsGoneBy(eventName string) time.Time {
-	a, err := s.Account(model.AccountOf(eventName))
-	if err != nil || a.EventName() != eventName {
-		return time.Time{}
-	}
-	return a.PayloadsGoneBy
 }

@@ -28,23 +28,6 @@ func restoredFrom(t *testing.T, s *Store, at time.Time) (next *Store, format byt
 	return next, format, taken
 }
 
-// The time needs no new format. An older build keeps its row, which does not date later backups.
-func TestDatedBackup(t *testing.T) {
-	t.Parallel()
-	s := newStore(t)
-	mustDo(t, s, bootstrap(), SetFeatureLevel{head(epoch), model.LevelFour})
-	s, format, taken := restoredFrom(t, s, epoch)
-	if format != levelFormat || !taken.Equal(epoch) {
-		t.Errorf("format %d, taken at %s", format, taken)
-	}
-	mustDo(t, s, CreateAccount{head(epoch), testAccount("a")})
-	for _, at := range []time.Time{{}, epoch.Add(time.Hour)} {
-		if _, _, taken := restoredFrom(t, s, at); !taken.Equal(at) {
-			t.Errorf("taken at %s, want %s", taken, at)
-		}
-	}
-}
-
 // INV fsm-drill-for-good.
 func TestMarkRestored(t *testing.T) {
 	t.Parallel()

@@ -160,13 +160,3 @@ func allowsRetention(level uint64, seconds *int64) error {
 	}
 	return model.CheckPayloadRetention(seconds)
 }
-
-// allowsRouting checks a routing that is about to be stored.
-func allowsRouting(level uint64, r model.Routing) error {
-	if r != "" && level < model.LevelFour {
-		return errUpgradeFirst("routing")
-	}
-	var v model.Violations
-	r.Validate("routing", &v)
-	return v.Err()
-}

@@ -59,3 +59,29 @@ func TestSubscription_routingLimits(t *testing.T) {
 		}
 	}
 }
+
+func TestSubscription_routesSince(t *testing.T) {
+	t.Parallel()
+	for _, level := range []uint64{model.LevelFour, model.LevelFive} {
+		w, _ := switchWriter(t, level)
+		s := model.Subscription{Account: "default", Channel: "SMS", ID: "s", ProfileID: "p"}
+		stored := func(_ model.Refs, err error) model.Subscription {
+			t.Helper()
+			if err != nil {
+				t.Fatal(err)
+			}
+			got, _ := w.o.Store.Subscription(s.Account, s.Channel, s.ID)
+			return got
+		}
+		s = stored(w.CreateSubscription(t.Context(), actor, model.SubscriptionDraft{Subscription: s}))
+		for _, s.Name = range []string{"renamed", "again"} {
+			if s = stored(w.ReplaceSubscription(t.Context(), actor, s)); (s.RoutesSince().Index == s.CreatedIndex) != (level == model.LevelFive) {
+				t.Errorf("level %d, with a new name: %+v", level, s)
+			}
+		}
+		s.Resources = []string{"Shop"}
+		if s = stored(w.ReplaceSubscription(t.Context(), actor, s)); s.RoutesSince().Index != s.UpdatedIndex {
+			t.Errorf("level %d, with a new resource: %+v", level, s)
+		}
+	}
+}

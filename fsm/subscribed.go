@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 
+	"go.etcd.io/bbolt"
+
 	"example.com/belfry/fsm/model"
 )
 
@@ -108,4 +110,14 @@ func namedBy(s *model.Subscription) map[string]bool {
 		}
 	}
 	return names
+}
+
+// subscribed reports whether any account subscribes to a channel. Built-in ones have no counter.
+func subscribed(tx *bbolt.Tx, channel string) bool {
+	for account := range scan(tx, bAccount, nil) {
+		for range subscriptions.all(tx, prefix(string(account), channel)) {
+			return true
+		}
+	}
+	return false
 }

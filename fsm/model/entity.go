@@ -59,23 +59,6 @@ type Account struct {
 	Meta
 }
 
-// Routing says how an account's subscriptions without a group share events. Empty is RoutingAll.
-type Routing string
-
-const (
-	// RoutingAll gives an event to each of them that matches.
-	RoutingAll Routing = "ALL"
-	// RoutingBest makes them one group on each of Infobip's channels.
-	RoutingBest Routing = "BEST"
-)
-
-// Validate records a violation at field unless r is empty or known.
-func (r Routing) Validate(field string, v *Violations) {
-	if r != "" && r != RoutingAll && r != RoutingBest {
-		v.Add(field, "must be ALL or BEST")
-	}
-}
-
 // Key is an API key. Only the SHA-256 of its secret part is stored.
 type Key struct {
 	Account   string         `json:"account"`

@@ -1,0 +1,61 @@
+package cluster
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"example.com/belfry/fsm/datafile"
+)
+
+// Identity tells a cluster from the copies that are restored from its backups, which have its
+// certificate authority and may have its addresses.
+type Identity struct {
+	// ID is empty while the node does not know it.
+	ID string
+	// RestoredAt is zero unless the cluster is such a copy.
+	RestoredAt time.Time
+	// Drill reports whether the copy is for practice. Builds that know no drills cannot join it.
+	Drill bool
+}
+
+// refuseForeign keeps a restored cluster from answering the report of a node that was never its own.
+//
+// INV cluster-copy-expels-nobody: an older build would take the answer for its removal. This one
+// checks it, see sameCluster.
+func (n *Node) refuseForeign(r nodeReport) error {
+	own := n.o.Identity()
+	if own.RestoredAt.IsZero() || r.Cluster == own.ID || hasServer(n.groups[0].servers(), raft.ServerID(r.ServerID)) || n.origin.superseded(r.ServerID) != "" {
+		return nil
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.heard[r.NodeID].report.ServerID == r.ServerID { // it was removed, and its build names no cluster
+		return nil
+	}
+	return unavailable("the node at this address belongs to another cluster, which was restored from a backup")
+}
+
+// sameCluster reports whether the reply from addr is that of a known member, or of the leader that
+// one has just named. No id can tell: a copy that an older build has restored has the original's.
+//
+// INV cluster-copy-expels-nobody: a copy shares no server with its original.
+func (d *discovery) sameCluster(addr string, a reportReply) bool {
+	known := a.ServerID == "" || hasServer(d.group.servers(), raft.ServerID(a.ServerID))
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	switch {
+	case known:
+		d.named = cmp.Or(a.LeaderAddress, d.named)
+		return true
+	case addr == d.named:
+		d.named = "" // the address may pass to another node
+		return true
+	case a.Stranger && d.warned && !d.disowned:
+		d.disowned = true
+		d.log.Error("a leader that this node does not know says that it is not a member. Ignore that if it leads another cluster, such as a restored copy. "+
+			"Otherwise this node was removed: stop it and, to join again, "+datafile.AdviceRejoin, "leader", nodeOf(raft.ServerID(a.ServerID)), "address", addr)
+	}
+	return false
+}

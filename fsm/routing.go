@@ -1,0 +1,41 @@
+package fsm
+
+import (
+	"reflect"
+
+	"example.com/belfry/fsm/model"
+)
+
+// storedRouting omits ALL, as the rows of every release do.
+func storedRouting(r model.Routing) model.Routing {
+	if r == model.RoutingAll {
+		return ""
+	}
+	return r
+}
+
+// allowsRouting checks a routing that is about to be stored.
+func allowsRouting(level uint64, r model.Routing) error {
+	if r != "" && level < model.LevelFour {
+		return errUpgradeFirst("routing")
+	}
+	var v model.Violations
+	r.Validate("routing", &v)
+	return v.Err()
+}
+
+// isolateListener keeps a new subscription of a temporary profile out of the default group, where it
+// would take events from the real receivers. The released "belfry listen" sets no group.
+func (t *txn) isolateListener(s *model.Subscription) {
+	if a, _ := accounts.get(t.tx, key(s.Account)); a.Routing == model.RoutingBest && s.GroupID == "" {
+		if p, _ := t.referredProfile(*s); p.Temporary {
+			s.GroupID = p.ID
+		}
+	}
+}
+
+// routeAlike reports whether two versions of a subscription give the same events to the same profile.
+func routeAlike(a, b model.Subscription) bool {
+	a.Name, a.Rerouted, a.Meta = b.Name, b.Rerouted, b.Meta
+	return reflect.DeepEqual(a, b)
+}
