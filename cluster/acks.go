@@ -32,7 +32,7 @@ const appendRetry = 250 * time.Millisecond
 // heartbeats (hashicorp/raft pull request 494).
 func (t *ackTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	for {
-		if t.withholds(id, target, args) {
+		if t.suppress(id, target, args) {
 			return errNotLeader
 		}
 		sent := time.Now()
@@ -46,7 +46,7 @@ func (t *ackTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress
 				t.g.support.note(args.Term)
 				t.acks.record(id, args.Term, sent)
 				t.matched(id, args)
-			} else if resp.Term == args.Term && !resp.NoRetryBackoff { // it cannot write
+			} else if resp.Term == args.Term && !resp.NoRetryBackoff { // the follower cannot write its log
 				resp.NoRetryBackoff = sleep(t.g.n.tasks.ctx, appendRetry)
 			}
 			return nil
@@ -61,7 +61,7 @@ func (t *ackTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress
 }
 
 // awaitFollower waits until a server answers a heartbeat again, or this node stops replicating to it.
-// A refusal counts too: raft learns of a newer term only from its next request.
+// A rejected heartbeat counts as an answer: raft learns of a newer term only from its next request.
 func (t *ackTransport) awaitFollower(id raft.ServerID, target raft.ServerAddress, term uint64) {
 	heartbeat := &raft.AppendEntriesRequest{RPCHeader: t.g.rpcHeader(), Term: term}
 	for sleep(t.g.n.tasks.ctx, appendRetry) && t.g.feeds(id, term) {
@@ -152,7 +152,8 @@ func (a *acks) furthest(term uint64, servers []raft.Server) (best raft.Server, i
 	return best, index, a.changed
 }
 
-// responding returns the servers that have followed this node in term after a moment.
+// responding returns the servers that have acknowledged a request which this node sent in term, later
+// than after.
 func (a *acks) responding(term uint64, servers []raft.Server, after time.Time) []raft.Server {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -85,5 +85,5 @@ func (n *Node) unfit() bool {
 	if ahead, known := n.ClockAhead(); known && ahead.Abs() > MaxClockSkew {
 		return true
 	}
-	return slices.ContainsFunc(n.open.all(), func(g *Group) bool { return time.Since(g.office.LastResigned()) < unfitFor })
+	return slices.ContainsFunc(n.open.all(), func(g *Group) bool { return time.Since(g.leaderState.LastResigned()) < unfitFor })
 }

@@ -46,7 +46,8 @@ func (p peer) clock() clock.Reading {
 	return clock.Reading{UnixNano: p.report.ClockNs, At: p.at, Agreed: p.report.ClockAgreed}
 }
 
-// knowsTime reports whether a leader has the agreed time, which takes reports from a majority.
+// knowsTime reports whether this leader has the agreed time. If not, it tries to compute it, which
+// needs reports from a majority.
 func (g *Group) knowsTime() bool {
 	if !g.n.clock.Known() {
 		g.n.clock.Update(g.clockReadings(g.otherVoters()))
@@ -129,6 +130,7 @@ func (n *Node) logClock(wasWrong bool) bool {
 	return wrong
 }
 
+// saveClock writes the clock file, and logs a failure.
 func (n *Node) saveClock() {
 	if err := n.clockFile.Save(); err != nil {
 		n.log.Warn("cannot save the setting of the clock, so a jump may go unnoticed after a restart", "error", err)

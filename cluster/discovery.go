@@ -56,14 +56,14 @@ type discovery struct {
 	tasks   *tasks
 	group   discoveryGroup // set before its raft starts
 
-	mu       sync.Mutex
-	found    map[raft.ServerID]foundAddress
-	probed   map[string]time.Time        // by address
-	since    time.Time                   // the start of the search for a leader; zero: there is none
-	warned   bool                        // in this search
-	disowned bool                        // by an unknown leader, in this search
-	named    string                      // the leader's address according to a member; good for one reply
-	answered map[raft.ServerID]time.Time // a probe, in this search
+	mu            sync.Mutex
+	found         map[raft.ServerID]foundAddress
+	probed        map[string]time.Time        // by address
+	since         time.Time                   // the start of the search for a leader; zero: there is none
+	warned        bool                        // in this search
+	loggedUnknown bool                        // in this search: that an unknown leader denies the membership
+	namedLeader   string                      // the leader's address according to a member; good for one reply
+	answered      map[raft.ServerID]time.Time // a probe, in this search
 }
 
 type foundAddress struct {
@@ -206,7 +206,7 @@ func (d *discovery) search(turn int, r nodeReport, send func(addr string, r node
 func (d *discovery) endSearch() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.since, d.warned, d.disowned = time.Time{}, false, false
+	d.since, d.warned, d.loggedUnknown = time.Time{}, false, false
 	clear(d.answered)
 }
 

@@ -23,21 +23,22 @@ import (
 
 // Group is one raft group on this node. It is safe for concurrent use.
 type Group struct {
-	name     string
-	spec     GroupSpec
-	n        *Node
-	first    *Group // of the node; it may be this one
-	log      hclog.Logger
-	self     raft.ServerID
-	selfAddr raft.ServerAddress // see ServerAddr
-	raft     *raft.Raft
-	machine  *machine
-	acks     *acks
-	support  support
-	gate     gate // of proposals to the local raft
-	answered answered
-	office   stepdown.Office
-	// clockTransfer limits the transfers for this node's clock, clockTold the log line about others'.
+	name        string
+	spec        GroupSpec
+	n           *Node
+	first       *Group // of the node; it may be this one
+	log         hclog.Logger
+	self        raft.ServerID
+	selfAddr    raft.ServerAddress // see ServerAddr
+	raft        *raft.Raft
+	machine     *machine
+	acks        *acks
+	support     support
+	gate        gate // of proposals to the local raft
+	answered    answered
+	leaderState stepdown.LeaderState
+	// clockTransfer rate-limits the leadership transfers because of this node's clock, and clockTold
+	// the log line about the clocks of other nodes.
 	clockTransfer, clockTold seldom
 	stamp                    func(cmd []byte) (time.Time, bool) // see GroupSpec.Stamp
 	writes                   pace                               // of its log

@@ -16,8 +16,9 @@ const (
 	// hintSpacing is how long after a follower of an event group has learnt of a commit
 	// it is told of the next, unless it waits for it. Under load entries tell it sooner.
 	hintSpacing = 3 * time.Millisecond
-	// calmSpacing takes its place while all that the follower has not learnt can wait.
-	calmSpacing = 25 * time.Millisecond
+	// lazyHintSpacing replaces hintSpacing while GroupSpec.CanWait is true for every commit that the
+	// follower has not learnt of.
+	lazyHintSpacing = 25 * time.Millisecond
 	// hintWorth is the usual write time of a log from which hintIn pays.
 	hintWorth = time.Millisecond
 )
@@ -142,7 +143,7 @@ func (h *hints) next(f *hinted, done hint) (x hint, wait time.Duration, ok bool)
 	defer h.mu.Unlock()
 	if f.wanted <= f.knows && h.g != h.g.first {
 		if wait = hintSpacing - time.Since(f.since); f.knows >= h.urgent {
-			wait += calmSpacing - hintSpacing
+			wait += lazyHintSpacing - hintSpacing
 		}
 	}
 	f.busy = f.knows < h.last.index && h.last != done
@@ -164,7 +165,7 @@ func (h *hints) run(s raft.Server, f *hinted) {
 			}
 			continue
 		}
-		if h.g.outOfOffice(x.leading) {
+		if h.g.stoppedLeading(x.leading) {
 			done, tries = x, 0
 			continue
 		}

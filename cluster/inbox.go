@@ -56,9 +56,9 @@ func (x *inbox) put(rpc raft.RPC) {
 			x.pass(raft.RPC{Command: hint, RespChan: make(chan raft.RPCResponse, 1)})
 		}
 	}
-	stands := x.outranksSuccessor(rpc)
+	campaigns := x.outranksSuccessor(rpc)
 	x.pass(rpc)
-	if stands {
+	if campaigns {
 		x.put(raft.RPC{Command: &raft.TimeoutNowRequest{RPCHeader: x.g.rpcHeader()}, RespChan: make(chan raft.RPCResponse, 1)})
 	}
 }
@@ -77,9 +77,9 @@ func (x *inbox) fromFormerLeader(rpc raft.RPC) bool {
 	return known && leader != nodeOf(raft.ServerID(req.ID))
 }
 
-// outranksSuccessor reports whether a leader's chosen successor asks for a vote with less of
-// the log than this follower has; a leader with slow links cannot know who has most. Among
-// three voters it cannot win, so this node starts an election without waiting for a timeout.
+// outranksSuccessor reports whether a leader's chosen successor asks for a vote with a shorter log
+// than this follower has; a leader with slow links cannot know whose log is longest. Among three
+// voters that successor cannot win, so this node starts an election without waiting for a timeout.
 func (x *inbox) outranksSuccessor(rpc raft.RPC) bool {
 	g := x.g
 	req, ok := rpc.Command.(*raft.RequestVoteRequest)
@@ -87,7 +87,7 @@ func (x *inbox) outranksSuccessor(rpc raft.RPC) bool {
 		return false
 	}
 	term := g.Term()
-	return !g.IsLeader() && !g.office.Resigned(term) && req.LastLogTerm == term && req.LastLogIndex < g.raft.LastIndex()
+	return !g.IsLeader() && !g.leaderState.Resigned(term) && req.LastLogTerm == term && req.LastLogIndex < g.raft.LastIndex()
 }
 
 func (x *inbox) pass(rpc raft.RPC) {

@@ -9,15 +9,16 @@ import (
 const (
 	// maxApplying is how long all nodes may apply a command before their state machines count as stuck.
 	maxApplying = time.Minute
-	// maxAwaitSlower bounds the wait for the nodes that take longer over a command.
+	// maxAwaitSlower bounds the wait for nodes that need longer than this one to apply a command.
 	maxAwaitSlower = 2 * time.Second
 )
 
-// lastShown returns, on a leader, the last command of the first group that a node is known to have applied.
+// lastAppliedAnywhere returns, on a leader, the index of the last command of the first group that any
+// node is known to have applied.
 //
 // INV cluster-fresh-while-applying: a command that all nodes are still applying makes none of them
 // stale. Spread cannot have begun for it, since Propose returns only when the leader has applied it.
-func (n *Node) lastShown() uint64 {
+func (n *Node) lastAppliedAnywhere() uint64 {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	last := n.groups[0].AppliedIndex()
@@ -27,17 +28,19 @@ func (n *Node) lastShown() uint64 {
 	return last
 }
 
-// shownUntil returns the end of the last lease whose shown commands this node has; zero: there was none.
-func (n *Node) shownUntil() time.Time {
+// appliedLeaseUntil returns the end of the last lease for which this node has applied every command
+// that any node had applied when the lease was granted. It is zero if there was no such lease.
+func (n *Node) appliedLeaseUntil() time.Time {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.useGrants()
-	return n.shownEnd
+	return n.appliedLeaseEnd
 }
 
-// awaitSlower holds a long command back from counting as applied until the other nodes have stored it,
-// for at most half the time that it took. Once it counts anywhere, they become stale and their posts wait.
-// To every other rule, this is only a slower state machine.
+// awaitSlower delays counting a slow command as applied until the other nodes have stored it too, for
+// at most half the time that applying it took. Once it counts as applied on any node, the nodes that
+// lack it become stale and their posts wait. To every other rule, the delay is only a slower state
+// machine.
 func (n *Node) awaitSlower(index uint64, took time.Duration) {
 	if took <= n.freshFor() {
 		return
@@ -63,8 +66,9 @@ func (n *Node) awaitSlower(index uint64, took time.Duration) {
 	}
 }
 
-// slowest returns, on a leader, reportReply.Slowest for a node.
-func (n *Node) slowest(nodeID string) (index uint64) {
+// slowestStored returns, on a leader, one more than the index of the last command that all fresh
+// members other than nodeID have stored, or 0 if there are no such members.
+func (n *Node) slowestStored(nodeID string) (index uint64) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for id, p := range n.heard {
@@ -75,11 +79,11 @@ func (n *Node) slowest(nodeID string) (index uint64) {
 	return index
 }
 
-// Staleness is Node.StateAge, but does not grow while all nodes are applying a command, unless that
-// takes more than a minute.
+// Staleness returns the age of the local state as Node.StateAge does, but does not grow while all
+// nodes are applying a command, unless that takes more than a minute.
 func Staleness(n *Node) time.Duration {
 	age := n.StateAge()
-	if until := n.shownUntil(); age <= maxApplying && !until.IsZero() {
+	if until := n.appliedLeaseUntil(); age <= maxApplying && !until.IsZero() {
 		return min(age, time.Since(until)+n.o.LeaseTTL)
 	}
 	return age

@@ -35,11 +35,12 @@ type machine struct {
 	// committed is called with every batch before it is applied: raft passes on only
 	// committed entries.
 	committed func(commands []*raft.Log)
-	// finished, when set, is called after every batch, which counts as applied once it returns.
+	// finished, when set, is called after every batch. The batch counts as applied once it returns.
 	finished func(last uint64, took time.Duration)
 	// restored is called when a snapshot has replaced the state, while raft waits.
 	restored func()
-	// restoreErr is why the state machine refused the last snapshot. A failed start of raft does not tell.
+	// restoreErr is why the state machine refused the last snapshot. The error of raft.NewRaft leaves
+	// that out.
 	restoreErr error
 	// flush, when set, brings the state file up to date, and snapshots are marks
 	// unless wanted is above 0.

@@ -39,7 +39,7 @@ type joinRequest struct {
 	Groups      []string `json:"groups"`
 	Hops        int      `json:"hops"`
 	Level       uint64   `json:"level,omitempty"`  // feature level of its build
-	Drills      bool     `json:"drills,omitempty"` // its build knows them
+	Drills      bool     `json:"drills,omitempty"` // its build supports drills
 }
 
 // join asks the nodes at its join addresses in turn until the cluster has admitted this

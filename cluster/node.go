@@ -49,23 +49,23 @@ type Node struct {
 	contacts  contacts
 	trips     trips
 
-	drainMu  sync.Mutex // of setDrained; taken before mu
-	mu       sync.Mutex
-	terms    map[string]leadership
-	leaving  map[string]time.Time // until when a node gets no lease, as it is being removed
-	heard    map[string]peer      // by node id
-	levels   levels               // what this node had applied
-	reports  uint64               // how many this process has made
-	view     view                 // the leader's last member list
-	grants   []grant              // leases that wait for the local state
-	leaseEnd time.Time            // of the grants whose state this node has
-	shownEnd time.Time            // of the grants whose shown commands it has
-	finished uint64               // see nodeReport.Finished
-	freshEnd time.Time            // until when those grants make it Fresh
-	slow     slowReplies          // to its reports
-	draining bool                 // it is about to stop, and wants no work
-	drained  bool                 // by an operator
-	quiet    bool                 // it is drained and has nothing in flight
+	drainMu         sync.Mutex // of setDrained; taken before mu
+	mu              sync.Mutex
+	terms           map[string]leadership
+	leaving         map[string]time.Time // until when a node gets no lease, as it is being removed
+	heard           map[string]peer      // by node id
+	levels          levels               // what this node had applied
+	reports         uint64               // how many this process has made
+	view            view                 // the leader's last member list
+	grants          []grant              // leases that wait for the local state
+	leaseEnd        time.Time            // of the grants whose state this node has
+	appliedLeaseEnd time.Time            // see appliedLeaseUntil
+	finished        uint64               // see nodeReport.Finished
+	freshEnd        time.Time            // until when its leases make this node Fresh
+	slow            slowReplies          // to this node's reports
+	draining        bool                 // it is about to stop, and wants no work
+	drained         bool                 // by an operator
+	quiet           bool                 // it is drained and has nothing in flight
 	// endQuiesce cancels Options.Quiesce; nil: it is not running.
 	endQuiesce context.CancelFunc
 	successor  string        // which cluster was recovered from this one; empty: none

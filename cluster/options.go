@@ -65,8 +65,9 @@ type GroupSpec struct {
 	// whose time is further than MaxClockSkew from the members' clocks. nil: no command
 	// has a time.
 	Stamp func(cmd []byte) (at time.Time, ok bool)
-	// CanWait reports whether only its proposer needs to apply a command at once. The followers of a
-	// busy group then mostly learn of its commit with the next entries. nil: none can.
+	// CanWait reports whether a command needs to be applied promptly only on the node that proposed
+	// it. The followers of a busy group then mostly learn of its commit with the next entries. If
+	// CanWait is nil, no command can wait.
 	CanWait func(cmd []byte) bool
 	// SendingSnapshot, if set, is called on the leader before it sends a snapshot to a node, which
 	// will not apply the commands in it. It must not block.
@@ -143,7 +144,8 @@ type Options struct {
 	Level   uint64
 	InForce func() uint64
 
-	// Identity returns that of the cluster. It is called often; nil: it is not known.
+	// Identity returns the cluster's identity. It is called often. If it is nil, the identity is not
+	// known.
 	Identity func() Identity
 
 	// BeforeJoin, when set, is called with the peer address of a member before each

@@ -29,7 +29,7 @@ func (p *pace) begin(now time.Time) {
 	p.began = now
 }
 
-// current is how long the write in progress has taken; 0: there is none.
+// current returns how long the write in progress has taken, or 0 if there is none.
 func (p *pace) current(now time.Time) time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()

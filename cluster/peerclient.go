@@ -38,7 +38,7 @@ type peerClient struct {
 	self  raft.ServerID
 	run   string // random, of this process
 	trans *transport.Transport
-	// disabled says why this process may no longer act as self; nil: it may.
+	// disabled is why this process may no longer act as its raft server, or nil.
 	disabled atomic.Pointer[model.Error]
 }
 

@@ -18,7 +18,7 @@ func (t *ackTransport) AppendEntriesPipeline(id raft.ServerID, target raft.Serve
 	if err != nil {
 		return nil, err
 	}
-	return newPipeline(whileInOffice{p, t.g}, func(f raft.AppendFuture) {
+	return newPipeline(leaderOnlyPipeline{p, t.g}, func(f raft.AppendFuture) {
 		if f.Error() == nil && f.Response().Success && f.Response().Term == f.Request().Term {
 			t.matched(id, f.Request())
 		}

@@ -140,7 +140,7 @@ func (g *Group) apply(ctx context.Context, cmd []byte) (outcome, error) {
 	if err := g.gate.pass(ctx); err != nil {
 		return outcome{}, errNotLeader.WithCause(err)
 	}
-	if g.office.Resigned(g.Term()) { // raft would append an entry that is sent to nobody
+	if g.leaderState.Resigned(g.Term()) { // raft would append an entry that is sent to nobody
 		return outcome{}, errNotLeader
 	}
 	var f raft.ApplyFuture

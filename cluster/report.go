@@ -37,28 +37,31 @@ type nodeReport struct {
 	Ready       bool              `json:"ready"`
 	Commands    uint64            `json:"commands"` // last applied command of the first group
 	Applied     map[string]uint64 `json:"applied"`  // raft index by group
-	// Finished is the last long command that it has stored, see awaitSlower; absent: none.
+	// Finished is the index of the last slow command that the sender has stored, see awaitSlower;
+	// absent: none.
 	Finished uint64 `json:"finished,omitempty"`
 	// WriteNs is how long its log takes to write, by group; absent: not known.
 	WriteNs map[string]int64 `json:"writeNs,omitempty"`
 	// TripNs is how long it would wait for a quorum as a leader; absent: not known.
 	TripNs int64 `json:"tripNs,omitempty"`
-	// SlowTo names the leader whose leases reach it too late, see slowReplies.
+	// SlowTo names the leader whose leases reach the sender too late, see slowReplies.
 	SlowTo string `json:"slowTo,omitempty"`
-	// Stale: it will not count as Fresh by this lease, so Spread need not wait for it.
+	// Stale says that the lease for this report will not make the sender Fresh, so Spread need not
+	// wait for it.
 	Stale bool `json:"stale,omitempty"`
 	// Unfit: it should be given no group to lead, see Node.unfit.
 	Unfit bool `json:"unfit,omitempty"`
 	// Level is the feature level of its build; absent: 0.
 	Level uint64 `json:"level,omitempty"`
-	// ClockNs is its wall clock, in Unix ns; absent: not known. With ClockJumped it leaves out a jump.
+	// ClockNs is the sender's wall clock, in Unix ns; absent: not known. ClockJumped says that the
+	// clock has jumped, and that ClockNs leaves the jump out.
 	ClockNs     int64 `json:"clockNs,omitempty"`
 	ClockJumped bool  `json:"clockJumped,omitempty"`
-	// ClockAgreed says that its wall clock matches the agreed time.
+	// ClockAgreed says that the sender's wall clock matches the agreed time.
 	ClockAgreed bool `json:"clockAgreed,omitempty"`
 	// Known are addresses of other members, from a node that looks for the leader.
 	Known []string `json:"known,omitempty"`
-	// Cluster is the ID of its Identity; absent: not known.
+	// Cluster is the sender's Identity.ID; absent: not known.
 	Cluster string `json:"cluster,omitempty"`
 	// Self is the generation and the log positions of the sender.
 	Self logSummary `json:"self,omitzero"`
@@ -88,7 +91,8 @@ type reportReply struct {
 	BehindNs      int64    `json:"behindNs,omitempty"`
 	Commands      uint64   `json:"commands,omitempty"` // last command that is committed
 	Members       []Member `json:"members,omitempty"`
-	// Applying is how far Commands is ahead of what any node has applied; absent: not at all, or not known.
+	// Applying is how far Commands is ahead of the last command that any node has applied; absent: not
+	// at all, or not known.
 	Applying uint64 `json:"applying,omitempty"`
 	// Slowest is one above the last command that all other fresh members have stored; absent: there are none, or not known.
 	Slowest uint64 `json:"slowest,omitempty"`
@@ -112,7 +116,7 @@ type peer struct {
 	report nodeReport
 	at     time.Time // of any report
 	lease  time.Time // of the last one that asked for a lease
-	fresh  time.Time // of the last of those that was not Stale
+	fresh  time.Time // of the last one that asked for a lease and was not Stale
 	behind bool      // see levels
 	told   time.Time // when it was last sent the others' log positions
 }
@@ -121,7 +125,7 @@ type peer struct {
 type grant struct {
 	end      time.Time
 	commands uint64
-	shown    uint64 // is enough to be Fresh, see lastShown
+	applied  uint64 // the last command that the node needs to be Fresh, see lastAppliedAnywhere
 	stale    bool   // see nodeReport.Stale
 }
 
@@ -199,7 +203,7 @@ func (n *Node) report(ctx context.Context, fail context.CancelCauseFunc) {
 		case known:
 			n.discovery.endSearch()
 			sent := time.Now()
-			others.comparing(ctx, r, leader, func() { n.tellLeader(ctx, leader, r) })
+			others.withProbes(ctx, r, leader, func() { n.tellLeader(ctx, leader, r) })
 			n.slow.note(leader, time.Since(sent), n.silence())
 			led = false
 		default: // ask all known nodes; their answers name the leader
@@ -389,7 +393,7 @@ func (n *Node) receive(r nodeReport) reportReply {
 	if leading {
 		n.leads(g.name, term)
 	}
-	excused := g.outOfOffice(term) || n.ownLinksSlow(r.NodeID)
+	excused := g.stoppedLeading(term) || n.ownLinksSlow(r.NodeID)
 	voters := len(votersIn(g.servers()))
 	n.mu.Lock()
 	p, leaves, lags, leased := n.heard[r.NodeID], n.leaves(r.NodeID), false, false
@@ -397,11 +401,11 @@ func (n *Node) receive(r nodeReport) reportReply {
 	r = latest(r, p.report)
 	news := p.report.Draining != r.Draining || p.report.Drained != r.Drained || p.report.Ready != r.Ready || p.report.ServerID != r.ServerID
 	if isMember || p.report.ServerID != "" && p.report.ServerID == r.ServerID {
-		far := r.SlowTo == n.o.NodeID || leading && r.Stale && n.outOfReach(r.NodeID, now)
+		far := r.SlowTo == n.o.NodeID || leading && r.Stale && n.tooSlowForWork(r.NodeID, now)
 		p.report, p.at, p.behind = r, now, n.levels.behind(now, r.Applied, p.behind) || far && (p.behind || !excused)
 		lags = p.behind != n.heard[r.NodeID].behind
 		n.heard[r.NodeID] = p
-		leased = r.Ready && isMember && !leaves && !n.leaseRunsOut(r.NodeID, voters, now)
+		leased = r.Ready && isMember && !leaves && !n.delaysFirstLease(r.NodeID, voters, now)
 	}
 	if leased {
 		p.lease = now // INV cluster-lease-after-note: noted before it is granted
@@ -441,7 +445,7 @@ func (n *Node) receive(r nodeReport) reportReply {
 		// INV cluster-removed-node-ends: a node is told only once its removal is committed.
 		return reportReply{Stranger: !leaves && g.barrier.Load() == term}
 	}
-	a := reportReply{Members: n.leaderView(now), Slowest: n.slowest(r.NodeID)}
+	a := reportReply{Members: n.leaderView(now), Slowest: n.slowestStored(r.NodeID)}
 	// INV cluster-lease-with-time: no node gets a lease without the agreed time. By a clock that is
 	// ahead, it would give up deliveries as too old.
 	if !g.knowsTime() {
@@ -458,7 +462,7 @@ func (n *Node) receive(r nodeReport) reportReply {
 			return a
 		}
 		a.Granted, a.BehindNs, a.Commands = true, max(0, now.Sub(quorum).Nanoseconds()), commands
-		a.Applying = commands - min(commands, n.lastShown())
+		a.Applying = commands - min(commands, n.lastAppliedAnywhere())
 	}
 	return a
 }
@@ -474,10 +478,10 @@ func (n *Node) useGrants() {
 		if g.commands <= have && g.end.After(n.leaseEnd) {
 			n.leaseEnd = g.end
 		}
-		if g.shown <= have && g.end.After(n.shownEnd) {
-			n.shownEnd = g.end
+		if g.applied <= have && g.end.After(n.appliedLeaseEnd) {
+			n.appliedLeaseEnd = g.end
 		}
-		if end := g.end.Add(n.freshFor() - n.o.LeaseTTL); g.shown <= have && !g.stale && end.After(n.freshEnd) {
+		if end := g.end.Add(n.freshFor() - n.o.LeaseTTL); g.applied <= have && !g.stale && end.After(n.freshEnd) {
 			n.freshEnd = end
 		}
 		return g.commands <= have || !now.Before(g.end)
@@ -509,8 +513,9 @@ func (n *Node) StateAge() time.Duration {
 	return min(age, n.ageAsLeader())
 }
 
-// ageAsLeader is StateAge without leases. After the barrier of its term, a leader that has
-// applied what is committed has everything that was acknowledged while a quorum followed it.
+// ageAsLeader bounds the age of the local state of the first group without using leases, or returns
+// math.MaxInt64. After the barrier of its term, a leader that has applied all committed commands has
+// everything that was acknowledged while a quorum followed it.
 func (n *Node) ageAsLeader() time.Duration {
 	g := n.groups[0]
 	term := g.raft.CurrentTerm()

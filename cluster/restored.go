@@ -9,7 +9,7 @@ import (
 	"example.com/belfry/fsm/datafile"
 )
 
-// Identity tells a cluster from the copies that are restored from its backups, which have its
+// Identity distinguishes a cluster from the copies that are restored from its backups, which have its
 // certificate authority and may have its addresses.
 type Identity struct {
 	// ID is empty while the node does not know it.
@@ -20,10 +20,12 @@ type Identity struct {
 	Drill bool
 }
 
-// refuseForeign keeps a restored cluster from answering the report of a node that was never its own.
+// refuseForeign returns an error if this cluster was restored from a backup and the report is from a
+// node that was never its member.
 //
-// INV cluster-copy-expels-nobody: an older build would take the answer for its removal. This one
-// checks it, see sameCluster.
+// INV cluster-copy-expels-nobody: no reply of a restored cluster makes a node of another cluster
+// believe that it was removed. An older build would take the reply for its removal; this build checks
+// the sender, see sameCluster.
 func (n *Node) refuseForeign(r nodeReport) error {
 	own := n.o.Identity()
 	if own.RestoredAt.IsZero() || r.Cluster == own.ID || hasServer(n.groups[0].servers(), raft.ServerID(r.ServerID)) || n.origin.superseded(r.ServerID) != "" {
@@ -37,8 +39,9 @@ func (n *Node) refuseForeign(r nodeReport) error {
 	return unavailable("the node at this address belongs to another cluster, which was restored from a backup")
 }
 
-// sameCluster reports whether the reply from addr is that of a known member, or of the leader that
-// one has just named. No id can tell: a copy that an older build has restored has the original's.
+// sameCluster reports whether the reply from addr comes from a known member, or from the leader that a
+// known member has just named. The cluster id cannot decide that: a copy that an older build has
+// restored has the id of the original.
 //
 // INV cluster-copy-expels-nobody: a copy shares no server with its original.
 func (d *discovery) sameCluster(addr string, a reportReply) bool {
@@ -47,13 +50,13 @@ func (d *discovery) sameCluster(addr string, a reportReply) bool {
 	defer d.mu.Unlock()
 	switch {
 	case known:
-		d.named = cmp.Or(a.LeaderAddress, d.named)
+		d.namedLeader = cmp.Or(a.LeaderAddress, d.namedLeader)
 		return true
-	case addr == d.named:
-		d.named = "" // the address may pass to another node
+	case addr == d.namedLeader:
+		d.namedLeader = "" // the address may pass to another node
 		return true
-	case a.Stranger && d.warned && !d.disowned:
-		d.disowned = true
+	case a.Stranger && d.warned && !d.loggedUnknown:
+		d.loggedUnknown = true
 		d.log.Error("a leader that this node does not know says that it is not a member. Ignore that if it leads another cluster, such as a restored copy. "+
 			"Otherwise this node was removed: stop it and, to join again, "+datafile.AdviceRejoin, "leader", nodeOf(raft.ServerID(a.ServerID)), "address", addr)
 	}

@@ -6,13 +6,15 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// resumeAfterSnapshot removes from a request what the follower has only in its snapshot. A leader
-// sends such entries when it has gone back in its log, as it does after a lost answer or a failed write.
+// resumeAfterSnapshot removes from a request the entries that the follower has only in its snapshot. A
+// leader sends such entries when it has gone back in its log, as it does after a lost answer or a
+// failed write.
 //
-// Raft looks for them in the log and refuses the request. The leader goes further back, or sends the same
-// snapshot again: the follower never catches up. A request without a previous entry is not compared with the
-// log. That is safe here: what a snapshot covers is committed, so every leader whose term raft accepts
-// has the same entries. Not needed once raft does it (hashicorp/raft issue 205).
+// Raft looks for them in the log and refuses the request. The leader goes further back, or sends the
+// same snapshot again: the follower never catches up. A request without a previous entry is not
+// compared with the log. That is safe here: the entries in a snapshot are committed, so every leader
+// whose term raft accepts has the same ones. Not needed once raft does this itself (hashicorp/raft
+// issue 205).
 //
 // INV cluster-log-after-snapshot: a follower accepts what its snapshot covers and what follows it,
 // whatever its log has.

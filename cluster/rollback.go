@@ -73,7 +73,7 @@ type rollbackGuard struct {
 	votedUpTo    map[string]uint64             // the last term in which it may have voted, by group
 	rolledBack   bool                          // it has lost something that it had acknowledged
 	verified     bool                          // INV cluster-memory-level-first, for all groups
-	soleVoter    bool                          // at its start, or when it was verified
+	soleVoter    bool                          // it was the only voter at its start, or when it was verified
 	quorumSince  time.Time                     // since when those who replied could elect a leader
 	waitingSince time.Time                     // for the missing replies
 	waitLogged   bool

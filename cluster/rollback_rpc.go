@@ -108,7 +108,7 @@ func (t *ackTransport) RequestPreVote(id raft.ServerID, target raft.ServerAddres
 	sent := time.Now()
 	err := t.NetworkTransport.RequestPreVote(id, target, args, resp)
 	// INV cluster-abstention-bounded: a slow former leader lets the others go first.
-	if t.g.office.Abstains(time.Now(), time.Since(sent), t.g.n.o.ElectionTimeout) {
+	if t.g.leaderState.Abstains(time.Now(), time.Since(sent), t.g.n.o.ElectionTimeout) {
 		resp.Granted = false
 	}
 	if ok, higher := t.g.n.rollback.mayElect(t.g.tracker, args.Term, args.LastLogTerm, args.LastLogIndex); err == nil && !ok {
@@ -120,7 +120,7 @@ func (t *ackTransport) RequestPreVote(id raft.ServerID, target raft.ServerAddres
 // InstallSnapshot sends a snapshot, and records that the follower has it. Raft learns of a
 // failure only when the follower responds again, for the reason given at AppendEntries.
 func (t *ackTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
-	if t.g.outOfOffice(args.Term) {
+	if t.g.stoppedLeading(args.Term) {
 		return errNotLeader
 	}
 	if tell := t.g.spec.SendingSnapshot; tell != nil {

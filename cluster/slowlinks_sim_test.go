@@ -29,7 +29,7 @@ func (s *sim) apart(a, b string, oneWay time.Duration) {
 	s.Net.Delay(b, a, oneWay, 0)
 }
 
-// patient keeps a leader in office over round trips of a second, as busy pipelines do.
+// patient keeps a leader from being deposed over round trips of a second, as busy pipelines do.
 func patient(o *cluster.Options) { o.HeartbeatTimeout, o.ElectionTimeout = time.Second, time.Second }
 
 // INV cluster-no-work-while-behind: a leader does not blame a follower for its own slow links.

@@ -40,7 +40,7 @@ func (n *Node) Fresh() bool {
 // Fresh, given how long its last report took. Such a node would delay every change in the
 // cluster, and still have to ask the leader for many of its requests.
 func (n *Node) cannotStayFresh(took time.Duration) bool {
-	until := n.shownUntil()
+	until := n.appliedLeaseUntil()
 	return took > n.silence()/2 || !until.IsZero() && time.Since(until)+n.o.LeaseTTL > n.silence()
 }
 
@@ -91,7 +91,7 @@ type spreadReply struct {
 type leaseBook struct {
 	Elected time.Duration            `json:"electedNs"`
 	Voters  []raft.ServerID          `json:"voters"`    // when it was elected
-	Granted map[string]time.Duration `json:"grantedNs"` // the last one that can make it Fresh, by node id
+	Granted map[string]time.Duration `json:"grantedNs"` // by node id: the last lease that can make that node Fresh
 }
 
 // Spread returns when no node acts on a state of the first group without the command at

@@ -75,7 +75,7 @@ func ParseBucketURL(text string) (BucketURL, error) {
 	return u, err
 }
 
-// bucketSecrets rejects a URL that may hold credentials, before anything prints it.
+// bucketSecrets rejects a bucket URL that may hold credentials, before anything prints it.
 func bucketSecrets(text string) error {
 	_, query, _ := strings.Cut(text, "?")
 	options, err := url.ParseQuery(query)

@@ -57,7 +57,8 @@ type Loader struct {
 	flags *pflag.FlagSet
 }
 
-// ListAnnotation is the annotation of the flags of [Bind] whose values add up if they are repeated.
+// ListAnnotation is the pflag annotation that [Bind] puts on list flags, whose values add up if they
+// are repeated.
 const ListAnnotation = "belfry-list"
 
 // Bind registers a flag for every field that may have one, and --config.

@@ -62,12 +62,13 @@ func (t *txn) grants(before *model.Reach, after model.Reach) error {
 		return nil
 	}
 	if by, known := t.actorReach(); known {
-		return staysWithin(by, after)
+		return checkGrant(by, after)
 	}
 	return nil
 }
 
-func staysWithin(by, given model.Reach) error {
+// checkGrant returns CodeForbidden if given allows anything that by does not.
+func checkGrant(by, given model.Reach) error {
 	if beyond := by.Denies(given); beyond != "" {
 		return &model.Error{Code: model.CodeForbidden, Field: beyond, Message: "must not grant more than the caller has"}
 	}
@@ -80,7 +81,8 @@ func (t *txn) actorReach() (model.Reach, bool) {
 	return reach, known
 }
 
-// actorOf is actorReach for any actor, with the account of the key or user.
+// actorOf returns the account and the rights of a key, user or portal session. known is false for the
+// system itself.
 func actorOf(tx *bbolt.Tx, name string) (account string, _ model.Reach, known bool) {
 	switch kind, id, _ := strings.Cut(name, ":"); kind + ":" {
 	case actorKey:

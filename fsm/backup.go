@@ -52,8 +52,8 @@ func DatedBackup(ctx context.Context, s *Store, at time.Time, w io.Writer) (inde
 	return index, err
 }
 
-// Taken is the time of a DatedBackup, or zero. The row of another index is that of an earlier
-// backup, which an older build has restored.
+// Taken returns the time at which a DatedBackup was taken, or zero. It ignores a row with another
+// index: that is left from an earlier backup, which an older build has restored.
 func (v view) Taken() time.Time {
 	if at, index := readTimedRow(v.tx, kTaken); readUint(index) == v.index {
 		return at
@@ -61,6 +61,7 @@ func (v view) Taken() time.Time {
 	return time.Time{}
 }
 
+// timedRow encodes a row that begins with a time in Unix milliseconds.
 func timedRow(at time.Time, rest []byte) []byte {
 	return append(be64(uint64(at.UnixMilli())), rest...)
 }

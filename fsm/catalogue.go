@@ -108,7 +108,7 @@ func readCatalogue(tx *bbolt.Tx, old *model.Catalogue, written redeclared) *mode
 		}
 		specs = append(specs, spec)
 	}
-	if hiding(tx) {
+	if hidesBuiltIn(tx) {
 		return model.NewCatalogueAt(levelIn(tx), specs).Hiding()
 	}
 	return model.NewCatalogueAt(levelIn(tx), specs)

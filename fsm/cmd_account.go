@@ -198,7 +198,7 @@ func (c UpdateAccount) apply(t *txn) (any, error) {
 		}
 	}
 	t.retains(retention, a.PayloadRetention)
-	t.keepGone(&a, retention)
+	t.recordExpiredPayloads(&a, retention)
 	update(t, accounts, &a, a.Meta)
 	return a, nil
 }

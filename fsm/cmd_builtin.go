@@ -9,9 +9,9 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// HideBuiltIn says whether built-in channels of which nothing is declared are hidden, such as those
-// of a later release. It leaves the present ones as they are, because a configuration can show some
-// and hide others with it. It needs feature level four.
+// HideBuiltIn sets whether built-in channels that the platform has not declared, such as those of a
+// later release, are hidden. It leaves the visibility of the present channels as it is, because a
+// configuration can show some and hide others along with this command. It needs feature level four.
 type HideBuiltIn struct {
 	Header
 	Hide bool `json:"hide"`
@@ -24,7 +24,7 @@ func (HideBuiltIn) record() (account, action, object string) {
 }
 
 func (c HideBuiltIn) apply(t *txn) (any, error) {
-	was := hiding(t.tx)
+	was := hidesBuiltIn(t.tx)
 	if was == c.Hide {
 		return nil, nil
 	}
@@ -45,16 +45,18 @@ func (c HideBuiltIn) apply(t *txn) (any, error) {
 	return nil, nil
 }
 
-// hiding is model.Catalogue.HidesBuiltIn.
-func hiding(tx *bbolt.Tx) bool { return tx.Bucket(bCluster).Get(key(kHiding)) != nil }
+// hidesBuiltIn reports whether built-in channels without a row are hidden; see
+// model.Catalogue.HidesBuiltIn.
+func hidesBuiltIn(tx *bbolt.Tx) bool { return tx.Bucket(bCluster).Get(key(kHiding)) != nil }
 
-// hiddenByDefault reports whether a channel is a built-in one that is hidden while nothing is declared of it.
+// hiddenByDefault reports whether a channel is a built-in one that is hidden unless it has a row.
 func hiddenByDefault(tx *bbolt.Tx, name string) bool {
 	c, builtIn := model.BuiltInAt(levelIn(tx)).Channel(name)
-	return builtIn && !c.Reserved && hiding(tx)
+	return builtIn && !c.Reserved && hidesBuiltIn(tx)
 }
 
-// allHidden reports whether the platform hides all channels of the contract that release 0.3 had.
+// allHidden reports whether the platform hides every built-in channel of release 0.3, except the
+// reserved one.
 func allHidden(tx *bbolt.Tx) bool {
 	return !slices.ContainsFunc(model.BuiltInAt(model.LevelThree).Channels(), func(c model.Channel) bool {
 		row, _ := channelAt(tx, c.Name)
@@ -62,10 +64,10 @@ func allHidden(tx *bbolt.Tx) bool {
 	})
 }
 
-// buildIn brings the names of feature level four into the catalogue. Their channel starts hidden
-// where all others are, or it would turn up in the portal of a platform that sends no messages.
-// Below that level, hiding them all was the only way to say HideBuiltIn.
-func (t *txn) buildIn() {
+// addLevelFourNames adds the built-in names of feature level four to the catalogue. The new channel,
+// INSTAGRAM, starts hidden if all others are, or it would turn up in the portal of a platform that
+// sends no messages. Below that level, hiding every channel was the only way to express HideBuiltIn.
+func (t *txn) addLevelFourNames() {
 	if t.level() < model.LevelFour && allHidden(t.tx) {
 		t.put(bCluster, key(kHiding), []byte{1})
 	}

@@ -46,7 +46,7 @@ func (c ChangeChannel) apply(t *txn) (any, error) {
 		return nil, err
 	}
 	name := c.Change.Name
-	old, exists, err := c.row(t)
+	old, exists, err := c.baseRow(t)
 	if err != nil {
 		return nil, err
 	}
@@ -66,19 +66,20 @@ func (c ChangeChannel) apply(t *txn) (any, error) {
 	return nil, nil
 }
 
-// row is what the change starts from. A channel that replaces a built-in one is a new one.
+// baseRow returns the channel's row that the change is applied to. A channel that replaces a built-in
+// one counts as new.
 //
-// INV fsm-catalogue-in-use: a built-in channel with subscriptions is not replaced. A change that
-// can be read as an addition to it is one.
-func (c ChangeChannel) row(t *txn) (_ channelRow, exists bool, _ error) {
+// INV fsm-catalogue-in-use: a built-in channel with subscriptions is not replaced. A change that can
+// be read as an addition to that channel is applied as one.
+func (c ChangeChannel) baseRow(t *txn) (_ channelRow, exists bool, _ error) {
 	name := c.Change.Name
 	row, exists := channelAt(t.tx, name)
 	row.Hidden = row.Hidden || !exists && hiddenByDefault(t.tx, name)
 	switch builtIn, _ := model.BuiltInAt(t.level()).Channel(name); {
 	case !c.Own || row.Own || !builtIn.Replaceable():
 		row.Own = row.Own || !exists && c.Own
-	case !subscribed(t.tx, name):
-		row.Own, row.Hidden, exists = true, row.Hidden && !allHidden(t.tx) && !hiding(t.tx), false
+	case !hasSubscriptions(t.tx, name):
+		row.Own, row.Hidden, exists = true, row.Hidden && !allHidden(t.tx) && !hidesBuiltIn(t.tx), false
 	case c.Change.Whole || c.Change.Archived.Value || c.Change.BuiltIn.Set:
 		return row, exists, model.Errorf(model.CodeInUse, "the built-in channel %s has subscriptions, so your own cannot replace it: set builtIn to true to extend it, or choose another name", name)
 	}
@@ -110,7 +111,7 @@ func (c DeleteChannel) apply(t *txn) (any, error) {
 		t.put(bCluster, key(kChannel, c.Name), encodeRow(e.now))
 	}
 	if c.Name == model.ChannelInstagram && t.level() >= model.LevelFour {
-		t.buildIn()
+		t.addLevelFourNames()
 	}
 	return nil, nil
 }
@@ -181,7 +182,8 @@ func (e *channelEdit) fits(t *txn, exists bool) error {
 		if name == e.name {
 			continue
 		}
-		// An own channel Instagram can be older than the built-in one.
+		// A declared channel named "Instagram" can be older than the built-in INSTAGRAM, so the two
+		// may coexist.
 		beside := name == model.ChannelInstagram && !row.Own || e.name == model.ChannelInstagram && !e.now.Own
 		if !exists && !beside && strings.EqualFold(name, e.name) {
 			return model.Invalid("name", "differs from the channel %s only in case: use that name or choose another", name)

@@ -63,7 +63,7 @@ func (c SetFeatureLevel) apply(t *txn) (any, error) {
 		return nil, model.Errorf(model.CodeConflict, "the feature level is already %d", cur)
 	}
 	if t.level() < model.LevelFour && c.Level >= model.LevelFour {
-		t.buildIn()
+		t.addLevelFourNames()
 	}
 	t.put(bCluster, kFeature, be64(c.Level))
 	t.changes = append(t.changes, model.Change{Entity: model.EntityFeature})

@@ -61,8 +61,8 @@ func readDefaults(tx *bbolt.Tx) model.ProfileDefaults {
 	return d
 }
 
-// forProfiles returns the defaults that a new profile records.
-func forProfiles(d model.ProfileDefaults) model.ProfileDefaults {
+// recordedDefaults returns the part of the platform's defaults that a new profile records.
+func recordedDefaults(d model.ProfileDefaults) model.ProfileDefaults {
 	d.Routing, d.SchemeForms, d.DisableAfterDays = "", false, 0
 	return d
 }
@@ -82,11 +82,12 @@ func (d Defaults) Set(ctx context.Context, by model.Actor, to model.ProfileDefau
 	if err := cmp.Or(err, d.allows(to)); err != nil {
 		return err
 	}
-	return d.Writer.propose(ctx, SetDefaults{Header: d.Writer.edit(ctx, by), Defaults: d.withForms(old, to)}, nil)
+	return d.Writer.propose(ctx, SetDefaults{Header: d.Writer.edit(ctx, by), Defaults: d.withSchemeForms(old, to)}, nil)
 }
 
-// withForms sets SchemeForms in the defaults that replace old. While the scheme stays, so do its forms.
-func (d Defaults) withForms(old, to model.ProfileDefaults) model.ProfileDefaults {
+// withSchemeForms returns to, the defaults that replace old, with SchemeForms set. The value changes
+// only when the signing scheme does.
+func (d Defaults) withSchemeForms(old, to model.ProfileDefaults) model.ProfileDefaults {
 	if to.SchemeForms = old.SchemeForms; to.Signing.Scheme != old.Signing.Scheme {
 		row, _ := to.Signing.Row()
 		to.SchemeForms = row.FormStyle != "" && d.Writer.allowsFrom(model.LevelFour, "") == nil
@@ -108,7 +109,7 @@ func (d Defaults) allows(to model.ProfileDefaults) error {
 // step is Set as one of several changes.
 func (d Defaults) step(s preparedStep, to model.ProfileDefaults) (preparedStep, error) {
 	old, err := d.Get()
-	to = d.withForms(old, to)
+	to = d.withSchemeForms(old, to)
 	if s, err = s.unless(SetDefaults{Defaults: to}, old, to, err); s.Command != nil {
 		err = d.allows(to)
 	}
@@ -124,7 +125,7 @@ func (d Defaults) foresee(steps []preparedStep) error {
 			defaults = after
 		case model.Profile:
 			if o.Before == nil {
-				after.Defaults = forProfiles(defaults)
+				after.Defaults = recordedDefaults(defaults)
 				o.After = after
 			}
 		}

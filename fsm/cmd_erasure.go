@@ -20,7 +20,7 @@ const MaxErasureStep = 1_000
 var (
 	kErasureOrder   = []byte("erasure.order")   // of the newest job, in ms
 	kErasedOrder    = []byte("erasure.erased")  // up to which all members have erased
-	kErasedAhead    = []byte("erasure.ahead")   // later orders of that kind, by Of; from feature level four on
+	kErasedAhead    = []byte("erasure.ahead")   // the same by Erasure.Of, where it is later; from feature level four on
 	kErasureMembers = []byte("erasure.members") // while a job is unfinished
 	unfinishedJobs  = prefix("erasure.open")    // and order(ms) -> key of the row
 	erasedAccounts  = prefix("erasure.account") // and EventName, while its job is kept
@@ -123,7 +123,8 @@ func errListsNeedUpgrade() error {
 	return model.Errorf(model.CodeConflict, "erasing by value, or by several terms at once, %s. Until then, send one search at a time", model.NeedsUpgrade)
 }
 
-// erasureLimits are model.MaxRunningErasures, MaxClusterErasures, MaxKeptErasures, AssuredErasures and MaxRunningTerms.
+// erasureLimits holds model.MaxRunningErasures, MaxClusterErasures, MaxKeptErasures, AssuredErasures
+// and MaxRunningTerms.
 type erasureLimits struct{ running, cluster, kept, assured, terms int }
 
 func erasureNotes(x model.Erasure, members map[string]string) (notes []model.AuditChange) {
@@ -181,7 +182,7 @@ func (t *txn) closeErasure(x model.Erasure) {
 	t.countErasure(x, -1)
 }
 
-// countErasure adds a job to the unfinished ones, or with -1 takes it from them.
+// countErasure adds a job to the counters of unfinished jobs and terms, or with sign -1 subtracts it.
 func (t *txn) countErasure(x model.Erasure, sign int) {
 	t.bump(countUnfinished, prefix(x.Account), sign)
 	t.bump(countUnfinished, nil, sign)
@@ -270,11 +271,13 @@ func (c AdvanceErasures) apply(t *txn) (any, error) {
 	return nil, nil
 }
 
+// overtakes reports whether a member is further with some accounts' jobs than with the others.
 func (c AdvanceErasures) overtakes() bool {
 	return slices.ContainsFunc(c.Members, func(p model.ErasureProgress) bool { return p.Ahead != nil })
 }
 
-// advance takes on the jobs that wait for nobody, and notes which have lost their terms.
+// advance moves the jobs that wait for no member to their next stage, and records the Order up to
+// which all members have erased.
 func (c AdvanceErasures) advance(t *txn) {
 	all := slices.MinFunc(c.Members, func(a, b model.ErasureProgress) int { return a.Erased.Compare(b.Erased) }).Erased
 	ahead, left := erasedAhead(t.tx), MaxErasureStep
@@ -294,14 +297,14 @@ func (c AdvanceErasures) advance(t *txn) {
 		if left--; !x.Erased {
 			ahead[x.Of] = x.Order
 			if !x.Order.After(all) {
-				t.raiseErased(x.Order)
+				t.raiseErasedOrder(x.Order)
 			}
 		}
 		t.advanceErasure(x)
 	}
 	for _, of := range slices.Sorted(maps.Keys(ahead)) {
 		if !ahead[of].After(all) {
-			t.raiseErased(ahead[of])
+			t.raiseErasedOrder(ahead[of])
 			delete(ahead, of)
 		}
 	}
@@ -321,12 +324,14 @@ func earlier(a, b time.Time) time.Time {
 	return a
 }
 
-func (t *txn) raiseErased(order time.Time) {
+// raiseErasedOrder raises the stored ErasureState.Erased to order. It never lowers it.
+func (t *txn) raiseErasedOrder(order time.Time) {
 	if order.After(orderAt(t.tx, kErasedOrder)) {
 		t.put(bCluster, kErasedOrder, be64(uint64(order.UnixMilli())))
 	}
 }
 
+// erasedAhead returns the stored ErasureWork.Ahead, which is never nil.
 func erasedAhead(tx *bbolt.Tx) map[string]time.Time {
 	if ahead, ok := rowAt[map[string]time.Time](tx, bCluster, kErasedAhead); ok {
 		return ahead

@@ -97,7 +97,7 @@ func (c CreateSubscription) apply(t *txn) (any, error) {
 	if err := t.account(s.Account); err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(subscriptionWithin(t.level(), &s), t.checkSubscribed(s, nil), t.mayTouch(s)); err != nil {
+	if err := cmp.Or(subscriptionWithin(t.level(), &s), t.checkSubscribed(s, nil), t.checkAllAccounts(s)); err != nil {
 		return nil, err
 	}
 	if subscriptions.has(t.tx, subscriptions.key(&s)) {
@@ -146,7 +146,7 @@ func (c ReplaceSubscription) apply(t *txn) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(subscriptionWithin(t.level(), &s), t.checkSubscribed(s, &old), t.mayTouch(s), t.mayTouch(old)); err != nil {
+	if err := cmp.Or(subscriptionWithin(t.level(), &s), t.checkSubscribed(s, &old), t.checkAllAccounts(s), t.checkAllAccounts(old)); err != nil {
 		return nil, err
 	}
 	p, err := t.referredProfile(s)
@@ -155,7 +155,7 @@ func (c ReplaceSubscription) apply(t *txn) (any, error) {
 	}
 	t.relink(refProfile, s.Account, s.Channel+"\x00"+s.ID, old.ProfileID, s.ProfileID)
 	t.endCustomerLinks(s)
-	if s.Rerouted = (model.Moment{}); t.level() >= model.LevelFive && routeAlike(old, s) {
+	if s.Rerouted = (model.Moment{}); t.level() >= model.LevelFive && sameRouting(old, s) {
 		s.Rerouted = old.RoutesSince()
 	}
 	update(t, subscriptions, &s, old.Meta)
@@ -168,7 +168,7 @@ func (c DeleteSubscription) apply(t *txn) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := t.mayTouch(s); err != nil {
+	if err := t.checkAllAccounts(s); err != nil {
 		return nil, err
 	}
 	p, _ := profiles.get(t.tx, key(s.Account, s.ProfileID))
@@ -212,7 +212,7 @@ func (t *txn) checkNewProfile(np NewProfile, path string) error {
 	if err := t.allowsProfile(&p, path); err != nil {
 		return err
 	}
-	p.Defaults = forProfiles(readDefaults(t.tx))
+	p.Defaults = recordedDefaults(readDefaults(t.tx))
 	var v model.Violations
 	model.ValidateProfileURL(p, path, t.maxURL(), &v)
 	if np.Security != nil {
@@ -264,7 +264,7 @@ func (t *txn) referred(p model.Profile, path string) error {
 // profile's setting.
 func (t *txn) insertProfile(np NewProfile) string {
 	p := np.Profile
-	p.Defaults = forProfiles(readDefaults(t.tx))
+	p.Defaults = recordedDefaults(readDefaults(t.tx))
 	if np.Security != nil {
 		p.SecurityID = np.Security.ID
 		t.insertSecurity(*np.Security)
@@ -287,7 +287,7 @@ func (c UpdateProfile) apply(t *txn) (any, error) {
 		return nil, err
 	}
 	p := c.Patch.Apply(old)
-	if err := cmp.Or(t.mayTouchProfile(old), t.allowsProfile(&p, "")); err != nil {
+	if err := cmp.Or(t.checkAllAccountsProfile(old), t.allowsProfile(&p, "")); err != nil {
 		return nil, err
 	}
 	t.switched(old, &p, c.Patch)

@@ -113,7 +113,7 @@ func (c UpdateSecurity) apply(t *txn) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := t.mayTouchSecurity(old); err != nil {
+	if err := t.checkAllAccountsSecurity(old); err != nil {
 		return nil, err
 	}
 	if c.IfUpdatedIndex != 0 && c.IfUpdatedIndex != old.UpdatedIndex {

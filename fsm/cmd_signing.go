@@ -73,7 +73,7 @@ func (c SupplySigning) apply(t *txn) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := t.mayTouchProfile(p); err != nil {
+	if err := t.checkAllAccountsProfile(p); err != nil {
 		return nil, err
 	}
 	if p.Signing, p.PreviousSigningSecret, err = c.next(t, p.SigningOwner()); err != nil {

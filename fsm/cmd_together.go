@@ -83,8 +83,8 @@ func (c Together) apply(t *txn) (any, error) {
 		if i > 0 && s.tag() != c.Steps[i-1].tag() && len(all.refused) > 0 {
 			break
 		}
-		if t.dry.givesWay(i) {
-			return nil, errGaveWay
+		if t.dry.yields(i) {
+			return nil, errYielded
 		}
 		t.step, t.head.Seen, t.rows, t.rowsCut, t.notes = uint16(i), s.header().Seen, nil, false, nil
 		t.head.AllowArchived = s.header().AllowArchived

@@ -7,50 +7,54 @@ import (
 	"sync"
 )
 
-// A dry run has the only write transaction, and a node whose Apply waits for that falls behind and
-// stops taking events. So from minGiveWayStep on it gives way and starts over, up to maxGiveWays times.
-const minGiveWayStep, maxGiveWays = 500, 3
+// A dry run holds the only write transaction, and a node whose Apply waits for that falls behind and
+// stops taking events. So from step minYieldStep on, a dry run yields to a waiting Apply and starts
+// over, up to maxYields times.
+const minYieldStep, maxYields = 500, 3
 
-var errGaveWay = errors.New("the dry run gave way to a change")
+var errYielded = errors.New("the dry run gave way to a change")
 
-// dryRun is a command that is only tried.
+// dryRun is the state of a command that is applied only to see whether it is refused, and then rolled
+// back.
 type dryRun struct {
-	waiting *sync.RWMutex // of the Store
-	gaveWay int
+	applyWaiting *sync.RWMutex // of the Store
+	yielded      int
 }
 
-// givesWay reports whether the attempt ends before a step. A nil dryRun never does.
-func (d *dryRun) givesWay(step int) bool {
-	if d == nil || step < minGiveWayStep || d.gaveWay == maxGiveWays {
+// yields reports whether the dry run must stop before a step because Apply is waiting, and counts
+// that. It returns false for a nil dryRun.
+func (d *dryRun) yields(step int) bool {
+	if d == nil || step < minYieldStep || d.yielded == maxYields {
 		return false
 	}
-	if d.waiting.TryRLock() {
-		d.waiting.RUnlock()
+	if d.applyWaiting.TryRLock() {
+		d.applyWaiting.RUnlock()
 		return false
 	}
-	d.gaveWay++
+	d.yielded++
 	return true
 }
 
-// try says whether a command would be refused, and changes nothing.
+// try returns the error with which a command would be refused, and changes nothing.
 func (s *Store) try(c Command) error {
-	d := &dryRun{waiting: &s.waiting}
+	d := &dryRun{applyWaiting: &s.applyWaiting}
 	for {
-		if err := s.tryOnce(d, c); !errors.Is(err, errGaveWay) {
+		if err := s.tryOnce(d, c); !errors.Is(err, errYielded) {
 			return err
 		}
 	}
 }
 
+// tryOnce applies a command in a transaction that it rolls back.
 func (s *Store) tryOnce(d *dryRun, c Command) (err error) {
 	f, err := s.acquire()
 	if err != nil {
 		return err
 	}
 	defer func() { err = cmp.Or(err, s.release(f)) }()
-	d.waiting.RLock() // Apply goes first
+	d.applyWaiting.RLock() // Apply goes first
 	tx, err := f.db.Begin(true)
-	d.waiting.RUnlock()
+	d.applyWaiting.RUnlock()
 	if err != nil {
 		return err
 	}
@@ -62,8 +66,9 @@ func (s *Store) tryOnce(d *dryRun, c Command) (err error) {
 	return err
 }
 
-// inKeyOrder sorts the new subscriptions of c as they are stored, which changes only their ages. It
-// shortens a large dry run, because until a commit bbolt moves all later new rows to insert one.
+// inKeyOrder sorts the new subscriptions of c by their storage keys, which changes only which of them
+// counts as older. It shortens a large dry run, because until a commit bbolt moves all later new rows
+// to insert one.
 func inKeyOrder(c Together, steps []preparedStep) Together {
 	c.Steps = nil
 	for _, s := range slices.SortedStableFunc(slices.Values(steps), func(a, b preparedStep) int {

@@ -24,7 +24,7 @@ func (h hooked) apply(t *txn) (any, error) {
 // Each attempt of a dry run meets a change, which it lets pass if it is long and has not done so too often.
 func TestTogether_dryRunGivesWay(t *testing.T) {
 	t.Parallel()
-	for size, want := range map[int]int{minGiveWayStep: 1, minGiveWayStep + 1: 1 + maxGiveWays} {
+	for size, want := range map[int]int{minYieldStep: 1, minYieldStep + 1: 1 + maxYields} {
 		s, attempts := newTogether(t), 0
 		var changes sync.WaitGroup
 		cs := []Command{hooked{CreateSubscription{Subscription: testSub("a", "first", "p")}, func() {
@@ -33,8 +33,8 @@ func TestTogether_dryRunGivesWay(t *testing.T) {
 			changes.Go(func() {
 				mustDo(t, s, CreateSubscription{head(epoch), testSub("a", fmt.Sprint("real", attempts), "p"), nil})
 			})
-			for s.waiting.TryRLock() {
-				s.waiting.RUnlock()
+			for s.applyWaiting.TryRLock() {
+				s.applyWaiting.RUnlock()
 				runtime.Gosched()
 			}
 		}}}

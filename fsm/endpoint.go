@@ -8,7 +8,8 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// SeenEndpoint is a profile with the model.EndpointVersion that a caller has read.
+// SeenEndpoint names an endpoint, which is a profile with its subscriptions, and the
+// model.EndpointVersion that a caller has read.
 type SeenEndpoint struct {
 	Account   string `json:"account"`
 	ProfileID string `json:"profileId"`
@@ -39,8 +40,8 @@ func (e SeenEndpoint) check(tx *bbolt.Tx) error {
 	return nil
 }
 
-// seenEndpoint is the condition among changes. Below feature level four there is none, and only the
-// objects that change are held to their versions.
+// seenEndpoint returns the endpoint version that the changes require, or zero. Below feature level
+// four it is always zero, and only the versions of the objects that change are checked.
 func (w *Writer) seenEndpoint(changes []model.ObjectChange) SeenEndpoint {
 	i := slices.IndexFunc(changes, func(c model.ObjectChange) bool { return c.Endpoint })
 	if i < 0 || w.allowsFrom(model.LevelFour, "") != nil {

@@ -16,7 +16,8 @@ type Erasures struct{ Writer *Writer }
 // Allowed returns CodeConflict while a member does not know erasures.
 func (e Erasures) Allowed() error { return e.Writer.allowsFrom(model.LevelThree, "") }
 
-// AllowsDraft is Allowed for one request: a list of terms needs feature level four.
+// AllowsDraft returns an error if the feature level is too low for the erasure: a list of terms needs
+// level four.
 func (e Erasures) AllowsDraft(d model.ErasureDraft) error {
 	if err := e.Allowed(); err != nil || d.Terms == 0 {
 		return err
@@ -94,18 +95,20 @@ func (e Erasures) Unfinished() (jobs []model.Erasure, state ErasureState, err er
 	return jobs, state, err
 }
 
-// ErasureWork is what the members have to do.
+// ErasureWork describes the unfinished erasures, for the workers of the members.
 type ErasureWork struct {
 	ErasureState
 	// Ahead has, by Of, the Order up to which all members have erased an account's events, where
 	// that is later than Erased.
 	Ahead map[string]time.Time
-	// Orders are those of all unfinished jobs, rising. New are the jobs themselves that the caller lacks.
+	// Orders has the Order of every unfinished job, ascending. New has the jobs that the caller does
+	// not know yet.
 	Orders []time.Time
 	New    []model.Erasure
 }
 
-// Work is Unfinished for a caller who has the jobs up to an Order. It does not read those again.
+// Work returns the unfinished erasures for a caller that already has the jobs up to the Order known.
+// It does not read those jobs again.
 func (e Erasures) Work(known time.Time) (ErasureWork, error) {
 	return read(e.Writer.o.Store, func(tx *bbolt.Tx) ErasureWork {
 		w := ErasureWork{ErasureState: erasureState(tx), Ahead: erasedAhead(tx)}
@@ -120,10 +123,10 @@ func (e Erasures) Work(known time.Time) (ErasureWork, error) {
 	})
 }
 
-// Index changes whenever Work may have. It reads no file.
+// Index returns a number that changes whenever the result of Work may have changed. It reads no file.
 func (e Erasures) Index() uint64 { return e.Writer.o.Store.AppliedIndex() }
 
-// AllowsAhead reports whether the progress of members may have an Ahead.
+// AllowsAhead reports whether the feature level allows model.ErasureProgress.Ahead.
 func (e Erasures) AllowsAhead() bool { return e.Writer.allowsFrom(model.LevelFour, "") == nil }
 
 // Progress returns what the leader has last recorded of the members, while jobs are unfinished.
@@ -163,13 +166,14 @@ func (e Erasures) EraseDeleted(ctx context.Context, eventNames []string) error {
 	return nil
 }
 
-// HasErasures reports whether an account lists any. In doubt, it does.
+// HasErasures reports whether an account has any erasure in its list. It returns true if the read
+// fails.
 func (s Shared) HasErasures(id string) bool {
 	p, err := newest(s.Store, erasures, erasuresOf(id), 0, 1)
 	return len(p.Items) > 0 || err != nil
 }
 
-// HadNamesake reports whether an account with this id was deleted. In doubt, one was.
+// HadNamesake reports whether an account with this id was deleted. It returns true if the read fails.
 func (s Shared) HadNamesake(id string) bool {
 	had, err := read(s.Store, func(tx *bbolt.Tx) bool { return closedEnd(tx, id) != 0 })
 	return had || err != nil

@@ -10,7 +10,8 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// Identity tells a cluster from others, and from the copies that are restored from its backups.
+// Identity distinguishes a cluster from others, and from the copies that are restored from its
+// backups.
 type Identity struct {
 	// ID is empty until the node has its cluster's first account. After that, no field changes.
 	ID string
@@ -20,13 +21,14 @@ type Identity struct {
 	Drill bool
 }
 
-// Identity reads that of the cluster.
+// Identity returns the cluster's identity.
 func (s Shared) Identity() (id Identity, err error) {
 	err = s.view(func(tx *bbolt.Tx) error { id = view{tx: tx}.Identity(); return nil })
 	return id, err
 }
 
-// Identity is that of the cluster. One that was never restored is named by the time of its creation.
+// Identity returns the cluster's identity. The ID of a cluster that was never restored is the time of
+// its creation.
 func (v view) Identity() Identity {
 	at, name := readTimedRow(v.tx, kRestored)
 	id := Identity{ID: string(name), RestoredAt: at, Drill: isDrill(v.tx)}
@@ -36,8 +38,8 @@ func (v view) Identity() Identity {
 	return id
 }
 
-// MarkRestored gives a state that was just restored, and belongs to no raft group yet, a new
-// identity. A drill stays one.
+// MarkRestored gives a new identity to a state that was just restored and belongs to no raft group
+// yet. The state of a drill stays a drill.
 func MarkRestored(s *Store, id Identity) (err error) {
 	f, err := s.acquire()
 	if err != nil {
@@ -56,7 +58,7 @@ func MarkRestored(s *Store, id Identity) (err error) {
 
 func isDrill(tx *bbolt.Tx) bool { return tx.Bucket(bCluster).Get(kDrill) != nil }
 
-// putDrillFormat gives the file of a drill its format, and leaves others alone.
+// putDrillFormat sets the file's format number to drillFormat if the state is that of a drill.
 func putDrillFormat(tx *bbolt.Tx) error {
 	if !isDrill(tx) {
 		return nil

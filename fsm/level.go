@@ -47,8 +47,8 @@ func (w *Writer) allowsFrom(needed uint64, field string) error {
 	return errUpgradeFirst(field)
 }
 
-// allowsProfile rejects a new profile with a field that some node could not apply. It gives p the
-// forms of the cluster's level.
+// allowsProfile rejects a new profile with a field that some node could not apply. It also sets
+// SchemeForms and FormStyle of p as the cluster's feature level requires.
 //
 // INV fsm-stored-forms-stay: a profile that sent forms below level four takes no style from its scheme.
 func (w *Writer) allowsProfile(p *model.Profile, path string) error {
@@ -121,7 +121,8 @@ func (w *Writer) allowsSubscription(s *model.Subscription) error {
 	return subscriptionWithin(level, s)
 }
 
-// subscriptionWithin is the part of that check that Apply repeats: the fields that no release knows.
+// subscriptionWithin returns errUpgradeFirst for the first field of s that needs a higher feature
+// level. The writer and Apply both call it, so it covers only the fields from level four on.
 func subscriptionWithin(level uint64, s *model.Subscription) error {
 	switch {
 	case level >= model.LevelFour:

@@ -182,7 +182,8 @@ func holdsAll(list []byte, wants []string) bool {
 	return !slices.ContainsFunc(wants, func(want string) bool { return !holds(list, want) })
 }
 
-// holdsResources is holdsAll that finds a phone number with or without its "+".
+// holdsResources reports whether a JSON list of resources has all of wants. A phone number matches
+// with or without its "+".
 func holdsResources(list []byte, wants []string) bool {
 	return !slices.ContainsFunc(wants, func(want string) bool {
 		for value := range elements(list) {

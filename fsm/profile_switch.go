@@ -31,12 +31,12 @@ func (t *txn) switched(old model.Profile, p *model.Profile, c model.ProfilePatch
 		p.ResumedAt = t.at()
 	}
 	if t.level() >= model.LevelFive && (old.Halted() || p.Halted()) {
-		p.Skipping = skipping(&old, p, model.Moment{At: t.at(), Index: t.index})
+		p.Skipping = skippedAfter(&old, p, model.Moment{At: t.at(), Index: t.index})
 	}
 }
 
-// skipping returns model.Profile.Skipped after a change.
-func skipping(old, p *model.Profile, now model.Moment) *model.Interval {
+// skippedAfter returns the value of model.Profile.Skipped after a change from old to p.
+func skippedAfter(old, p *model.Profile, now model.Moment) *model.Interval {
 	x := old.Skipped()
 	switch {
 	case old.Intake() == model.IntakeSkip:
@@ -59,18 +59,20 @@ func (w *Writer) DisableGone(ctx context.Context, account, id string, createdInd
 	})
 }
 
-// DisableAbandoned is Writer.DisableGone for a profile that has been failing for DisableAfterDays.
+// DisableAbandoned disables a profile that has been failing for DisableAfterDays, in the same way as
+// Writer.DisableGone, and reports whether it did.
 func (d Defaults) DisableAbandoned(ctx context.Context, account string, p model.Abandoned) (bool, error) {
 	return d.Writer.disableIf(ctx, account, p.ID, p.Reason(), p.Is)
 }
 
-// disableIf disables a profile in belfry's name, if it is still the one that is meant.
-func (w *Writer) disableIf(ctx context.Context, account, id, reason string, meant func(*model.Profile) bool) (bool, error) {
+// disableIf disables a profile as the system actor if matches returns true for its current version,
+// and reports whether it did.
+func (w *Writer) disableIf(ctx context.Context, account, id, reason string, matches func(*model.Profile) bool) (bool, error) {
 	ctx, cancel := w.bound(ctx)
 	defer cancel()
 	for try := 1; ; try++ {
 		p, err := w.o.Store.Profile(account, id)
-		if err != nil || !meant(&p) {
+		if err != nil || !matches(&p) {
 			return false, err
 		}
 		c := UpdateProfile{Header: w.head(model.Actor{Name: model.SystemActor}), Account: account, ID: id, Patch: model.ProfilePatch{

@@ -76,6 +76,7 @@ func newest[T any](s *Store, tb table[T], scope []byte, page, size int) (model.P
 	return newestBy(s, tb, scope, page, size, func(row []byte) T { return decodeRow[T](tb.rows, row) })
 }
 
+// newestBy is newest with a function that decodes the rows.
 func newestBy[T any](s *Store, tb table[T], scope []byte, page, size int, decode func(row []byte) T) (model.Page[T], error) {
 	return readPage(s, page, size, func(tx *bbolt.Tx) model.Page[T] {
 		p := newPager[T](page, size, tb.count(tx, scope))

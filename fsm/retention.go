@@ -16,10 +16,12 @@ func (t *txn) retains(was, is *int64) {
 	}
 }
 
-// keepGone is for an account that had a payload retention until this command.
+// recordExpiredPayloads sets PayloadsGoneBy if a command raises or removes an account's payload
+// retention. was is the retention before the command.
 //
-// INV fsm-retention-never-returns: what has outlived a retention stays gone when that is raised or removed.
-func (t *txn) keepGone(a *model.Account, was *int64) {
+// INV fsm-retention-never-returns: a payload that has outlived a retention stays gone when the
+// retention is raised or removed.
+func (t *txn) recordExpiredPayloads(a *model.Account, was *int64) {
 	if t.level() < model.LevelFour || was == nil || a.PayloadRetention != nil && *a.PayloadRetention <= *was {
 		return
 	}
@@ -38,7 +40,8 @@ func (s Shared) PayloadRetention(eventName string) (keep time.Duration, limited 
 	return time.Duration(*a.PayloadRetention) * time.Second, true
 }
 
-// PayloadsGoneBy returns that of the account with an EventName.
+// PayloadsGoneBy returns model.Account.PayloadsGoneBy of the account with that EventName, or zero if
+// there is none.
 func (s Shared) PayloadsGoneBy(eventName string) time.Time {
 	a, err := s.Account(model.AccountOf(eventName))
 	if err != nil || a.EventName() != eventName {

@@ -6,7 +6,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// storedRouting omits ALL, as the rows of every release do.
+// storedRouting returns a routing mode as it is stored: ALL is empty, as in the rows of every release.
 func storedRouting(r model.Routing) model.Routing {
 	if r == model.RoutingAll {
 		return ""
@@ -14,7 +14,7 @@ func storedRouting(r model.Routing) model.Routing {
 	return r
 }
 
-// allowsRouting checks a routing that is about to be stored.
+// allowsRouting rejects a routing mode that is invalid or needs a higher feature level.
 func allowsRouting(level uint64, r model.Routing) error {
 	if r != "" && level < model.LevelFour {
 		return errUpgradeFirst("routing")
@@ -34,8 +34,8 @@ func (t *txn) isolateListener(s *model.Subscription) {
 	}
 }
 
-// routeAlike reports whether two versions of a subscription give the same events to the same profile.
-func routeAlike(a, b model.Subscription) bool {
+// sameRouting reports whether two versions of a subscription give the same events to the same profile.
+func sameRouting(a, b model.Subscription) bool {
 	a.Name, a.Rerouted, a.Meta = b.Name, b.Rerouted, b.Meta
 	return reflect.DeepEqual(a, b)
 }

@@ -70,7 +70,8 @@ var (
 // refused.
 const storeFormat = 1
 
-// drillFormat is the format of a drill's file and stream. Their layout is the same.
+// drillFormat is the format number of a drill's state file and snapshot stream. Only the number
+// differs from the ordinary formats.
 //
 // INV fsm-drill-for-good: nothing removes the mark of a drill, and a build that would ignore it refuses the state.
 const drillFormat = 5

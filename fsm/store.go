@@ -72,19 +72,19 @@ func (o *Options) validate() error {
 // Store is the state machine. Raft calls Apply, ApplyBatch, Snapshot and
 // Restore from one goroutine; everything else may be called from any.
 type Store struct {
-	o       Options
-	limits  limits
-	applied atomic.Uint64
-	decoded atomic.Pointer[decoded]
-	listed  listed
+	o                 Options
+	limits            limits
+	applied           atomic.Uint64
+	decoded           atomic.Pointer[decoded]
+	subscriptionCache subscriptionCache
 	// catalogue is replaced before the state that it belongs to can be read.
 	catalogue atomic.Pointer[model.Catalogue]
 
 	// beforeCommit and afterCommit are crash points for tests.
 	beforeCommit, afterCommit func()
 
-	// waiting is locked while Apply waits for the write transaction, which a dry run may have.
-	waiting sync.RWMutex
+	// applyWaiting is locked while Apply waits for the write transaction, which a dry run may hold.
+	applyWaiting sync.RWMutex
 
 	swapMu sync.Mutex // keeps a restore from replacing a file that is being wiped; taken before mu
 
@@ -268,9 +268,9 @@ func (s *Store) ApplyBatch(ls []*raft.Log) []any {
 		panic("fsm: apply to a closed store")
 	}
 	defer func() { must(s.release(f)) }()
-	s.waiting.Lock()
+	s.applyWaiting.Lock()
 	tx, err := f.db.Begin(true)
-	s.waiting.Unlock()
+	s.applyWaiting.Unlock()
 	must(err)
 	defer func() { _ = tx.Rollback() }() // after a commit it does nothing
 	before := readUint(tx.Bucket(bMeta).Get(kApplied))

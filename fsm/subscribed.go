@@ -112,8 +112,9 @@ func namedBy(s *model.Subscription) map[string]bool {
 	return names
 }
 
-// subscribed reports whether any account subscribes to a channel. Built-in ones have no counter.
-func subscribed(tx *bbolt.Tx, channel string) bool {
+// hasSubscriptions reports whether any account subscribes to a channel. It scans the accounts, because
+// built-in channels have no counter.
+func hasSubscriptions(tx *bbolt.Tx, channel string) bool {
 	for account := range scan(tx, bAccount, nil) {
 		for range subscriptions.all(tx, prefix(string(account), channel)) {
 			return true

@@ -29,9 +29,9 @@ type Options struct {
 	// Groups makes the raft groups of a node, also when it starts again. A
 	// state machine that keeps its state on disk is the same one again.
 	Groups func(nodeID string) []cluster.GroupSpec
-	// Program, in place of Groups and Started, is the process of a node that opens and runs its
-	// cluster.Node itself, with the network, stores and incarnation of o, and passes it to opened.
-	// ctx ends when it has crashed: it may take its time to return then, and reaches nobody.
+	// Program replaces Groups and Started. It is the whole process of a node: it opens and runs a
+	// cluster.Node with the network, stores and incarnation of o, and passes that to opened. ctx ends
+	// when the node crashes. Program may take its time to return then, and can reach no other node.
 	Program func(ctx context.Context, o cluster.Options, opened func(*cluster.Node)) error
 	// Started is called when a node has been opened and before it runs.
 	Started func(n *cluster.Node)
@@ -192,7 +192,7 @@ func (c *Cluster) Crash(id string) {
 	m.disk.end()
 	c.Net.Reset(id)
 	m.cancel()
-	if c.o.Program != nil { // what is left of it keeps the dead disk
+	if c.o.Program != nil { // the program may still be running, and keeps the dead disk
 		m.node, m.disk = nil, m.disk.Copy()
 		return
 	}

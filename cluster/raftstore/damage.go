@@ -16,8 +16,9 @@ var ErrDamaged = errors.New("if it is damaged, " + datafile.AdviceDamaged)
 // errChecksum says why something is damaged.
 var errChecksum = errors.New("it does not match its checksum")
 
-// Damaged makes the error over the file or directory at path; one that has ErrDamaged
-// already stays as it is. A lack of memory, descriptors, space or permission does not get it.
+// Damaged returns the error for a damaged file or directory at path, which wraps ErrDamaged. An error
+// that has ErrDamaged already stays as it is. A lack of memory, descriptors, space or permission is
+// not marked as damage.
 func Damaged(path string, why error) error {
 	if errors.Is(why, ErrDamaged) {
 		return why

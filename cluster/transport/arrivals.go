@@ -11,6 +11,7 @@ type arrival struct {
 	began        time.Time
 }
 
+// arriving records that the body of a call is being read, until arrived is called.
 func (t *Transport) arriving(from, method string) (arrived func()) {
 	a := &arrival{from, method, time.Now()}
 	t.mu.Lock()
@@ -23,8 +24,8 @@ func (t *Transport) arriving(from, method string) (arrived func()) {
 	}
 }
 
-// Receiving returns for how long the oldest incomplete call of a node has been arriving,
-// among those whose method has the prefix. It returns 0 if there is none.
+// Receiving returns for how long this node has been reading the oldest incomplete call from a node,
+// among the calls whose method has the prefix. It returns 0 if there is none.
 func (t *Transport) Receiving(nodeID, methodPrefix string) time.Duration {
 	t.mu.Lock()
 	defer t.mu.Unlock()

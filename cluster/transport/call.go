@@ -117,8 +117,9 @@ var errLost = errors.New("the connection to the peer was lost")
 // TraceSent returns a context for one call, and a function that reports whether the call may
 // have left this node. Until then, ending the context fails it with CodeUnavailable.
 func TraceSent(ctx context.Context) (context.Context, func() bool) {
-	// INV transport-unavailable-means-unsent. A try of net/http that wrote nothing is repeated by it on another
-	// connection, so only the last try counts.
+	// INV transport-unavailable-means-unsent: CodeUnavailable means that the request was not sent.
+	// net/http repeats an attempt that wrote nothing on another connection, so only the last attempt
+	// counts.
 	var sent atomic.Bool
 	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		GetConn: func(string) { sent.Store(false) },
@@ -183,7 +184,8 @@ func (t *Transport) readAll(body io.Reader, length int64) ([]byte, error) {
 	return b, err
 }
 
-// lost handles a call that failed. responses is the count of its pool when it began.
+// lost returns the error of a call that failed in transit. responses is how many responses the
+// address's pool had received when the call began.
 func (t *Transport) lost(ctx context.Context, sent bool, addr string, responses uint64, err error) error {
 	// The next call dials: what broke one pooled connection broke its siblings. A caller that only
 	// stopped waiting, for a connection or for a peer that still responds, has found nothing broken,

@@ -6,10 +6,10 @@ import (
 	"sync/atomic"
 )
 
-// maxPools is for how many addresses connections are kept.
+// maxPools is the maximum number of addresses for which connections are kept.
 const maxPools = 256
 
-// pool is the connections to one address.
+// pool holds the connections to one address.
 type pool struct {
 	*http.Transport
 

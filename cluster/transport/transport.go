@@ -411,8 +411,9 @@ func (t *Transport) dial(ctx context.Context, addr string, prefix []byte) (net.C
 		}
 		conn = tc
 	}
-	// INV transport-abandoned-stays-unsent: after an ordinary close, the kernel would go on
-	// retransmitting a call, and deliver it when a partition heals.
+	// INV transport-abandoned-stays-unsent: once a caller has given up, its kernel sends no more of
+	// the call. After an ordinary close, it would go on retransmitting the call, and deliver it when a
+	// partition heals.
 	if tcp, ok := raw.(*net.TCPConn); ok && prefix[0] == kindCall {
 		_ = tcp.SetLinger(0) // if the connection is broken, the write says so
 	}

@@ -6,9 +6,9 @@ import (
 	"syscall"
 )
 
-// lacks are the errors that say nothing about the content of a file. The text of EMFILE
-// begins that of ENFILE.
-var lacks = []syscall.Errno{
+// resourceErrors are the system errors that say nothing about the content of a file. ENFILE comes
+// before EMFILE, whose text is a prefix of its text.
+var resourceErrors = []syscall.Errno{
 	syscall.ENOSPC, syscall.EDQUOT, syscall.EFBIG, syscall.EROFS, syscall.ENFILE, syscall.EMFILE,
 	syscall.ENOMEM, syscall.ENOLCK, syscall.EAGAIN, syscall.EACCES, syscall.EPERM,
 }
@@ -18,7 +18,7 @@ var lacks = []syscall.Errno{
 // text, which is all that raft and bbolt pass on.
 func Lacking(reason any) error {
 	text := fmt.Sprint(reason)
-	for _, e := range lacks {
+	for _, e := range resourceErrors {
 		if strings.Contains(text, e.Error()) {
 			return e
 		}
@@ -26,7 +26,8 @@ func Lacking(reason any) error {
 	return nil
 }
 
-// Suspect adds the advice on damage to an error over a file of a node, unless the machine lacks something.
+// Suspect appends AdviceDamaged to an error about a file of the data directory, unless Lacking finds
+// that the machine is short of a resource.
 //
 // INV datafile-lack-is-no-damage: nobody is told to give up data that is sound.
 func Suspect(err error) error {

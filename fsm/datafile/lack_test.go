@@ -11,7 +11,7 @@ import (
 // INV datafile-lack-is-no-damage.
 func TestLacking(t *testing.T) {
 	t.Parallel()
-	for _, lack := range lacks {
+	for _, lack := range resourceErrors {
 		why := errors.New("file resize error: " + lack.Error())
 		if got := Lacking(why); !errors.Is(got, lack) {
 			t.Errorf("%v is taken for %v", why, got)

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Abandoned is a profile that has been failing for too long, as its last attempt found it.
+// Abandoned describes a profile that has been failing for too long, as it was at its last attempt.
 type Abandoned struct {
 	ID           string
 	CreatedIndex uint64
@@ -14,7 +14,8 @@ type Abandoned struct {
 	Days         int
 }
 
-// Is reports whether p is that profile, and was not moved, stopped or resumed since.
+// Is reports whether p is still that profile: it has the same URL, is neither disabled nor paused, and
+// was not resumed since.
 func (a Abandoned) Is(p *Profile) bool {
 	there := p.URL == a.URL
 	if p.Pulls() {
@@ -25,7 +26,7 @@ func (a Abandoned) Is(p *Profile) bool {
 
 const reasonAbandoned = "the endpoint had been failing for %d day"
 
-// Reason is the profile's DisabledReason.
+// Reason returns the DisabledReason that the profile gets.
 func (a Abandoned) Reason() string {
 	if a.Days == 1 {
 		return fmt.Sprintf(reasonAbandoned, 1)
@@ -33,8 +34,8 @@ func (a Abandoned) Reason() string {
 	return fmt.Sprintf(reasonAbandoned+"s", a.Days)
 }
 
-// CopiedReason is the DisabledReason of a copy of a disabled profile. It has belfry's own words whatever
-// the caller gave, because notices repeat it.
+// CopiedReason returns the DisabledReason for a copy of a disabled profile. The result is one of
+// belfry's own texts whatever the caller gave, because notices repeat it.
 func CopiedReason(given string) string {
 	var a Abandoned
 	if _, err := fmt.Sscanf(given, reasonAbandoned, &a.Days); err != nil || a.Days < 1 {

@@ -31,12 +31,11 @@ const channelBelfry = "BELFRY"
 // ChannelNotices is the reserved channel, which carries notices about webhooks.
 const ChannelNotices = channelBelfry
 
-// earlier is what is built in below feature level four, and never changes: the
-// 22 channels of the contract's version 3.210.0, KAKAO_CHINGU and VKONTAKTE of the older ones, and
-// FACEBOOK's two MARKETING_* names; and BELFRY, an addition of ours. Channels
-// and events are in alphabetical order, which the tests check because lookups
-// rely on it.
-var earlier = buildCatalogue([]struct {
+// catalogueBeforeFour is the built-in catalogue below feature level four, and never changes: the 22
+// channels of the contract's version 3.210.0, KAKAO_CHINGU and VKONTAKTE of the older ones, and
+// FACEBOOK's two MARKETING_* names; and BELFRY, an addition of ours. Channels and events are in
+// alphabetical order, which the tests check because lookups rely on it.
+var catalogueBeforeFour = buildCatalogue([]struct {
 	name        string
 	formatAware bool
 	events      string
@@ -72,8 +71,9 @@ var earlier = buildCatalogue([]struct {
 // channel of this name, see Channel.TakenOverBy.
 const ChannelInstagram = "INSTAGRAM"
 
-// added has the events that version 3.271.0 of the contract adds, from feature level four on.
-var added = map[string]string{
+// addedAtFour has, by channel, the events that version 3.271.0 of the contract adds. They are built in
+// from feature level four on.
+var addedAtFour = map[string]string{
 	"AGENT_OS":                    addedEngagement,
 	"APPLE_MESSAGES_FOR_BUSINESS": "TYPING_INDICATOR",
 	"CUSTOMER_ENGAGEMENT":         addedEngagement,
@@ -92,21 +92,22 @@ const addedEngagement = `
 	PERSON_CONTACT_INFORMATION_CREATED PERSON_CONTACT_INFORMATION_DELETED PERSON_CONTACT_INFORMATION_UPDATED PERSON_CREATED PERSON_DELETED PERSON_MERGED
 	PERSON_TAG_ADDED PERSON_TAG_DELETED WEB_SDK_PAGE_VIEW WEB_SDK_SESSION_ENDED WEB_SDK_SESSION_STARTED`
 
-// catalogue is earlier together with added.
+// catalogue has all built-in channels: catalogueBeforeFour together with addedAtFour.
 var catalogue = func() []Channel {
-	at, _ := findChannel(earlier.channels, ChannelInstagram)
-	all := slices.Insert(slices.Clone(earlier.channels), at, Channel{Name: ChannelInstagram})
+	at, _ := findChannel(catalogueBeforeFour.channels, ChannelInstagram)
+	all := slices.Insert(slices.Clone(catalogueBeforeFour.channels), at, Channel{Name: ChannelInstagram})
 	for i, c := range all {
-		all[i].Events = append(strings.Fields(added[c.Name]), c.Events...)
+		all[i].Events = append(strings.Fields(addedAtFour[c.Name]), c.Events...)
 		slices.Sort(all[i].Events)
 	}
 	return all
 }()
 
-// BuiltInAt returns the catalogue of a cluster at a feature level, if nothing was declared.
+// BuiltInAt returns the catalogue of a cluster at a feature level, if the platform has declared
+// nothing. From level four on that is the nil Catalogue.
 func BuiltInAt(level uint64) *Catalogue {
 	if level < LevelFour {
-		return earlier
+		return catalogueBeforeFour
 	}
 	return nil
 }
@@ -114,7 +115,7 @@ func BuiltInAt(level uint64) *Catalogue {
 // AddedAtLevelFour reports whether an event, or with "" a channel, is built in only from feature
 // level four on. Such names were free in release 0.3, so they can still be declared.
 func AddedAtLevelFour(channel, event string) bool {
-	return event == "" && channel == ChannelInstagram || hasWord(added[channel], event)
+	return event == "" && channel == ChannelInstagram || hasWord(addedAtFour[channel], event)
 }
 
 // flat lists the events whose payload goes out as it is, one per request. The
@@ -155,7 +156,7 @@ func buildCatalogue(rows []struct {
 	for i, r := range rows {
 		cs[i] = Channel{Name: r.name, FormatAware: r.formatAware, Reserved: r.name == channelBelfry, Events: strings.Fields(r.events)}
 	}
-	return &Catalogue{channels: cs, early: true}
+	return &Catalogue{channels: cs, beforeFour: true}
 }
 
 // Channels returns the built-in channels in alphabetical order. The caller must not

@@ -74,16 +74,17 @@ type ChannelChange struct {
 	Events []EventType `json:"events,omitempty"`
 	// Remove names events to delete. They need not exist, so that a change can be repeated.
 	Remove []string `json:"remove,omitempty"`
-	// BuiltIn says which channel is meant where a name can be both, see Channel.TakenOverBy.
+	// BuiltIn says whether the built-in channel or the platform's own is meant, where a name can be
+	// both; see Channel.TakenOverBy.
 	BuiltIn Opt[bool] `json:"builtIn,omitzero"`
 }
 
 // Replaceable reports whether c is a built-in channel that the platform can replace with its own.
 func (c Channel) Replaceable() bool { return !c.Own && AddedAtLevelFour(c.Name, "") }
 
-// TakenOverBy reports whether a change replaces the built-in channel with an own one. What created
-// an own channel in release 0.3 still does: event types, archiving, or a whole channel with a
-// description. The change's BuiltIn overrides that.
+// TakenOverBy reports whether a change replaces the built-in channel with one of the platform's own. A
+// change that created such a channel in release 0.3 still does: one with event types, with archiving,
+// or of the whole channel with a description. The change's BuiltIn overrides that.
 func (c Channel) TakenOverBy(change ChannelChange) bool {
 	switch {
 	case !c.Replaceable():
@@ -94,8 +95,8 @@ func (c Channel) TakenOverBy(change ChannelChange) bool {
 	return len(c.Declared.Events) == 0 && (len(change.Events) > 0 || change.Archived.Value || change.Whole && change.Description.Value != "")
 }
 
-// Extension is the BuiltIn of a change that leaves the channel built in, if it is. It is unset
-// where it makes no difference, because release 0.3 rejects it.
+// Extension returns the ChannelChange.BuiltIn for a change that must not replace a built-in channel.
+// It is unset where it makes no difference, because release 0.3 rejects the field.
 func (c Channel) Extension() Opt[bool] {
 	if c.Replaceable() {
 		return Some(true)
@@ -212,7 +213,7 @@ func (c *Catalogue) CheckChange(change ChannelChange, v *Violations) {
 	}
 }
 
-// checkExtension records what a change must not do to a built-in channel.
+// checkExtension records a violation for each part of a change that a built-in channel does not allow.
 func (c Channel) checkExtension(change ChannelChange, v *Violations) {
 	fixed := func(event string) bool { return c.BuiltIn(event) && !AddedAtLevelFour(c.Name, event) }
 	if change.Archived.Value {

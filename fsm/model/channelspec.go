@@ -107,8 +107,8 @@ type Catalogue struct {
 	channels []Channel
 	// owners lists the own channels that have an event which is not archived, by its name.
 	owners map[string][]string
-	// early: it has the built-in names of the feature levels below four.
-	early bool
+	// beforeFour says that the catalogue has the built-in names of the feature levels below four.
+	beforeFour bool
 	// hiding: see HidesBuiltIn.
 	hiding bool
 }
@@ -117,11 +117,12 @@ type Catalogue struct {
 // by one, those of later releases too. The reserved channel is exempt. From feature level four on.
 func (c *Catalogue) HidesBuiltIn() bool { return c != nil && c.hiding }
 
-// Hiding returns a copy of c that HidesBuiltIn: channels of which nothing is declared are hidden.
+// Hiding returns a copy of c for which HidesBuiltIn is true. In it, the built-in channels that the
+// platform has not declared are hidden.
 func (c *Catalogue) Hiding() *Catalogue {
 	out := &Catalogue{channels: slices.Clone(c.Channels()), hiding: true}
 	if c != nil {
-		out.owners, out.early = c.owners, c.early
+		out.owners, out.beforeFour = c.owners, c.beforeFour
 	}
 	for i, ch := range out.channels {
 		if !ch.Reserved && ch.Declared.Name == "" {
@@ -131,9 +132,9 @@ func (c *Catalogue) Hiding() *Catalogue {
 	return out
 }
 
-// Level is the feature level whose built-in names it has: three or four.
+// Level returns the feature level whose built-in names the catalogue has: three or four.
 func (c *Catalogue) Level() uint64 {
-	if c != nil && c.early {
+	if c != nil && c.beforeFour {
 		return LevelThree
 	}
 	return LevelFour
@@ -142,8 +143,8 @@ func (c *Catalogue) Level() uint64 {
 // Undeclared reports whether no channel was ever declared.
 func (c *Catalogue) Undeclared() bool { return c == BuiltInAt(c.Level()) }
 
-// Awaited says why an event, or with "" a channel, is missing if the next feature level brings it.
-// Otherwise it returns "".
+// Awaited returns NeedsUpgrade if an event, or with "" a channel, is missing only because the feature
+// level is too low. Otherwise it returns "".
 func (c *Catalogue) Awaited(channel, event string) string {
 	if ch, _ := c.Channel(channel); c.Level() >= LevelFour || ch.Own || ch.Has(event) || !AddedAtLevelFour(channel, event) {
 		return ""
@@ -156,7 +157,7 @@ func NewCatalogue(specs []ChannelSpec) *Catalogue { return NewCatalogueAt(Featur
 
 // NewCatalogueAt is NewCatalogue with the built-in channels of a feature level.
 func NewCatalogueAt(level uint64, specs []ChannelSpec) *Catalogue {
-	c := &Catalogue{channels: slices.Clone(BuiltInAt(level).Channels()), owners: map[string][]string{}, early: level < LevelFour}
+	c := &Catalogue{channels: slices.Clone(BuiltInAt(level).Channels()), owners: map[string][]string{}, beforeFour: level < LevelFour}
 	for _, spec := range specs {
 		i, builtIn := findChannel(c.channels, spec.Name)
 		if !builtIn {

@@ -23,8 +23,8 @@ type ProfileDefaults struct {
 	// DisableAfterDays is for how long any profile may be failing before belfry disables it; 0: for ever. No
 	// profile records it. From feature level five on.
 	DisableAfterDays int `json:"disableAfterDays,omitempty"`
-	// SchemeForms is that of Profile for deliveries without a profile, and no profile records it. The
-	// writer sets it when Signing gets a scheme with a style of forms. From feature level four on.
+	// SchemeForms is Profile.SchemeForms for deliveries without a profile, and no profile records it.
+	// The writer sets it when Signing gets a scheme that has a form style. From feature level four on.
 	SchemeForms bool `json:"schemeForms,omitempty"`
 }
 

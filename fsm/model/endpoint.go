@@ -9,8 +9,9 @@ import (
 // or deleted with them as one endpoint.
 const MaxEndpointSubscriptions = 1000
 
-// EndpointVersion is never zero, and differs once the profile or one of its subscriptions was changed,
-// added or taken away. The order of subs does not count.
+// EndpointVersion returns the version of a profile together with its subscriptions. It is never zero,
+// and differs once the profile or a subscription was changed, added or removed. The order of subs does
+// not count.
 func EndpointVersion(p Profile, subs []Subscription) uint64 {
 	sum := p.Version()
 	for _, s := range subs {

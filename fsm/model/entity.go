@@ -258,8 +258,8 @@ type Subscription struct {
 	AllAccounts bool `json:"allAccounts,omitempty"`
 
 	ProfileID string `json:"profileId"`
-	// Rerouted is the last change to more than Name, if there was another change since; see
-	// RoutesSince. From feature level five on.
+	// Rerouted is the last change to a field other than Name. It is zero if that was also the last
+	// change of any kind; see RoutesSince. From feature level five on.
 	Rerouted Moment `json:"rerouted,omitzero"`
 	Meta
 }

@@ -8,8 +8,8 @@ const (
 	// MaxClusterErasures how many of all accounts. Deleting an account is never rejected for them.
 	MaxRunningErasures = 1_000
 	MaxClusterErasures = 10_000
-	// AssuredErasures is how many every account may have unfinished whatever the others have, from
-	// feature level four on.
+	// AssuredErasures is how many unfinished erasures each account may have even if the cluster has
+	// reached MaxClusterErasures, from feature level four on.
 	AssuredErasures = 100
 	// MaxErasureTerms is how many terms one erasure has, and MaxRunningTerms how many the lists of an
 	// account's unfinished erasures have together.
@@ -52,7 +52,7 @@ type Erasure struct {
 	EventID string `json:"eventId,omitempty"`
 	// Search is the term, until every member has erased its events.
 	Search Sealed `json:"search,omitempty"`
-	// Terms, if not 0, says that Search is a list of so many. It needs feature level four.
+	// Terms is the number of terms if Search is a list, and otherwise 0. It needs feature level four.
 	Terms int `json:"terms,omitempty"`
 	// Before limits the job to the events accepted before it. Zero: all of a deleted account.
 	Before time.Time `json:"before,omitzero"`
@@ -89,7 +89,8 @@ type ErasureProgress struct {
 	// Away says that it does not respond, and Problem why its last try has failed.
 	Away    bool   `json:"away,omitempty"`
 	Problem string `json:"problem,omitempty"`
-	// Ahead is nil if no account is further. It needs feature level four.
+	// Ahead has the accounts with whose jobs the member is further than with the rest, or is nil. It
+	// needs feature level four.
 	Ahead *ErasuresAhead `json:"ahead,omitempty"`
 }
 
@@ -116,7 +117,7 @@ type ErasureDraft struct {
 	Account string // its id
 	EventID string
 	Search  Secret
-	// Terms, if not 0, says that Search is a list of so many.
+	// Terms is the number of terms if Search is a list, and otherwise 0.
 	Terms int
 	// Before is zero for the time of the request.
 	Before time.Time

@@ -65,8 +65,9 @@ func (h *KeyHistory) customersGained() (index uint64, noted bool) {
 	return h.Gained[string(ScopeAdminAccounts)], false
 }
 
-// noteCustomers keeps customersGained true. It writes nothing until the key has had that scope by
-// name: nodes below feature level four must store the same bytes.
+// noteCustomers updates the index that customersGained returns after a change of scopes. It writes
+// nothing until the key has had admin:customers by name: nodes below feature level four must store the
+// same bytes.
 func (h *KeyHistory) noteCustomers(before, after []Scope, index uint64) {
 	since, noted := h.customersGained()
 	if !noted && !slices.Contains(before, ScopeAdminCustomers) && !slices.Contains(after, ScopeAdminCustomers) {

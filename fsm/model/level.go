@@ -11,7 +11,8 @@ import "time"
 // back: raise the number, and keep what it was.
 const FeatureLevel = 5
 
-// NeedsUpgrade is the reason for rejecting what requires a higher feature level than the cluster has.
+// NeedsUpgrade is the error text for a request that requires a higher feature level than the cluster
+// has.
 const NeedsUpgrade = "needs all servers to run this version: the operator has to upgrade the others first"
 
 // LevelTwo is the first level that allows anything: commands that the released
@@ -23,12 +24,15 @@ const LevelTwo uint64 = 2
 // would give other results or other stored bytes than it does.
 const LevelThree uint64 = 3
 
-// LevelFour is the same for the released build 59fca5ec.
+// LevelFour allows the commands and fields that release 0.3 (build 59fca5ec) cannot apply, or would
+// apply differently.
 const LevelFour uint64 = 4
 
-// LevelFive is the same for the released build e97434b5.
+// LevelFive allows the commands and fields that release 0.4 (build e97434b5) cannot apply, or would
+// apply differently.
 const LevelFive uint64 = 5
 
-// MaxClockLead is how far a stored time can be ahead of the cluster's time unless that has gone back:
-// two clocks may each be a minute off. The rules of LevelFive depend on it, so it cannot change.
+// MaxClockLead is how far a stored time can be ahead of the cluster's time, unless the cluster's time
+// has gone back: two clocks may each be a minute off. The rules of LevelFive depend on it, so it
+// cannot change.
 const MaxClockLead = 2 * time.Minute

@@ -78,7 +78,7 @@ func TestBatches(t *testing.T) {
 		}
 	}
 	// Every name in the tables must exist, or a typo would turn a family.
-	for _, table := range []map[string]string{flat, batching, added} {
+	for _, table := range []map[string]string{flat, batching, addedAtFour} {
 		for channel, events := range table {
 			c, ok := ChannelByName(channel)
 			if !ok {

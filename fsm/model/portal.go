@@ -47,7 +47,7 @@ func (t Theme) Validate(field string, v *Violations) {
 	}
 }
 
-// LookQuery returns the parameters by which a link's address tells its Embedded and Theme.
+// LookQuery returns the query parameters that carry Embedded and Theme in a portal link's URL.
 func LookQuery(embedded bool, theme Theme) url.Values {
 	q := url.Values{}
 	if embedded {
@@ -89,11 +89,12 @@ func DefaultPortalScopesOf(creator []Scope) []Scope {
 	return scopes
 }
 
-// ForLinks returns the reach that bounds the portal links into account, for credentials of the
-// account own that have the reach r.
+// ForLinks returns the most that a portal link into account may grant, if it is created with
+// credentials that have the reach r and belong to the account own.
 //
-// In other accounts, admin:customers gives a link's default scopes and no others, whatever else
-// the credentials hold. As with admin:accounts, their addresses and date are not the customer's.
+// In other accounts, admin:customers gives a link's default scopes and no others, whatever else the
+// credentials hold. As with admin:accounts, the address ranges and the expiry of the credentials do
+// not limit the customer's link.
 func (r Reach) ForLinks(own, account string) Reach {
 	switch {
 	case own == account || !slices.Contains(r.Scopes, ScopeAdminCustomers) || ScopeAdminAccounts.Allows(r.Scopes):

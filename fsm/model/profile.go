@@ -107,7 +107,8 @@ type Profile struct {
 	// to be paused or disabled. Both are from feature level three on.
 	Paused    bool      `json:"paused,omitempty"`
 	ResumedAt time.Time `json:"resumedAt,omitzero"`
-	// Skipping is nil until the profile is switched at feature level five; see Skipped.
+	// Skipping is nil until the profile is disabled, paused or resumed at feature level five or above;
+	// see Skipped.
 	Skipping *Interval `json:"skipping,omitempty"`
 	// Transform is a CEL expression that makes the payload to send. From feature level two on.
 	Transform string `json:"transform,omitempty"`
@@ -129,9 +130,9 @@ type Profile struct {
 	UserAgent       string            `json:"userAgent,omitempty"`
 	// HeaderPrefix replaces "Belfry-" in the names of the headers that describe a request.
 	HeaderPrefix string `json:"headerPrefix,omitempty"`
-	// FormStyle is one of scheme.FormStyles. SchemeForms lets the signing scheme choose in its
-	// absence: the writer sets it when the profile begins to send forms, so those that earlier
-	// releases stored lack it. Both are from feature level four on.
+	// FormStyle is one of scheme.FormStyles. If it is empty, SchemeForms lets the signing scheme
+	// choose the style. The writer sets SchemeForms when the profile begins to send forms, so profiles
+	// that earlier releases stored lack it. Both are from feature level four on.
 	FormStyle   string `json:"formStyle,omitempty"`
 	SchemeForms bool   `json:"schemeForms,omitempty"`
 	// Defaults were the platform's when the profile was created; see Effective. Apply sets them.

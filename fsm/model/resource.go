@@ -5,7 +5,8 @@ import "strings"
 // The digits of an international phone number. E.164 allows 15, and those with fewer than 7 are short codes.
 const minPhoneDigits, maxPhoneDigits = 7, 15
 
-// ResourceKey returns a resource as it is compared: a phone number without its "+", and any other as it is.
+// ResourceKey returns the form in which a resource is compared: a phone number without its "+", and
+// any other resource unchanged.
 func ResourceKey(resource string) string {
 	digits, plus := strings.CutPrefix(resource, "+")
 	if !plus || len(digits) < minPhoneDigits || len(digits) > maxPhoneDigits || strings.TrimLeft(digits, "0123456789") != "" {

@@ -4,9 +4,10 @@ package model
 type Routing string
 
 const (
-	// RoutingAll gives an event to each of them that matches.
+	// RoutingAll gives an event to every such subscription that matches.
 	RoutingAll Routing = "ALL"
-	// RoutingBest makes them one group on each of Infobip's channels.
+	// RoutingBest puts those subscriptions into one group on each of Infobip's channels, so only the
+	// best match gets an event.
 	RoutingBest Routing = "BEST"
 )
 

@@ -54,9 +54,10 @@ func (p Profile) SendsAlone() bool {
 	return p.Envelope == EnvelopeNone || len(p.ComputedHeaders) > 0 || IsForm(p.ContentType)
 }
 
-// schemeFormStyle is the style of a profile that sets none, and has its defaults. It is empty, which
-// means scheme.FormBrackets, unless p sends forms and its scheme has a style. A transform was written
-// for brackets, and may itself build what the platform sends.
+// schemeFormStyle returns the form style of a profile that sets none; p must have its defaults
+// applied. The result is empty, which means scheme.FormBrackets, unless p sends forms and its signing
+// scheme has a style. A profile with a transform keeps brackets: the transform was written for them,
+// and may itself build the platform's format.
 func (p Profile) schemeFormStyle() string {
 	if !IsForm(p.ContentType) {
 		return ""

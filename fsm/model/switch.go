@@ -55,8 +55,8 @@ type Interval struct {
 	To   Moment `json:"to,omitzero"`
 }
 
-// Skipped returns a period that covers all times at which the Intake of p was IntakeSkip; zero:
-// it never was. While it still is, To has no meaning.
+// Skipped returns a period that covers all times at which the Intake of p was IntakeSkip, or the zero
+// Interval if it never was. While the Intake is still IntakeSkip, To has no meaning.
 func (p Profile) Skipped() Interval {
 	switch {
 	case p.Skipping != nil:

@@ -28,8 +28,8 @@ type ObjectChange struct {
 	// HideBuiltIn is for EntityChannel: whether built-in channels are hidden unless they are shown
 	// one by one. It is also the After of its outcome.
 	HideBuiltIn *bool
-	// Endpoint changes nothing, but is a condition of the other changes: the profile ID and its
-	// subscriptions must have the EndpointVersion Seen.
+	// Endpoint marks an entry that changes nothing but is a precondition of the others: the profile
+	// with this ID and its subscriptions must have the EndpointVersion in Seen.
 	Endpoint bool
 }
 

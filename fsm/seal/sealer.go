@@ -18,7 +18,8 @@ import (
 // MaxSecretSize is how long one secret may be, in bytes.
 const MaxSecretSize = 64 << 10
 
-// maxErasureSize is the same for the terms of an erasure. The longest list fits, and fits into a command.
+// maxErasureSize replaces MaxSecretSize for the terms of an erasure. The longest list of terms fits,
+// and its envelope fits into a command.
 const maxErasureSize = 2 << 20
 
 const (

@@ -18,13 +18,13 @@ type Clock struct {
 	// Wall is the wall clock of this node.
 	Wall func() time.Time
 
-	mu     sync.Mutex
-	agreed time.Time
-	at     time.Time // when that was the agreed time, on the monotonic clock; zero: not known
-	steady steady
-	trusts bool                 // every jump counts at once
-	booted time.Time            // when the uptime was 0, on the monotonic clock
-	uptime func() time.Duration // of the machine; nil: not known
+	mu           sync.Mutex
+	agreed       time.Time
+	at           time.Time // when that was the agreed time, on the monotonic clock; zero: not known
+	jumps        jumpFilter
+	followsJumps bool                 // every jump counts at once
+	booted       time.Time            // when the uptime was 0, on the monotonic clock
+	uptime       func() time.Duration // of the machine; nil: not known
 }
 
 // Reading is the wall clock of another voter, from its latest report.
@@ -55,7 +55,8 @@ func (c *Clock) Known() bool {
 	return !c.at.IsZero()
 }
 
-// Now returns Own or, while that is wrong, the agreed time.
+// Now returns the time of Own or, while that is further than MaxSkew from the agreed time, the agreed
+// time.
 func (c *Clock) Now() time.Time {
 	_, own, agreed := c.read()
 	if agreed.IsZero() || near(own, agreed) {
@@ -64,7 +65,8 @@ func (c *Clock) Now() time.Time {
 	return agreed
 }
 
-// Own returns this node's wall clock without a jump that is ignored, and that jump.
+// Own returns this node's wall clock, corrected for a jump that is being ignored, and the size of that
+// jump.
 func (c *Clock) Own() (own time.Time, jump time.Duration) {
 	wall, own, _ := c.read()
 	return own, wall.Sub(own)
@@ -89,7 +91,7 @@ func (c *Clock) read() (wall, own, agreed time.Time) {
 	if c.booted.IsZero() {
 		c.booted = now
 	}
-	if c.uptime != nil && c.steady.isNew(wall.Round(0).Add(-now.Sub(c.booted))) {
+	if c.uptime != nil && c.jumps.isNew(wall.Round(0).Add(-now.Sub(c.booted))) {
 		slept := c.uptime() - time.Since(c.booted) // which looks like a jump
 		c.booted, c.agreed = c.booted.Add(-slept), c.agreed.Add(slept)
 	}
@@ -97,8 +99,8 @@ func (c *Clock) read() (wall, own, agreed time.Time) {
 		agreed = c.agreed.Add(now.Sub(c.at))
 	}
 	uptime := now.Sub(c.booted)
-	if jump := c.steady.read(wall.Round(0).Add(-uptime), uptime, c.trusts || near(wall, agreed)); jump != 0 {
-		return wall, c.steady.Base.Add(uptime), agreed
+	if jump := c.jumps.read(wall.Round(0).Add(-uptime), uptime, c.followsJumps || near(wall, agreed)); jump != 0 {
+		return wall, c.jumps.Base.Add(uptime), agreed
 	}
 	return wall, wall, agreed
 }

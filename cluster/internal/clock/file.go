@@ -8,51 +8,54 @@ import (
 	"example.com/belfry/fsm/datafile"
 )
 
-// Boot is the current boot of a machine. It is zero where the system does not tell.
+// Boot describes the current boot of a machine. It is zero on systems that do not provide this
+// information.
 type Boot struct {
 	ID string
 	// Uptime includes the time that the machine has slept, unlike the monotonic clock.
 	Uptime func() time.Duration
-	// Installed is the date of the program's file, which no right clock is before.
+	// Installed is the modification time of the program's file. A clock that shows an earlier time is
+	// wrong.
 	Installed time.Time
 }
 
 // record is the content of a File.
 type record struct {
-	steady
+	jumpFilter
 	Boot   string        `json:"boot"`
 	Uptime time.Duration `json:"uptime"`
 }
 
-// File lets a Clock notice a jump across restarts of the process, though not of the machine.
-// The zero File saves nothing.
+// File saves the state with which a Clock detects jumps, so that it notices a jump across restarts of
+// the process, though not of the machine. The zero File saves nothing.
 type File struct {
 	clock *Clock
 	path  string
 	saved record
 }
 
-// Resume has c, which is not in use yet, go on from the file at path. If that is missing or
-// damaged, the wall clock counts as it is.
+// Resume loads the state of c, which must not be in use yet, from the file at path. If the file is
+// missing or damaged, the current wall clock is taken as correct.
 func (c *Clock) Resume(path string, boot Boot) File {
 	if boot.ID == "" {
-		c.trusts = true // a jump cannot be told from sleep
+		c.followsJumps = true // a jump cannot be told from sleep
 		return File{}
 	}
 	c.uptime, c.booted = boot.Uptime, time.Now().Add(-boot.Uptime())
 	var r record
 	if b, err := os.ReadFile(path); err == nil && json.Unmarshal(b, &r) == nil { //nolint:gosec // a file of the data directory
 		if r.Boot == boot.ID && r.Uptime <= boot.Uptime() { // a container may have an uptime of its own
-			c.steady = r.steady
+			c.jumps = r.jumpFilter
 		} else {
-			c.steady.Rebooted = true
+			c.jumps.Rebooted = true
 		}
 	}
-	c.steady.earliest = boot.Installed
+	c.jumps.earliest = boot.Installed
 	return File{clock: c, path: path, saved: record{Boot: boot.ID}}
 }
 
-// Save writes the file at its first call, and then if the wall clock was set since the last.
+// Save writes the file on the first call, and later only if the wall clock was set since the last
+// write.
 func (f *File) Save() error {
 	c := f.clock
 	if c == nil {
@@ -60,12 +63,12 @@ func (f *File) Save() error {
 	}
 	c.read()
 	c.mu.Lock()
-	s := c.steady
+	s := c.jumps
 	c.mu.Unlock()
 	if s.Base.Sub(f.saved.Base).Abs() < time.Second && s.Ignored.Equal(f.saved.Ignored) {
 		return nil
 	}
-	f.saved.steady, f.saved.Uptime = s, c.uptime()
+	f.saved.jumpFilter, f.saved.Uptime = s, c.uptime()
 	b, err := json.Marshal(f.saved)
 	if err != nil {
 		return err

@@ -7,7 +7,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// field is a condition by which a Set tells subscriptions apart.
+// field is a condition of subscriptions by which a Set indexes them.
 type field int
 
 const (
@@ -24,23 +24,24 @@ const (
 	fields = 9
 )
 
-// No keyword is empty or begins with a space.
+// Special index keys of fieldKeyword. They cannot collide with a keyword, since none is empty or
+// begins with a space.
 const (
 	// notInbound is the keyword key of the events that keywords do not apply to.
 	notInbound = ""
 	// shortened begins the key of a keyword's ShortWord.
 	shortened = " "
-	// anyEmoji is the key of the keywords after which the next word is the ShortWord, and
-	// afterEmoji that of those which can be this word.
+	// anyEmoji is the key of keywords that are emoji, after which a message's next word is its
+	// ShortWord. afterEmoji is the key of the keywords that can be that next word.
 	anyEmoji, afterEmoji = "  emoji", "  word"
 )
 
-// search returns what to look for in a field: whole keys, and prefixes of keys. With no keys, the
-// field rules nothing out.
+// search is a query of the index. For a field it returns the whole keys and the key prefixes to look
+// up. If it returns no keys, the field rules no subscription out.
 type search func(field) (keys, prefixes []string)
 
-// keys returns the keys under which r is found, or none if it may match whatever the field has.
-func (r *rival) keys(f field) (keys []string) {
+// keys returns the index keys of r in a field, or none if r may match any value there.
+func (r *candidate) keys(f field) (keys []string) {
 	switch f {
 	case fieldEntity, fieldApplication, fieldCalls:
 		for _, c := range r.Criteria {
@@ -77,12 +78,12 @@ func (r *rival) keys(f field) (keys []string) {
 func (r Rank) key() string { return string([]byte{byte(r)}) }
 
 // ranks returns every rank with which r can match, and perhaps more.
-func (r *rival) ranks() (ranks []Rank) {
+func (r *candidate) ranks() (ranks []Rank) {
 	always := ByResource.If(len(r.Resources) > 0) | ByUser.If(len(r.Users) > 0) | ByFilter.If(r.Filter != "")
-	for _, e := range orJust(r.Events, model.EventRef{Event: "*"}) {
+	for _, e := range orDefault(r.Events, model.EventRef{Event: "*"}) {
 		_, isPattern := model.EventPrefix(e.Event)
 		byWord := ByKeyword.If(len(r.words) > 0 && (isPattern || e.Event == InboundMessage))
-		for _, c := range orJust(r.Criteria, model.Criterion{}) {
+		for _, c := range orDefault(r.Criteria, model.Criterion{}) {
 			rank := always | OfCriterion(c) | ByEventName.If(!isPattern)
 			ranks = append(ranks, rank|byWord, rank|byWord.If(!isPattern))
 		}
@@ -91,10 +92,11 @@ func (r *rival) ranks() (ranks []Rank) {
 	return slices.Compact(ranks)
 }
 
-// wordKeys returns the keyword keys of r, and those of the subscriptions that it may overlap with.
-func (r *rival) wordKeys() (own, sought []string) {
+// wordKeys returns the index keys of r's keywords, and the keys to look up to find the subscriptions
+// whose keywords may match the same message.
+func (r *candidate) wordKeys() (own, sought []string) {
 	for _, word := range r.words {
-		// STOP meets STOP.1 and STOP.2, which do not meet each other.
+		// STOP overlaps with STOP.1 and STOP.2, which do not overlap with each other.
 		own, sought = append(own, word), append(sought, word, shortened+word)
 		switch short := ShortWord([]byte(word + " A")); {
 		case short != ShortWord([]byte(word+" B")):
@@ -112,7 +114,8 @@ func (r *rival) wordKeys() (own, sought []string) {
 	return own, sought
 }
 
-// eventKey returns a key that is a prefix of the keys of all that an event name or pattern covers.
+// eventKey returns the index key of an event name or pattern. It is a prefix of the key of every name
+// and pattern that the event covers.
 func eventKey(event string) string {
 	if prefix, isPattern := model.EventPrefix(event); isPattern {
 		return prefix
@@ -129,8 +132,8 @@ func covering(keys []string, event string) []string {
 	return keys
 }
 
-// sought is the search for the subscriptions that r may overlap with.
-func (r *rival) sought(f field) (keys, prefixes []string) {
+// search is the index query for the subscriptions that r may overlap with.
+func (r *candidate) search(f field) (keys, prefixes []string) {
 	switch f {
 	case fieldEntity, fieldApplication, fieldCalls, fieldResource, fieldUser:
 		keys = r.keys(f)
@@ -149,11 +152,12 @@ func (r *rival) sought(f field) (keys, prefixes []string) {
 	return slices.Compact(keys), prefixes
 }
 
-// soughtIf is sought for those that can match with a wanted rank.
-func (r *rival) soughtIf(wanted func(own, other Rank) bool) search {
+// searchIf returns the query of candidate.search, narrowed to the subscriptions that can match with a
+// rank for which wanted is true.
+func (r *candidate) searchIf(wanted func(own, other Rank) bool) search {
 	return func(f field) (keys, prefixes []string) {
 		if f != fieldRank {
-			return r.sought(f)
+			return r.search(f)
 		}
 		keys = []string{""} // which nothing has, in case no rank is wanted
 		ranks := r.ranks()
@@ -167,8 +171,9 @@ func (r *rival) soughtIf(wanted func(own, other Rank) bool) search {
 	}
 }
 
-// sought returns the search for the subscriptions that may match p, which has no short word and passes one filter.
-func (p Probe) sought(filter string) search {
+// search returns the index query for the subscriptions that may match p, which must have no Short word
+// and passes only the filter given.
+func (p Probe) search(filter string) search {
 	return func(f field) (keys, _ []string) {
 		if f == fieldRank {
 			return nil, nil
@@ -180,7 +185,7 @@ func (p Probe) sought(filter string) search {
 	}
 }
 
-// key returns what p has in a field.
+// key returns the index key of p's value in a field.
 func (p Probe) key(f field, filter string) string {
 	if p.Event != InboundMessage {
 		p.Word = notInbound

@@ -37,7 +37,7 @@ func firstWord(text, plain []byte) []byte {
 	if n == len(text) || n > 0 && text[n] == ' ' {
 		return plain[:n]
 	}
-	word := strings.TrimLeftFunc(string(text), surrounds)
+	word := strings.TrimLeftFunc(string(text), isPadding)
 	if word == "" {
 		word = string(text)
 	} else if end := strings.IndexFunc(word, endsWord); end >= 0 {
@@ -66,14 +66,17 @@ func alphanumeric(r rune) bool {
 	return '0' <= r && r <= '9' || 'A' <= r && r <= 'Z' || 'a' <= r && r <= 'z'
 }
 
-func surrounds(r rune) bool {
+// isPadding reports whether r is trimmed from the ends of a word: punctuation, white space or a
+// control character.
+func isPadding(r rune) bool {
 	if r < utf8.RuneSelf {
 		return !alphanumeric(r)
 	}
 	return unicode.In(r, unicode.P, unicode.Z, unicode.Cc, unicode.Cf)
 }
 
-// endsWord includes the commas and stops of scripts that put no space after them.
+// endsWord reports whether r ends a word: white space, or a comma or stop of a script that puts no
+// space after it.
 func endsWord(r rune) bool {
 	if r < utf8.RuneSelf {
 		return r <= ' '
@@ -83,7 +86,7 @@ func endsWord(r rune) bool {
 
 // fold removes case and surrounding punctuation. A word of punctuation alone, such as "?", stays.
 func fold(word string) string {
-	if bare := strings.TrimFunc(word, surrounds); bare != "" {
+	if bare := strings.TrimFunc(word, isPadding); bare != "" {
 		word = bare
 	} else {
 		word = strings.TrimSpace(word)

@@ -12,8 +12,8 @@ import (
 // maxComparisons bounds the work of Shadowing, in comparisons of an event with a value of a subscription.
 const maxComparisons = 2_000_000
 
-// unnamed stands for every value that no subscription names.
-const unnamed = "\x00"
+// otherValue stands, in a Probe, for every value that no subscription names.
+const otherValue = "\x00"
 
 // Overlap is a pair of subscriptions in one group that can match the same event.
 type Overlap struct {
@@ -29,8 +29,8 @@ type Overlap struct {
 func Overlaps(subs []model.Subscription, mode model.Routing) iter.Seq[Overlap] {
 	return func(yield func(Overlap) bool) {
 		older := NewSet(subs, mode)
-		for _, r := range rivals(subs, mode) {
-			for o := range older.overlaps(r, r.sought, false) {
+		for _, r := range candidates(subs, mode) {
+			for o := range older.overlaps(r, r.search, false) {
 				if !yield(o) {
 					return
 				}
@@ -42,7 +42,7 @@ func Overlaps(subs []model.Subscription, mode model.Routing) iter.Seq[Overlap] {
 
 // Shadowing returns, if subs[i] can never win, one overlap for each subscription that takes its
 // events. events are the event types of its channel. It returns nil if subs[i] can win, or if there
-// are too many combinations to tell. Ages are as in Overlaps.
+// are too many combinations to tell. Of equal creation indexes, the first in subs is older.
 func Shadowing(subs []model.Subscription, i int, mode model.Routing, events []string) (lost []Overlap) {
 	all := NewSet(subs, mode)
 	for j := range subs {
@@ -53,18 +53,18 @@ func Shadowing(subs []model.Subscription, i int, mode model.Routing, events []st
 
 // Shadowing is the function [Shadowing] for a member of the set.
 func (s *Set) Shadowing(i int, events []string) (lost []Overlap) {
-	r, compared := rivalAt(s.subs, i), 0
+	r, compared := candidateAt(s.subs, i), 0
 	// Few others have its keywords, while all may share its other events.
 	inbound, _ := r.covers(InboundMessage)
 	if inbound && len(r.words) > 0 && len(events) > 1 && slices.Contains(events, InboundMessage) && s.Shadowing(i, []string{InboundMessage}) == nil {
 		return nil
 	}
-	for p := range r.plainest(events) {
-		var near []*rival
-		for _, list := range s.group(r).narrow(nil, 0, p.sought(r.Filter)) {
+	for p := range r.minimalProbes(events) {
+		var near []*candidate
+		for _, list := range s.group(r).narrow(nil, 0, p.search(r.Filter)) {
 			for _, m := range list {
 				if m.Filter == "" || m.Filter == r.Filter { // another filter may not pass
-					near = append(near, m.rival)
+					near = append(near, m.candidate)
 					compared += 1 + len(m.Events) + len(m.Criteria) + len(m.Resources) + len(m.Users) + len(m.words)
 				}
 			}
@@ -83,13 +83,13 @@ func (s *Set) Shadowing(i int, events []string) (lost []Overlap) {
 }
 
 // Winner returns the subscription of a group that gets an event, assuming that filters pass, or nil.
-// Ages are as in Overlaps.
+// Of equal creation indexes, the first in group is older.
 func Winner(group []model.Subscription, mode model.Routing, p Probe) *model.Subscription {
-	winner, _ := best(rivals(group, mode), p)
+	winner, _ := best(candidates(group, mode), p)
 	return winner
 }
 
-func best(group []*rival, p Probe) (winner *model.Subscription, highest Score) {
+func best(group []*candidate, p Probe) (winner *model.Subscription, highest Score) {
 	for _, r := range group {
 		if rank, ok := r.match(p); ok && (winner == nil || rank > highest) {
 			winner, highest = r.Subscription, rank
@@ -98,34 +98,34 @@ func best(group []*rival, p Probe) (winner *model.Subscription, highest Score) {
 	return winner, highest
 }
 
-// rival is a subscription that competes.
-type rival struct {
+// candidate is a subscription that competes with others in its group, with its folded keywords.
+type candidate struct {
 	*model.Subscription
 	words []string
-	// at is its position among all subscriptions, and added that in its Set.
+	// at is its position among all subscriptions, and added its position in the order of Set.Add.
 	at, added int
 }
 
-func rivalAt(subs []model.Subscription, i int) *rival {
-	return &rival{Subscription: &subs[i], words: Keywords(&subs[i]), at: i}
+func candidateAt(subs []model.Subscription, i int) *candidate {
+	return &candidate{Subscription: &subs[i], words: Keywords(&subs[i]), at: i}
 }
 
-func byAge(a, b *rival) int {
+func byAge(a, b *candidate) int {
 	return cmp.Or(cmp.Compare(a.CreatedIndex, b.CreatedIndex), cmp.Compare(a.CreatedStep, b.CreatedStep), cmp.Compare(a.at, b.at))
 }
 
-// rivals returns the subscriptions that compete, oldest first.
-func rivals(subs []model.Subscription, mode model.Routing) (all []*rival) {
+// candidates returns the subscriptions that compete, oldest first.
+func candidates(subs []model.Subscription, mode model.Routing) (all []*candidate) {
 	for i := range subs {
 		if _, competes := Group(&subs[i], mode); competes {
-			all = append(all, rivalAt(subs, i))
+			all = append(all, candidateAt(subs, i))
 		}
 	}
 	slices.SortFunc(all, byAge)
 	return all
 }
 
-// Probe is a made-up event.
+// Probe is a synthetic event with which subscriptions are compared.
 type Probe struct {
 	// Word is a result of FirstWord.
 	Event, Word, Resource, User string
@@ -135,7 +135,7 @@ type Probe struct {
 }
 
 // match returns the score with which r matches p, if its filter passes.
-func (r *rival) match(p Probe) (Score, bool) {
+func (r *candidate) match(p Probe) (Score, bool) {
 	byWord := p.Event == InboundMessage && len(r.words) > 0
 	whole := byWord && slices.Contains(r.words, p.Word)
 	if !r.admitsResource(p.Resource) || !admits(r.Users, p.User) || byWord && !whole && !slices.Contains(r.words, p.Short) {
@@ -154,11 +154,13 @@ func (r *rival) match(p Probe) (Score, bool) {
 	return rank.Score(exact), fits && covered
 }
 
-func (r *rival) admitsResource(resource string) bool {
+func (r *candidate) admitsResource(resource string) bool {
 	return len(r.Resources) == 0 || slices.ContainsFunc(r.Resources, func(own string) bool { return model.SameResource(own, resource) })
 }
 
-func (r *rival) covers(event string) (covered, named bool) {
+// covers reports whether r subscribes to an event, and whether it does so by name instead of by a
+// pattern.
+func (r *candidate) covers(event string) (covered, named bool) {
 	for _, e := range r.Events {
 		if prefix, isPattern := model.EventPrefix(e.Event); isPattern {
 			covered = covered || strings.HasPrefix(event, prefix)
@@ -169,17 +171,17 @@ func (r *rival) covers(event string) (covered, named bool) {
 	return covered || len(r.Events) == 0, false
 }
 
-// plainest yields the events that r matches and that have nothing that it does not ask for. More
-// fields, or a less exact spelling, could only help its rivals.
-func (r *rival) plainest(events []string) iter.Seq[Probe] {
-	resources, users, criteria := orJust(r.Resources, unnamed), orJust(r.Users, unnamed), orJust(r.Criteria, model.Criterion{})
+// minimalProbes yields the events that r matches and that have no field which r does not require. More
+// fields, or a less exact spelling, could only help the other subscriptions.
+func (r *candidate) minimalProbes(events []string) iter.Seq[Probe] {
+	resources, users, criteria := orDefault(r.Resources, otherValue), orDefault(r.Users, otherValue), orDefault(r.Criteria, model.Criterion{})
 	return func(yield func(Probe) bool) {
 		for _, event := range events {
-			words := []string{unnamed}
+			words := []string{otherValue}
 			if covered, _ := r.covers(event); !covered {
 				continue
 			} else if event == InboundMessage {
-				words = orJust(r.words, unnamed)
+				words = orDefault(r.words, otherValue)
 			}
 			for _, c := range criteria {
 				for _, word := range words {
@@ -194,11 +196,12 @@ func (r *rival) plainest(events []string) iter.Seq[Probe] {
 	}
 }
 
-// overlaps returns at most one overlap that r wins, and one that the younger one does.
-func (r *rival) overlaps(younger *rival) (found []Overlap) {
-	for p := range r.contested(younger) {
+// overlaps returns the overlaps of r with a younger subscription: at most one that r wins, and one
+// that the younger one wins.
+func (r *candidate) overlaps(younger *candidate) (found []Overlap) {
+	for p := range r.sharedProbes(younger) {
 		// A pattern, read as a name, stands for the events that it alone covers.
-		for _, e := range slices.Concat(r.Events, younger.Events, []model.EventRef{{Event: InboundMessage}, {Event: unnamed}}) {
+		for _, e := range slices.Concat(r.Events, younger.Events, []model.EventRef{{Event: InboundMessage}, {Event: otherValue}}) {
 			p.Event = e.Event
 			a, matchesA := r.match(p)
 			b, matchesB := younger.match(p)
@@ -214,9 +217,9 @@ func (r *rival) overlaps(younger *rival) (found []Overlap) {
 	return found
 }
 
-// contested yields events without a name that both may match: first those that they match equally
-// exactly, and then those that one of them matches more exactly.
-func (r *rival) contested(other *rival) iter.Seq[Probe] {
+// sharedProbes yields probes, without an event name, that both subscriptions may match: first the
+// probes that they match equally exactly, and then the probes that one of them matches more exactly.
+func (r *candidate) sharedProbes(other *candidate) iter.Seq[Probe] {
 	return func(yield func(Probe) bool) {
 		resources := slices.Concat(r.exactResource(other), other.exactResource(r))
 		if resource, same := shared(r.Resources, other.Resources); same {
@@ -240,7 +243,7 @@ func (r *rival) contested(other *rival) iter.Seq[Probe] {
 }
 
 // exactResource returns at most one resource of r that the other has only in another spelling.
-func (r *rival) exactResource(other *rival) []string {
+func (r *candidate) exactResource(other *candidate) []string {
 	for _, resource := range r.Resources {
 		if other.admitsResource(resource) && !admits(other.Resources, resource) {
 			return []string{resource}
@@ -249,8 +252,9 @@ func (r *rival) exactResource(other *rival) []string {
 	return nil
 }
 
-// exactWord returns at most one message of which r has the FirstWord, and the other only the ShortWord.
-func (r *rival) exactWord(other *rival) []Probe {
+// exactWord returns at most one message whose FirstWord is a keyword of r, while only its ShortWord is
+// a keyword of the other.
+func (r *candidate) exactWord(other *candidate) []Probe {
 	for _, word := range r.words {
 		// A second word is the short one if the first is an emoji.
 		if ShortWord([]byte(word+" A")) == "" || admits(other.words, word) {
@@ -265,22 +269,22 @@ func (r *rival) exactWord(other *rival) []Probe {
 	return nil
 }
 
-// shared returns a value that both lists admit.
+// shared returns a value that both lists allow. An empty list allows every value.
 func shared(a, b []string) (string, bool) {
 	if len(a) == 0 {
-		return orJust(b, unnamed)[0], true
+		return orDefault(b, otherValue)[0], true
 	}
 	if i := slices.IndexFunc(a, func(v string) bool { return admits(b, v) }); i >= 0 {
 		return a[i], true
 	}
-	return unnamed, false
+	return otherValue, false
 }
 
-// sharedCriteria yields the plainest fields that satisfy a criterion of each list.
+// sharedCriteria yields the smallest sets of field values that satisfy a criterion of each list.
 func sharedCriteria(as, bs []model.Criterion) iter.Seq[model.Criterion] {
 	return func(yield func(model.Criterion) bool) {
-		for _, a := range orJust(as, model.Criterion{}) {
-			for _, b := range orJust(bs, model.Criterion{}) {
+		for _, a := range orDefault(as, model.Criterion{}) {
+			for _, b := range orDefault(bs, model.Criterion{}) {
 				if c := merged(a, b); c == merged(b, a) && !yield(c) {
 					return
 				}
@@ -289,7 +293,7 @@ func sharedCriteria(as, bs []model.Criterion) iter.Seq[model.Criterion] {
 	}
 }
 
-// merged is a, with the values of b in the fields that it leaves open.
+// merged returns a with its empty fields filled from b.
 func merged(a, b model.Criterion) model.Criterion {
 	return model.Criterion{
 		ApplicationID: cmp.Or(a.ApplicationID, b.ApplicationID), EntityID: cmp.Or(a.EntityID, b.EntityID),
@@ -299,7 +303,8 @@ func merged(a, b model.Criterion) model.Criterion {
 
 func admits(list []string, v string) bool { return len(list) == 0 || slices.Contains(list, v) }
 
-func orJust[T any](list []T, v T) []T {
+// orDefault returns list or, if that is empty, a list of v alone.
+func orDefault[T any](list []T, v T) []T {
 	if len(list) == 0 {
 		return []T{v}
 	}

@@ -59,7 +59,7 @@ func OfCriterion(c model.Criterion) Rank {
 	return ByApplication.If(c.ApplicationID != "") | ByEntity.If(c.EntityID != "") | ByCalls.If(c.CallsConfigurationID != "")
 }
 
-// Why says why a winner of rank r beats a loser, as a clause such as "it matches by resource".
+// Why explains why a winner of rank r beats a loser, as a clause such as "it matches by resource".
 func (r Rank) Why(loser Rank) string { return r.Score(0).Why(loser.Score(0)) }
 
 // Score is a Rank together with how exactly the resource and the keyword matched. In a group the

@@ -12,7 +12,7 @@ import (
 
 // pairwise is Overlaps without an index.
 func pairwise(subs []model.Subscription, mode model.Routing) (found []Overlap) {
-	all := rivals(subs, mode)
+	all := candidates(subs, mode)
 	for i, b := range all {
 		for _, a := range all[:i] {
 			if a.Channel == b.Channel && a.GroupID == b.GroupID {
@@ -24,11 +24,11 @@ func pairwise(subs []model.Subscription, mode model.Routing) (found []Overlap) {
 }
 
 // shadowingByAll is Shadowing without an index.
-func shadowingByAll(all []*rival, r *rival, events []string) (lost []Overlap) {
-	group := slices.DeleteFunc(slices.Clone(all), func(x *rival) bool {
+func shadowingByAll(all []*candidate, r *candidate, events []string) (lost []Overlap) {
+	group := slices.DeleteFunc(slices.Clone(all), func(x *candidate) bool {
 		return x.Channel != r.Channel || x.GroupID != r.GroupID || x.Filter != "" && x.Filter != r.Filter
 	})
-	for p := range r.plainest(events) {
+	for p := range r.minimalProbes(events) {
 		winner, rank := best(group, p)
 		if winner == r.Subscription {
 			return nil
@@ -87,7 +87,7 @@ func TestSet_asPairwise(t *testing.T) {
 		if got := slices.Collect(Overlaps(subs, mode)); !slices.Equal(got, want) {
 			t.Fatalf("seed %d: overlaps %s, want %s", seed, told(got), told(want))
 		}
-		set, all := NewSet(subs, mode), rivals(subs, mode)
+		set, all := NewSet(subs, mode), candidates(subs, mode)
 		for _, r := range all {
 			set.Add(r.at)
 		}
@@ -156,8 +156,8 @@ func TestSet_comparesFew(t *testing.T) {
 	t.Parallel()
 	for row, subs := range apart(t, 400) {
 		set := NewSet(subs, model.RoutingBest)
-		for _, r := range rivals(subs, model.RoutingBest) {
-			if n := len(slices.Concat(set.group(r).narrow(nil, 0, r.sought)...)); n > maxUnsplit {
+		for _, r := range candidates(subs, model.RoutingBest) {
+			if n := len(slices.Concat(set.group(r).narrow(nil, 0, r.search)...)); n > maxUnsplit {
 				t.Fatalf("%s: subscription %d is compared with %d others", row, r.at, n)
 			}
 			set.Add(r.at)

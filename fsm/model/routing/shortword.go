@@ -21,8 +21,8 @@ func shortWord(text, plain []byte) []byte {
 	if n := slices.IndexFunc(text, func(c byte) bool { return !alphanumeric(rune(c)) }); n < 0 || n > 0 && text[n] == ' ' {
 		return nil
 	}
-	text = bytes.TrimLeftFunc(text, surrounds)
-	word := bytes.TrimLeftFunc(text, func(r rune) bool { return surrounds(r) || pictorial(r) })
+	text = bytes.TrimLeftFunc(text, isPadding)
+	word := bytes.TrimLeftFunc(text, func(r rune) bool { return isPadding(r) || isEmoji(r) })
 	end := shortEnd(word)
 	if len(word) == len(text) && !continues(word[end:]) {
 		return nil
@@ -53,16 +53,17 @@ func continues(rest []byte) bool {
 	if end := bytes.IndexFunc(rest, endsWord); end >= 0 {
 		rest = rest[:end]
 	}
-	return len(bytes.TrimLeftFunc(rest, surrounds)) > 0
+	return len(bytes.TrimLeftFunc(rest, isPadding)) > 0
 }
 
-// separates leaves out the signs that join, as in STOP-LOSS, I'm, N/A, Q&A and stop@example.com.
+// separates reports whether r ends a ShortWord. Signs that join, as in STOP-LOSS, I'm, N/A, Q&A and
+// stop@example.com, do not.
 func separates(r rune) bool {
-	return endsWord(r) || pictorial(r) || strings.ContainsRune(`.,:;!?¡¿…–—"“”«»<>*~`, r) || unicode.In(r, unicode.Ps, unicode.Pe)
+	return endsWord(r) || isEmoji(r) || strings.ContainsRune(`.,:;!?¡¿…–—"“”«»<>*~`, r) || unicode.In(r, unicode.Ps, unicode.Pe)
 }
 
-// pictorial reports whether r is an emoji, a part of one, or a similar symbol.
-func pictorial(r rune) bool {
+// isEmoji reports whether r is an emoji, a part of one, or a similar symbol.
+func isEmoji(r rune) bool {
 	switch {
 	case r < utf8.RuneSelf:
 		return false

@@ -88,7 +88,8 @@ type Scheme struct {
 	Headers   []Header `json:"headers"`
 	// BodyHash names the query parameter that takes the SHA-256 of a body that is no form.
 	BodyHash string `json:"bodyHash"`
-	// FormStyle is that of the platform's forms. It is empty if the platform sends none.
+	// FormStyle is the style in which the platform writes forms. It is empty if the platform sends
+	// none.
 	FormStyle string `json:"formStyle"`
 
 	snippets string // the name of its sections in snippets.txt
