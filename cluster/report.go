@@ -408,7 +408,7 @@ func (n *Node) receive(r nodeReport) reportReply {
 		leased = r.Ready && isMember && !leaves && !n.delaysFirstLease(r.NodeID, voters, now)
 	}
 	if leased {
-		p.lease = now // INV cluster-lease-after-note: noted before it is granted
+		p.lease = now // INV cluster-lease-after-note: a report is recorded before its lease is granted
 		if !stale {
 			p.fresh = now
 		}

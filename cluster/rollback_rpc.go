@@ -107,7 +107,8 @@ func (t *ackTransport) RequestVote(id raft.ServerID, target raft.ServerAddress, 
 func (t *ackTransport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
 	sent := time.Now()
 	err := t.NetworkTransport.RequestPreVote(id, target, args, resp)
-	// INV cluster-abstention-bounded: a slow former leader lets the others go first.
+	// INV cluster-abstention-bounded: a slow former leader leaves the election to the others, for ten
+	// election timeouts at most.
 	if t.g.leaderState.Abstains(time.Now(), time.Since(sent), t.g.n.o.ElectionTimeout) {
 		resp.Granted = false
 	}

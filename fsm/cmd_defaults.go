@@ -14,7 +14,8 @@ var kDefaults = []byte("defaults")
 
 // SetDefaults replaces the platform's defaults for new profiles. It needs feature level three.
 //
-// INV fsm-defaults-recorded: a profile keeps the defaults that there were when it was created.
+// INV fsm-defaults-recorded: a profile keeps the defaults that there were when it was created. Apply
+// copies them, so this holds however the profile is created.
 type SetDefaults struct {
 	Header
 	Defaults model.ProfileDefaults `json:"defaults"`

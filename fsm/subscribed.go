@@ -12,7 +12,8 @@ import (
 // Counters say how many subscriptions use an own channel or name a declared event type. A
 // referrer row for each name would make 28 million rows of 100,000 subscriptions to 280 types.
 //
-// INV fsm-catalogue-in-use: no subscription is on a channel, or names an event type, that was deleted.
+// INV fsm-catalogue-in-use: no subscription is on a channel, or names an event type, that was deleted,
+// and no subscription's list of events is ever emptied.
 
 const countUses = "uses"
 
