@@ -323,55 +323,6 @@ func settlements(ds []outbox.Delivery, epoch uint64, s outbox.Settlement, attemp
 	return out
 }
 
-// outdated gives up deliveries that are older than their profile allows.
-func (d *Dispatcher) outdated(ds []outbox.Delivery, epoch uint64) outcomes {
-	return d.expire(ds, epoch, "it was pending for longer than the retry policy allows")
-}
-
-// expire makes dead letters of deliveries without another attempt.
-func (d *Dispatcher) expire(ds []outbox.Delivery, epoch uint64, why string) outcomes {
-	out := d.ended(ds, epoch, outbox.Settlement{Status: event.StatusDead, Failure: event.Failure{Outcome: outbox.OutcomeExpired, Error: why}}, why)
-	for i := range ds {
-		out.settlements[i].WebhookID = ds[i].WebhookID
-	}
-	return out
-}
-
-// ended ends deliveries without another attempt. They must not change afterwards.
-func (d *Dispatcher) ended(ds []outbox.Delivery, epoch uint64, s outbox.Settlement, why string) outcomes {
-	out := outcomes{settlements: settlements(ds, epoch, s, 0), ends: make([]books.End, len(ds))}
-	reason := why
-	if d.opts.Outbox.Level() < model.LevelTwo { // until then nodes may be downgraded to a version that cannot read it
-		reason = ""
-	}
-	for i := range ds {
-		o := &ds[i]
-		if why == reasonErased {
-			o = new(*o)
-			o.Event.Erase()
-			o.Target.URL = ""
-		}
-		out.ends[i] = books.End{
-			Of: o, Entry: attemptlog.Entry{URL: o.Target.URL, Status: s.Status, Reason: reason},
-			Why: why, Failure: s.Failure, Attempts: o.Attempt, Replaced: why == orphanRecreated,
-		}
-	}
-	return out
-}
-
-// tellEnd reports an end that the outbox has applied.
-func (d *Dispatcher) tellEnd(end *books.End) {
-	status := end.Entry.Status
-	d.metrics.deliveries.WithLabelValues(string(status)).Inc()
-	if status == event.StatusDropped {
-		d.report.Ended(report.DeliveriesDropped, []outbox.Delivery{*end.Of}, end.Why)
-	}
-	if status == event.StatusDead {
-		d.report.Ended(report.DeliveriesDead, []outbox.Delivery{*end.Of}, end.Why)
-		d.tellDead(end.Of, &outbox.Settlement{Attempt: end.Attempts, Failure: end.Failure})
-	}
-}
-
 // view is the public form of an attempt.
 func (d *Dispatcher) view(res webhook.Result, number int, webhookID string) event.Attempt {
 	return event.Attempt{

@@ -8,9 +8,7 @@ import (
 	"slices"
 	"strconv"
 
-	"example.com/belfry/dispatch/internal/reuse"
 	"example.com/belfry/dispatch/outbox"
-	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
 )
 
@@ -32,19 +30,6 @@ type request struct {
 	whole      []byte      // its body, if the destination takes no envelope
 	permit     func() bool // checked right before it is written; nil: always permitted
 	room       *room       // nil: none
-}
-
-// room is the memory in which a request is put together.
-type room struct {
-	call    webhook.Request
-	headers map[string]string
-	body    []byte
-}
-
-// emptied returns it for another request.
-func (r *room) emptied() room {
-	clear(r.headers)
-	return room{headers: r.headers, body: reuse.Emptied(r.body)}
 }
 
 // group is the event group of all its deliveries.

@@ -364,10 +364,6 @@ func (d *Dispatcher) Lookup(account, eventID string) (event.Record, bool) {
 	return rec, found || len(pending) > 0
 }
 
-// AwaitRecords returns when the attempt log has the deliveries of an event that this node has ended, though
-// it may not have learned of that yet; for "", those of all events. Call it before reading the log.
-func (d *Dispatcher) AwaitRecords(account, eventID string) { d.books.Await(account, eventID) }
-
 func (d *Dispatcher) addPending(rec *event.Record, o *outbox.Delivery) {
 	var view *event.Delivery
 	for i := range rec.Deliveries {

@@ -1,9 +1,7 @@
 package dispatch
 
 import (
-	"cmp"
 	"context"
-	"time"
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/sleep"
@@ -70,14 +68,4 @@ func (d *Dispatcher) EraseResponses(ctx context.Context, account string) error {
 			}
 		}
 	})
-}
-
-// unquote removes what may repeat a payload.
-func (o *incident) unquote() { o.Response, o.Error = "", event.Unquoted(o.Error) }
-
-// outlived reports whether the account's payload retention has ended for the last attempt. With the
-// retention "until delivered" a response stays for an hour, as in the history.
-func (o *incident) outlived(a *model.Account, now time.Time) bool {
-	keep := a.PayloadRetention
-	return !o.At.After(a.PayloadsGoneBy) || keep != nil && now.Sub(o.At) >= cmp.Or(time.Duration(*keep)*time.Second, time.Hour)
 }

@@ -1,9 +1,7 @@
 package dispatch
 
 import (
-	"context"
-	"fmt"
-	"hash/fnv"
+	"cmp"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -29,13 +27,6 @@ const (
 // maxFailing is how many failing destinations are remembered. Beyond that the one
 // whose last failure is oldest is evicted.
 const maxFailing = 10_000
-
-// One failure is a blip only if the next request follows soon: within maxBriefPause if the webhook
-// holds back all requests, and within maxBriefRetry by the retry policy.
-const (
-	maxBriefPause = time.Minute
-	maxBriefRetry = 2 * time.Minute
-)
 
 // health keeps the consecutive failed attempts of each destination, to show them, and to log
 // when one begins to fail and when it works again. Lanes cannot do that, because an idle
@@ -106,100 +97,12 @@ func (h *health) answered(a *attempt, opened, closed bool) {
 	}
 }
 
-// notice reports whether an attempt is that of a notice, which shows nothing of its webhook.
-//
-// INV dispatch-notices-end: a notice leads to no other, whether it is delivered or not.
-func (a *attempt) notice() bool {
-	return a.request.deliveries[0].Event.Channel == event.ChannelOperator
-}
+// unquote removes what may repeat a payload.
+func (o *incident) unquote() { o.Response, o.Error = "", event.Unquoted(o.Error) }
 
-// signOf is what an attempt shows of its webhook.
-func signOf(a *attempt) outage.Sign {
-	res, first := &a.result, &a.request.deliveries[0]
-	s := outage.Sign{Kind: outage.First, At: res.Started, Failure: outage.Failure{Outcome: string(res.Class), StatusCode: res.StatusCode, ErrorClass: string(res.ErrorClass)}}
-	if first.Target.ProfileID == "" {
-		s.Witness = outage.Witness{EventID: first.Event.ID, DeliveryID: first.ID}
-	}
-	switch {
-	case res.Class == webhook.ClassOK:
-		s.Kind, s.At = outage.Success, res.Started.Add(res.Duration)
-	case a.pause.gone && first.Target.ProfileID != "": // it has a notice of its own
-		s.Kind = outage.Quiet
-	case a.settlements[0].Status == event.StatusDead, !a.pause.until.IsZero() && max(res.RetryAfter, res.Pause) > maxBriefPause:
-		s.Kind = outage.Final
-	case first.Attempt > first.Base:
-		s.Kind = outage.Retry
-	case a.settlements[0].NextAt.Sub(res.Started.Add(res.Duration)) > maxBriefRetry:
-		s.Kind = outage.Final
-	}
-	return s
-}
-
-// show has the outbox record a sign of a lane's webhook, with the outcomes that are about to be settled in a
-// group. If the run of failures began in another group, the sign goes there alone.
-func (h *health) show(l *lane, group int, out *outcomes, s outage.Sign) {
-	groups, profileID := h.d.opts.Groups, profileOf(l.key) // without one, the run is shared with other lanes
-	if s.Kind == outage.Success && l.sound && profileID != "" {
-		return
-	}
-	level := groups.Store(group).Level()
-	if level < model.LevelFour {
-		return
-	}
-	s.Subject = outage.Subject{Key: outage.Key{Account: l.key.Account, ProfileID: profileID}, Created: l.settings.created}
-	run, where, recorded := outbox.OutageOf(groups, s.Key)
-	switch {
-	case level < model.LevelFive: // older nodes must store the same
-		if s.Witness = (outage.Witness{}); s.Kind == outage.Success {
-			s.Failure = outage.Failure{}
-		}
-	case profileID == "" && !recorded: // a run that all hosts share, from level four, ends first
-		s.Host = outage.HostOf(l.key.Destination)
-		run, where, recorded = outbox.OutageOf(groups, s.Key)
-	}
-	if level >= model.LevelFive && s.Kind != outage.Success {
-		s.Reading = h.reading(l)
-		h.abandon(l, run.Lasted(&s))
-	}
-	unsettled := l.unsound
-	l.unsound = s.Kind != outage.Success
-	switch l.sound = !l.unsound && !recorded && !unsettled; {
-	case l.sound:
-	case recorded && where != group:
-		h.settle.sendSign(where, s)
-	default:
-		s.Settlement = 1
-		out.signs = append(out.signs, s)
-	}
-}
-
-// reading reads the stopwatch for a lane.
-func (h *health) reading(l *lane) outage.Reading {
-	setup := fnv.New64a()
-	_, _ = fmt.Fprint(setup, l.settings.url, " ", l.settings.profile.ResumedAt.UnixMilli()) // a hash takes everything
-	r := outage.Reading{Setup: setup.Sum64()}
-	if p := h.owned[l.key.Partition]; p != nil {
-		r.Tenure, r.Elapsed = p.tenure, h.watch.Elapsed()-p.takenAt
-	}
-	return r
-}
-
-// canSend reports whether the time counts against failing webhooks.
-func (h *health) canSend(ctx context.Context) bool {
-	return h.d.leased() && (h.d.opts.CheckProxy == nil || h.d.opts.CheckProxy(ctx) == nil)
-}
-
-// abandon has a profile disabled if it has been failing for as long as the platform allows.
-func (h *health) abandon(l *lane, lasted time.Duration) {
-	days, profileID := int(lasted/(24*time.Hour)), profileOf(l.key)
-	if days == 0 || profileID == "" || l.settings.state != profileActive || h.d.opts.OnAbandoned == nil {
-		return
-	}
-	defaults, err := h.d.defaults()
-	if err != nil || defaults.DisableAfterDays == 0 || days < defaults.DisableAfterDays { // the next failure asks again
-		return
-	}
-	account := l.key.Account
-	p := model.Abandoned{ID: profileID, CreatedIndex: l.settings.created, URL: l.settings.url, ResumedAt: l.settings.profile.ResumedAt, Days: days}
-	h.d.hooks.Go(func() { h.d.opts.OnAbandoned(account, p) })
+// outlived reports whether the account's payload retention has ended for the last attempt. With the
+// retention "until delivered" a response stays for an hour, as in the history.
+func (o *incident) outlived(a *model.Account, now time.Time) bool {
+	keep := a.PayloadRetention
+	return !o.At.After(a.PayloadsGoneBy) || keep != nil && now.Sub(o.At) >= cmp.Or(time.Duration(*keep)*time.Second, time.Hour)
 }

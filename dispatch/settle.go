@@ -42,23 +42,6 @@ const (
 	maxSettleBackoff = 2 * time.Second
 )
 
-// outcomes is what is proposed for some deliveries.
-type outcomes struct {
-	settlements []outbox.Settlement
-	ends        []books.End   // of those with a final status
-	signs       []outage.Sign // what they show of their webhooks
-}
-
-func (o *outcomes) add(more outcomes) {
-	for _, s := range more.signs {
-		if s.Settlement > 0 {
-			s.Settlement += len(o.settlements)
-		}
-		o.signs = append(o.signs, s)
-	}
-	o.settlements, o.ends = append(o.settlements, more.settlements...), append(o.ends, more.ends...)
-}
-
 // finding is proposed as a whole: the outcomes of one request, the bundle of a
 // request that has not started, or both.
 type finding struct {

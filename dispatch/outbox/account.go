@@ -3,7 +3,6 @@ package outbox
 import (
 	"cmp"
 	"slices"
-	"sort"
 
 	"example.com/belfry/dispatch/internal/timeline"
 )
@@ -145,72 +144,3 @@ func (q *ageList[T]) dropped(stale func(T) bool) {
 // rest returns the elements from the oldest live one on; stale ones may be
 // among them.
 func (q *ageList[T]) rest() []T { return q.items[q.head:len(q.items):len(q.items)] }
-
-// DeadByDestination counts the dead letters that an account has now. It reads nothing from disk.
-func (set *Set) DeadByDestination(account string) map[string]int {
-	held := map[string]int{}
-	for _, s := range set.Of(account) {
-		s.mu.Lock()
-		if a := s.st.accounts[account]; a != nil {
-			for to, dead := range a.deadTo {
-				held[to] += dead.live
-			}
-		}
-		s.mu.Unlock()
-	}
-	return held
-}
-
-// DeadOfNamesakes counts the dead letters under a profile's id that are for earlier profiles with that
-// id. They died before its own, so a binary search finds the last.
-func DeadOfNamesakes(set *Set, account, profileID string, createdIndex uint64) (n int, err error) {
-	to := Target{ProfileID: profileID}.Destination()
-	for _, s := range set.Of(account) {
-		var rows []*row
-		s.mu.Lock()
-		if a := s.st.accounts[account]; a != nil && a.deadTo[to] != nil {
-			rows = a.deadTo[to].rest()
-		}
-		s.mu.Unlock()
-		own := func(i int) bool {
-			first, failed := s.fill(firstHeld(s, rows[i:]))
-			err = cmp.Or(err, failed)
-			return len(first) == 0 || first[0].ConfigIndex >= createdIndex
-		}
-		if own(0) {
-			continue
-		}
-		earlier := slices.Clone(rows[:sort.Search(len(rows), own)])
-		s.mu.Lock()
-		n += len(slices.DeleteFunc(earlier, (*row).forgotten))
-		s.mu.Unlock()
-	}
-	return n, err
-}
-
-// firstHeld copies the first of rows that is not forgotten, if there is one.
-func firstHeld(s *Store, rows []*row) []rowCopy {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, r := range rows {
-		if !r.forgotten() {
-			return []rowCopy{s.st.copyRow(r)}
-		}
-	}
-	return nil
-}
-
-// DeadByAccount counts the dead letters of every account that has any.
-func (set *Set) DeadByAccount() map[string]int {
-	held := map[string]int{}
-	for _, s := range set.Stores() {
-		s.mu.Lock()
-		for name, a := range s.st.accounts {
-			if a.dead.live > 0 {
-				held[name] += a.dead.live
-			}
-		}
-		s.mu.Unlock()
-	}
-	return held
-}

@@ -1,14 +1,12 @@
 package outbox
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"slices"
 
 	"example.com/belfry/dispatch/codec"
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/internal/reuse"
 	"example.com/belfry/fsm/model"
 )
 
@@ -138,30 +136,6 @@ func Encode(c Command) []byte {
 // Decode is the inverse of Encode and refuses anything else. The result shares
 // no memory with b.
 func Decode(b []byte) (Command, error) { return new(decoder).decode(b) }
-
-// decoder has the memory of the frequent commands, which are valid until its reset.
-type decoder struct {
-	accept Accept
-	settle Settle
-	// shared are the proposer's payloads, by event; see Following.Share.
-	shared [][]byte
-}
-
-func (d *decoder) reset() {
-	*d = decoder{accept: Accept{Events: reuse.Emptied(d.accept.Events)}, settle: Settle{Settlements: reuse.Emptied(d.settle.Settlements)}}
-}
-
-// payload returns that of event i in memory of its own. The log alone decides what it says, and
-// spare capacity would not count towards the memory budget.
-func (d *decoder) payload(i int, logged []byte) []byte {
-	switch {
-	case len(logged) == 0:
-		return nil
-	case i < len(d.shared) && cap(d.shared[i]) == len(logged) && bytes.Equal(d.shared[i], logged):
-		return d.shared[i]
-	}
-	return slices.Clip(bytes.Clone(logged))
-}
 
 func (d *decoder) decode(b []byte) (Command, error) {
 	if len(b) < 2 || b[0] != format {
@@ -363,4 +337,19 @@ func (d *decoder) readSettle(r *codec.Reader) *Settle {
 		c.Settlements = append(c.Settlements, s)
 	}
 	return c
+}
+
+func appendNames(b []byte, names []string) []byte {
+	b = codec.AppendCount(b, len(names))
+	for _, name := range names {
+		b = codec.AppendString(b, name)
+	}
+	return b
+}
+
+func readNames(r *codec.Reader, limit int) (names []string) {
+	for range r.Int(limit) {
+		names = append(names, r.String(maxString))
+	}
+	return names
 }

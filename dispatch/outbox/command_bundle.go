@@ -2,7 +2,6 @@ package outbox
 
 import (
 	"example.com/belfry/dispatch/codec"
-	"example.com/belfry/dispatch/internal/outage"
 	"example.com/belfry/fsm/model"
 )
 
@@ -26,14 +25,6 @@ func encodeSettle(c *Settle) []byte {
 		b = appendBundles(b, c.Bundles)
 	}
 	return b
-}
-
-// readOutages reads a Settle with Outages, which may end with bundles.
-func readOutages(r *codec.Reader, c *Settle) *Settle {
-	if c.Outages = outage.ReadChange(r, len(c.Settlements)); r.More() {
-		c.Bundles = readBundles(r)
-	}
-	return c
 }
 
 func appendBundles(b []byte, bundles []Bundle) []byte {

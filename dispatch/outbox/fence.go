@@ -2,7 +2,6 @@ package outbox
 
 import (
 	"errors"
-	"time"
 
 	bolt "go.etcd.io/bbolt"
 
@@ -41,21 +40,6 @@ func (st *state) setFence(c *Fence) *model.Error {
 		st.fence = *c
 	}
 	return nil
-}
-
-// Inherit is the command that gives an event group the log time of those whose accounts are about to
-// move to it, or the cutoff of an erasure. That time may be ahead of every clock, so it is no Stamp.
-// It needs feature level 4.
-type Inherit struct{ LogTime time.Time }
-
-func (*Inherit) command() {}
-
-func (c *Inherit) apply(st *state) any {
-	if st.level < model.LevelFour {
-		return model.Errorf(model.CodeConflict, "inheriting log time needs feature level %d", model.LevelFour)
-	}
-	st.lastAt = max(st.lastAt, unixNano(c.LogTime))
-	return []byte{format}
 }
 
 // moved reports whether a request has an event of an account that has left this group.

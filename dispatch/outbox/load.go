@@ -11,8 +11,6 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"example.com/belfry/dispatch/codec"
-	"example.com/belfry/dispatch/internal/outage"
-	"example.com/belfry/dispatch/outbox/internal/begun"
 	"example.com/belfry/fsm/model"
 )
 
@@ -99,35 +97,6 @@ func (st *state) loadMeta(b *bolt.Bucket) error {
 	st.lastAt, st.dead.last, st.dead.due = int64(lastAt), int64(dead), int64(due)
 	st.dead.set = Retention{Age: time.Duration(age), Bytes: int64(bytes), Count: int(count)}
 	return st.loadFence(b)
-}
-
-func loadErasures(b *bolt.Bucket) (e begun.Erasures, _ error) {
-	if b.Get(metaErasures) == nil {
-		return e, nil
-	}
-	count, err := readMeta(b, metaErasures)
-	if e = begun.OfAll(count); err != nil || b.Get(metaErased) == nil {
-		return e, err
-	}
-	v, err := getRow(b, metaErased)
-	if err == nil {
-		err = e.Read(v)
-	}
-	return e, err
-}
-
-func loadOutages(meta *bolt.Bucket, l *outage.Ledger) error {
-	c := meta.Cursor()
-	for k, stored := c.Seek([]byte{outage.Prefix}); len(k) > 0 && k[0] == outage.Prefix; k, stored = c.Next() {
-		v, err := checkedRow(k, stored)
-		if err == nil {
-			err = l.Load(k, v)
-		}
-		if err != nil {
-			return fmt.Errorf("outage %x: %w", k, err)
-		}
-	}
-	return l.Loaded()
 }
 
 func (st *state) loadClaims(b *bolt.Bucket) error {

@@ -5,17 +5,12 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/internal/timeline"
 	"example.com/belfry/fsm/model"
 )
 
 // MaxReplayAttempt is the most attempts a dead letter may have to be replayed.
 // It leaves room for another series below the highest attempt number, 65,535.
 const MaxReplayAttempt = 60_000
-
-// doubleClick is for how long a running recovery stands for the same one that is asked for again. It is
-// part of the replicated rules.
-const doubleClick = 2 * time.Second
 
 // Revive is the command that makes dead letters of an account pending again, in
 // a new series of attempts. Its answer is one verdict per id: Settled,
@@ -116,11 +111,6 @@ func (st *state) startReplay(c *StartReplay) (event.ReplayJob, *model.Error) {
 	return j.job, nil
 }
 
-func sameRecovery(a, b *event.ReplayJob) bool {
-	f, g := &a.Filter, &b.Filter
-	return f.Recover && g.Recover && f.ProfileID == g.ProfileID && f.From.Equal(g.From) && f.To.Equal(g.To) && a.Rate == b.Rate && a.ConfigIndex == b.ConfigIndex
-}
-
 func (st *state) cancelReplay(c *CancelReplay) (event.ReplayJob, *model.Error) {
 	now := st.clock(c.At)
 	j := st.replay(c.Account, c.ID)
@@ -137,20 +127,6 @@ func (st *state) cancelReplay(c *CancelReplay) (event.ReplayJob, *model.Error) {
 // end makes a job final.
 func (j *replay) end(state event.ReplayState, now int64) {
 	j.job.State, j.job.FinishedAt, j.job.WaitReason, j.job.Tally = state, fromNano(now), "", event.TallyNone
-}
-
-// DeadCut reports whether the limits on count or bytes have removed dead letters of an account that
-// died at or after a time. It knows nothing from before this process started, or from before the
-// account last had nothing in a group.
-func (set *Set) DeadCut(account string, since time.Time) (cut bool) {
-	for _, s := range set.Of(account) {
-		s.mu.Lock()
-		if a := s.st.accounts[account]; a != nil && a.cutAt > 0 {
-			cut = cut || !fromNano(a.cutAt).Before(since)
-		}
-		s.mu.Unlock()
-	}
-	return cut
 }
 
 func noReplay(id string) *model.Error {
@@ -206,16 +182,6 @@ func (st *state) revive(c *Revive) ([]Verdict, *model.Error) {
 		st.markReplay(j)
 	}
 	return vs, nil
-}
-
-// nextDue returns the due time of the next request that is replayed.
-func nextDue(st *state, now int64) int64 {
-	if setBack(st) {
-		if now = stampOf(st); st.dead.due-now > int64(timeline.MaxLead) {
-			return now
-		}
-	}
-	return max(now, st.dead.due+1)
 }
 
 // reviveRow replaces a dead row by a new one at the end of its lane, so that

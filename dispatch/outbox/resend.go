@@ -66,22 +66,6 @@ type Step struct {
 	Recovery Recovering
 }
 
-// Recovering is what a step of a recovery has besides its copies. The job counts the deliveries
-// that the step makes pending, so never one that another job has sent.
-type Recovering struct {
-	Dead   []string // dead letters, which are replayed before the copies
-	Failed []string // those of the copies whose events had failed
-	// Elsewhere is what other commands have done for the step.
-	Elsewhere event.Recovery
-}
-
-func (c *Recovering) isZero() bool { return len(c.Dead)+len(c.Failed)+c.Elsewhere.Total() == 0 }
-
-// ErrRecoveryLevel is the refusal of a recovery below feature level 4.
-func ErrRecoveryLevel() *model.Error {
-	return model.Errorf(model.CodeConflict, "events cannot be recovered until the upgrade of this service is complete: try again later, or resend them")
-}
-
 // countsLevel is the feature level from which a job keeps these counts.
 func countsLevel(s event.Skipped) uint64 {
 	if s.Deleted > 0 {

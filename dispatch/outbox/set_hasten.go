@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
 
@@ -63,32 +62,4 @@ func (set *Set) Delivery(account, id string) (Delivery, bool, error) {
 		}
 	}
 	return Delivery{}, false, nil
-}
-
-// Woken returns when a recovery or another replay job last made a pending delivery due; zero: none
-// that is remembered has. A job that runs while the profile is resumed does so at that time.
-func Woken(set *Set, d *Delivery, resumed time.Time) (last time.Time) {
-	for _, s := range set.Of(d.Event.Account) {
-		s.mu.Lock()
-		for _, j := range s.st.replays[d.Event.Account] {
-			if !wakes(&j.job.Filter, d) {
-				continue
-			}
-			ran := resumed
-			if end := j.job.FinishedAt; !end.IsZero() && end.Before(resumed) {
-				ran = end
-			}
-			last = slices.MaxFunc([]time.Time{last, j.job.CreatedAt, ran}, time.Time.Compare)
-		}
-		s.mu.Unlock()
-	}
-	return last
-}
-
-// wakes reports whether a job with this filter is for a pending delivery.
-func wakes(f *event.DeadFilter, d *Delivery) bool {
-	if f.Recover {
-		return f.ProfileID == d.Target.ProfileID
-	}
-	return f.Status.Includes(d.Status) && f.Matches(&event.DeadLetter{ProfileID: d.Target.ProfileID, Event: d.Event, DeadAt: d.AcceptedAt})
 }

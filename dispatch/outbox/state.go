@@ -7,7 +7,6 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/outage"
-	"example.com/belfry/dispatch/internal/timeline"
 	"example.com/belfry/dispatch/outbox/internal/begun"
 	"example.com/belfry/dispatch/outbox/internal/usage"
 	"example.com/belfry/fsm/model"
@@ -309,14 +308,6 @@ func (st *state) clock(at time.Time) int64 {
 	st.retain()
 	st.dropParts()
 	return st.lastAt
-}
-
-// setBack reports whether the clocks have gone back, by the command that is being applied.
-//
-// INV outbox-dates-follow-clocks: from feature level 5, the dates of new events and the due times of
-// replays then follow the clocks instead of log time.
-func setBack(st *state) bool {
-	return st.level >= model.LevelFive && st.lastAt-stampOf(st) > int64(timeline.MaxLead)
 }
 
 // unixNano is t in Unix ns; 0 for the zero time and for times that do not fit.

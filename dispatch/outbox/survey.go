@@ -6,7 +6,6 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
-	"example.com/belfry/dispatch/internal/outage"
 	"example.com/belfry/fsm/model"
 )
 
@@ -86,29 +85,4 @@ func (l LaneSurvey) Oldest() (d Delivery, ok bool, err error) {
 		return err
 	})
 	return d, ok, err
-}
-
-// Outage returns the run of failures of a profile, and the event group that has it. That is where it
-// began, also if the account has moved on. false: there is none.
-func (set *Set) Outage(account, profileID string) (run outage.Run, group int, ok bool) {
-	return OutageOf(set, outage.Key{Account: account, ProfileID: profileID})
-}
-
-// OutageOf is Outage for any webhook.
-func OutageOf(set *Set, k outage.Key) (run outage.Run, group int, ok bool) {
-	for g := range set.Of(k.Account) {
-		if set.Outages(g, func(l *outage.Ledger) { run, ok = l.Run(k) }); ok {
-			return run, g, true
-		}
-	}
-	return run, 0, false
-}
-
-// Outages calls read with the record of failing webhooks of an event group. The group applies nothing
-// meanwhile. read must not change or keep it.
-func (set *Set) Outages(group int, read func(*OutageLedger)) {
-	s := set.Store(group)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	read(s.st.outages)
 }

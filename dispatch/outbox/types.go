@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/internal/outage"
 )
 
 // Accept is the command that takes events with their targets. The accepting
@@ -191,23 +190,6 @@ type Settle struct {
 	// It needs feature level 4.
 	Outages OutageChange
 }
-
-// The types of an event group's record of failing webhooks.
-type (
-	// OutageLedger is the record.
-	OutageLedger = outage.Ledger
-	// OutageQueue is its notices to the platform, or those to the accounts.
-	OutageQueue = outage.Queue
-	// OutageChange changes it.
-	OutageChange = outage.Change
-	// OutageSubject is the webhook that a run of failures is about.
-	OutageSubject = outage.Subject
-	// OutageNotice says that a webhook is failing, or has recovered.
-	OutageNotice = outage.Notice
-)
-
-// MaxOutageStep is how many subjects one OutageChange may forget.
-const MaxOutageStep = outage.MaxStep
 
 // Bundle records, before a request is sent, its webhook-id and deliveries. From
 // then on Take hands these out together, so any owner of the partition sends

@@ -3,6 +3,7 @@ package outbox
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -31,6 +32,29 @@ func TestFollowing_Share(t *testing.T) {
 		got, _, err := d.s.Delivery("d")
 		if err != nil || string(got.Event.Payload) != text || (&got.Event.Payload[0] == &e.Payload[0]) != (name == "shared") {
 			t.Errorf("%s: %s, %v", name, got.Event.Payload, err)
+		}
+	}
+}
+
+// INV outbox-transitions-told-once.
+func TestFollow(t *testing.T) {
+	t.Parallel()
+	for proposals, want := range map[int]int{maxFollowed: 1, maxFollowed + 1: 0} {
+		d := keeping(t, Options{}, MaxDeadLetters)
+		d.accept(testEpoch, given("e"), 0, time.Hour, "d")
+		ends := 0
+		f := Single(d.s, nil).Follow(func(t Transitions) { ends += len(t.Ends) })
+		at := func(i int) Command { return &Erase{At: testEpoch.Add(time.Duration(i)), IDs: []string{"d"}} }
+		for i := range proposals {
+			f.Encode(at(i))
+		}
+		d.apply(at(0))
+		d.apply(at(1))
+		if err := d.s.Flush(); err != nil || ends != want {
+			t.Errorf("of %d proposals, %d ends are booked before a flush: %v", proposals, ends, err)
+		}
+		if f.Stop(); ends != want || len(d.s.followed.list) > 0 {
+			t.Errorf("of %d proposals, %d ends are booked in the end", proposals, ends)
 		}
 	}
 }

@@ -1,0 +1,204 @@
+package outbox
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	bolt "go.etcd.io/bbolt"
+
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
+)
+
+// A step of Covered ends after coveredEvents events or coveredBytes of payload.
+const (
+	coveredEvents = 1000
+	coveredBytes  = 4 << 20
+)
+
+// CoveredEvent is an event that erasures select.
+type CoveredEvent struct {
+	By         []int      // indexes of the erasures; none for a notice that quotes one of their events
+	Deliveries []Delivery // pending and dead ones; at least one
+}
+
+// Covered calls found with the events that erasures select, a step at a time. It looks at all that
+// this replica has when it is called. Accounts take turns, in half of one processor's time at most.
+func (set *Set) Covered(ctx context.Context, group int, xs []*event.Erasure, found func([]CoveredEvent) error) error {
+	c := covering{s: set.Store(group), selection: event.NewSelection(xs, set.Held), turns: set.erasing.walker}
+	c.s.mu.Lock()
+	c.end = c.s.st.nextSeq
+	c.s.mu.Unlock()
+	done := map[string]bool{}
+	for _, x := range xs {
+		if done[x.Account] {
+			continue
+		}
+		done[x.Account] = true
+		if err := c.account(ctx, x.Account, found); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// covering is one Covered under way.
+type covering struct {
+	s         *Store
+	selection *event.Selection
+	turns     *model.Turns
+	next, end uint64 // sequence numbers of the events that are left
+}
+
+func (c *covering) account(ctx context.Context, name string, found func([]CoveredEvent) error) error {
+	if c.next = 0; len(c.page(name)) == 0 {
+		return nil
+	}
+	if err := c.s.Flush(); err != nil { // so the file has them all
+		return err
+	}
+	for seqs := c.page(name); len(seqs) > 0; seqs = c.page(name) {
+		events, err := c.step(ctx, name, seqs)
+		if err == nil && len(events) > 0 {
+			err = paced(ctx, func() error { return found(events) })
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// paced works, and then pauses for as long as that took.
+func paced(ctx context.Context, work func() error) error {
+	began := time.Now()
+	if err := work(); err != nil {
+		return err
+	}
+	select {
+	case <-time.After(time.Since(began)):
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+// step returns those that are selected of the first of some events.
+func (c *covering) step(ctx context.Context, account string, seqs []uint64) (events []CoveredEvent, _ error) {
+	if c.turns.Take(ctx, account) != nil {
+		return nil, context.Cause(ctx)
+	}
+	defer c.turns.Give()
+	err := paced(ctx, func() error {
+		read, err := c.read(seqs)
+		if err != nil {
+			return err
+		}
+		var selected []walked
+		for _, w := range read { // outside a transaction, since the selection may read the outbox too
+			var ok bool
+			if w.by, ok = c.selection.Selects(&w.hot.e, fromNano(cmp.Or(w.hot.firstAt, w.hot.acceptedAt))); ok {
+				selected = append(selected, w)
+			}
+		}
+		events, err = c.complete(selected)
+		return err
+	})
+	return events, err
+}
+
+// walked is an event that a step has read.
+type walked struct {
+	seq uint64
+	hot *eventHot
+	by  []int
+}
+
+// page returns the next events of an account.
+func (c *covering) page(name string) (seqs []uint64) {
+	c.s.mu.Lock()
+	defer c.s.mu.Unlock()
+	a := c.s.st.accounts[name]
+	if a == nil {
+		return nil
+	}
+	all := a.events.rest()
+	from, _ := slices.BinarySearchFunc(all, c.next, func(e, seq uint64) int { return cmp.Compare(e&^wentBit, seq) })
+	for _, seq := range all[from:] {
+		if seq&^wentBit >= c.end || len(seqs) == coveredEvents {
+			break
+		}
+		if !went(seq) {
+			seqs = append(seqs, seq)
+		}
+	}
+	return seqs
+}
+
+func (c *covering) read(seqs []uint64) (read []walked, err error) {
+	err = c.s.view(func(tx *bolt.Tx) error {
+		for size := 0; len(seqs) > 0 && size < coveredBytes; seqs = seqs[1:] {
+			c.next = seqs[0] + 1
+			v, err := getRow(tx.Bucket(bucketEvents), seqKey(seqs[0]))
+			if v == nil && err == nil {
+				continue // its deliveries have ended meanwhile
+			}
+			var h *eventHot
+			if size += len(v); err == nil {
+				h, err = decodeEventRow(v)
+			}
+			if err != nil {
+				return fmt.Errorf("outbox: event %d: %w", seqs[0], err)
+			}
+			read = append(read, walked{seq: seqs[0], hot: h})
+		}
+		return nil
+	})
+	return read, err
+}
+
+// complete adds their deliveries to events, and leaves out those that have none any more.
+func (c *covering) complete(selected []walked) (events []CoveredEvent, err error) {
+	err = c.s.view(func(tx *bolt.Tx) error {
+		for _, w := range selected {
+			ds, err := c.deliveries(tx, w.seq, w.hot)
+			if err != nil {
+				return err
+			}
+			if len(ds) > 0 {
+				events = append(events, CoveredEvent{w.by, ds})
+			}
+		}
+		return nil
+	})
+	return events, err
+}
+
+// deliveries returns those of an event that memory still has.
+func (c *covering) deliveries(tx *bolt.Tx, eventSeq uint64, h *eventHot) (ds []Delivery, _ error) {
+	var copies []rowCopy
+	if err := deliveriesOf(tx, eventSeq, func(seq uint64, d *deliveryDisk) bool {
+		c.s.mu.Lock()
+		defer c.s.mu.Unlock()
+		if x, ok := c.s.st.look(deliveryKey(d.id)); ok && x.seq == seq {
+			x.event = h
+			copies = append(copies, x)
+		}
+		return true
+	}); err != nil {
+		return nil, err
+	}
+	for i := range copies {
+		d, ok, err := copies[i].complete(tx)
+		if err != nil {
+			return nil, err
+		}
+		if ok {
+			ds = append(ds, d)
+		}
+	}
+	return ds, nil
+}

@@ -1,0 +1,162 @@
+package outbox
+
+import (
+	"time"
+
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/outbox/internal/usage"
+	"example.com/belfry/fsm/model"
+)
+
+// Transitions are what one command has done to events and deliveries. All records and counts of
+// acceptances and ends derive from them: a proposal or its answer may be lost, refused or repeated.
+type Transitions struct {
+	Accepted []Acceptance
+	Ends     []Ended // in the order of the command
+	// Billed: they are in Set.Usage.
+	Billed bool
+}
+
+// Acceptance is a number of new events of an account.
+type Acceptance struct {
+	Account string
+	Events  int
+	System  int // how many of them are of event.ChannelOperator
+}
+
+// Count adds an event to a list, in which neighbours of one account share an entry.
+func Count(list []Acceptance, e *event.Event) []Acceptance {
+	if len(list) == 0 || list[len(list)-1].Account != e.Account {
+		list = append(list, Acceptance{Account: e.Account})
+	}
+	a := &list[len(list)-1]
+	if a.Events++; e.Channel == event.ChannelOperator {
+		a.System++
+	}
+	return list
+}
+
+// Ended is a delivery that was delivered, dropped or became a dead letter.
+type Ended struct {
+	ID, Account string
+	// At is in log time; a dead letter's DeadAt. It is the same on every node, and orders the ends of a resent delivery.
+	At        time.Time
+	Status    event.Status
+	Delivered bool // Status is event.StatusDelivered
+	// Earlier: it is a dead letter that ended At, and was erased now.
+	Earlier bool
+
+	erased        bool
+	attempt       uint16
+	seq, eventSeq uint64
+	failure       *event.Failure
+	row           *rowHot // nil: on disk
+	event         *eventHot
+}
+
+// Size is roughly how much memory Shed releases.
+func (e *Ended) Size() int {
+	if e.event == nil {
+		return 0
+	}
+	return rowHotOverhead + eventHotOverhead + len(e.event.e.Payload)
+}
+
+// Shed lets go of the event and the target.
+func (e *Ended) Shed() { e.row, e.event = nil, nil }
+
+// Delivery returns it with its final status, and At as NextAt. If its parts were not in memory and s has
+// removed them from the file, ok is false, and it has only its id and account besides.
+func (e *Ended) Delivery(s *Store) (d Delivery, ok bool) {
+	ds, _ := s.fill([]rowCopy{{seq: e.seq, eventSeq: e.eventSeq, row: e.row, event: e.event, traceKnown: true}}) // unreadable is as good as removed
+	if ok = len(ds) == 1 && ds[0].ID == e.ID; ok {
+		d = ds[0]
+	}
+	if d.ID, d.Event.Account, d.Status, d.Attempt = e.ID, e.Account, e.Status, int(e.attempt); e.failure != nil {
+		d.Failure = readable(*e.failure)
+	}
+	if d.NextAt = e.At; e.erased {
+		d.Event.Erase()
+		d.Target.URL = ""
+	}
+	return d, ok
+}
+
+// journal collects the transitions of the command that is being applied.
+type journal struct {
+	Transitions
+	owner string // of the partition of the last end
+}
+
+// usagePlaces are by the number of a final status.
+var usagePlaces = [...]int{deliveredNo: usage.Delivered, deadNo: usage.Dead, droppedNo: usage.Dropped}
+
+// noteEnd is called for every row that gets a final status, while it has its heavy parts.
+//
+// INV outbox-ends-in-order: from feature level 4, each end of a delivery has a later time than the one before.
+func noteEnd(st *state, r *row, id string) {
+	var n usage.Counts
+	n[usagePlaces[r.status]] = 1
+	//mutant:dead-not-billed
+	bill(st, r.lane.key.Account, stampOf(st), n)
+	at := st.lastAt
+	if st.level >= model.LevelFour && r.status != deadNo { // also while log time stands still
+		at = max(at, st.dead.last+1)
+		st.lastAt = at + 1
+	}
+	journalEnd(st, r, id, at)
+}
+
+func journalEnd(st *state, r *row, id string, at int64) {
+	j := &st.journal
+	e := Ended{
+		ID: id, Account: r.lane.key.Account, At: fromNano(at), Status: statuses[r.status], Delivered: r.status == deliveredNo,
+		attempt: r.attempt, seq: r.seq, eventSeq: r.ev.seq, event: r.ev.hot,
+	}
+	if r.hot != nil {
+		if e.failure = r.hot.failure; r.hot.full {
+			e.row = r.hot
+		}
+	}
+	j.Ends, j.owner = append(j.Ends, e), st.claims[r.lane.key.Partition].Owner
+}
+
+// applyWatched applies a command, and passes its transitions to the one who follows it, or else
+// to the Witness. sum is that of its bytes. The caller holds mu.
+//
+// INV outbox-transitions-told-once: a process hears of a transition that it applies at most once.
+func applyWatched(s *Store, c Command, sum uint64) any {
+	st, w := s.st, s.opts.Witness
+	if c, ok := c.(*Claim); ok && witnessed(s) {
+		w.Claimed(s, st.claims[c.Partition].Owner)
+	}
+	st.journal = journal{Transitions: Transitions{Billed: st.level >= model.LevelFour}}
+	switch c := c.(type) {
+	case *Accept:
+		st.journal.Accepted = make([]Acceptance, 0, min(len(c.Events), maxAhead))
+	case *Settle:
+		st.journal.Ends = make([]Ended, 0, len(c.Settlements))
+	default:
+	}
+	answer := st.apply(c)
+	j := st.journal
+	st.journal = journal{}
+	switch c := c.(type) {
+	case *Accept:
+		j.owner = c.NodeID
+	case *Erase:
+		j.owner = ""
+		for i := range j.Ends {
+			j.Ends[i].erased, j.Ends[i].Earlier = true, j.Ends[i].Status == event.StatusDead
+		}
+	case *Tally:
+		if s.opts.OnTally != nil {
+			s.opts.OnTally(c)
+		}
+	default:
+	}
+	if !s.followed.tell(sum, j.Transitions) && len(j.Ends) > 0 && witnessed(s) {
+		w.Ended(s, j.owner, j.Ends)
+	}
+	return answer
+}
