@@ -54,16 +54,16 @@ func (st *state) apply(c Command) any {
 		}
 		return []byte{format}
 	case *Inherit:
-		return c.apply(st)
+		return st.inherit(c)
 	case *Purge:
 		if err := st.purge(c); err != nil {
 			return err
 		}
 		return []byte{format}
 	case *Erase:
-		return answerVerdicts(c.apply(st))
+		return answerVerdicts(st.erase(c))
 	case *Tally:
-		return c.apply(st)
+		return st.tally(c)
 	case *Remember:
 		if err := st.setEventIDs(c); err != nil {
 			return err
@@ -117,7 +117,7 @@ func (st *state) accept(c *Accept) []Result {
 		from = to
 	}
 	for _, a := range st.journal.Accepted {
-		bill(st, a.Account, stampOf(st), usage.Counts{usage.Accepted: int64(a.Events), usage.System: int64(a.System)})
+		st.bill(a.Account, st.stamp(), usage.Counts{usage.Accepted: int64(a.Events), usage.System: int64(a.System)})
 	}
 	return results
 }
@@ -179,7 +179,7 @@ func (st *state) acceptRequest(now int64, c *Accept, events []AcceptedEvent, res
 				st.lastAt += int64(min(max(0, e.Event.ReceivedAt.Sub(events[i-1].Event.ReceivedAt)), event.MaxBatchEvents))
 			}
 			results[i].At = fromNano(st.lastAt)
-			if setBack(st) && timeline.Leads(results[i].At, e.Event.ReceivedAt) {
+			if st.setBack() && timeline.Leads(results[i].At, e.Event.ReceivedAt) {
 				e.FirstAt = e.Event.ReceivedAt.Add(time.Duration(i))
 				results[i].At = e.FirstAt
 			}

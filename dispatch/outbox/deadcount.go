@@ -49,7 +49,7 @@ func DeadOfNamesakes(set *Set, account, profileID string, createdIndex uint64) (
 		}
 		s.mu.Unlock()
 		own := func(i int) bool {
-			first, failed := s.fill(firstHeld(s, rows[i:]))
+			first, failed := s.fill(s.firstHeld(rows[i:]))
 			err = cmp.Or(err, failed)
 			return len(first) == 0 || first[0].ConfigIndex >= createdIndex
 		}
@@ -65,7 +65,7 @@ func DeadOfNamesakes(set *Set, account, profileID string, createdIndex uint64) (
 }
 
 // firstHeld copies the first of rows that is not forgotten, if there is one.
-func firstHeld(s *Store, rows []*row) []rowCopy {
+func (s *Store) firstHeld(rows []*row) []rowCopy {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, r := range rows {

@@ -48,7 +48,7 @@ func readErase(r *codec.Reader) *Erase {
 	return c
 }
 
-func (c *Erase) apply(st *state) ([]Verdict, *model.Error) {
+func (st *state) erase(c *Erase) ([]Verdict, *model.Error) {
 	if st.level < model.LevelThree || len(c.Accounts) > 0 && st.level < model.LevelFour {
 		return nil, model.Errorf(model.CodeConflict, "events can be erased once all servers run this version")
 	}
@@ -67,7 +67,7 @@ func (c *Erase) apply(st *state) ([]Verdict, *model.Error) {
 		case r == nil:
 			vs[i] = Superseded
 		case r.status == deadNo:
-			journalEnd(st, r, name, r.when.deadAt())
+			st.journalEnd(r, name, r.when.deadAt())
 			st.discard(r) // one that was kept is no longer owed
 		default:
 			st.resolve(r, name, droppedNo, now)

@@ -211,7 +211,7 @@ func (s *Store) flushLocked() error {
 		s.captured = s.st.applied
 		s.unwritten = append(s.unwritten, s.st.capture())
 	}
-	tell := witnessed(s)
+	tell := s.witnessed()
 	s.mu.Unlock()
 	if len(s.unwritten) == 0 {
 		return nil

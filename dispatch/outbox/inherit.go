@@ -13,7 +13,7 @@ type Inherit struct{ LogTime time.Time }
 
 func (*Inherit) command() {}
 
-func (c *Inherit) apply(st *state) any {
+func (st *state) inherit(c *Inherit) any {
 	if st.level < model.LevelFour {
 		return model.Errorf(model.CodeConflict, "inheriting log time needs feature level %d", model.LevelFour)
 	}

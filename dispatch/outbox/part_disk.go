@@ -139,8 +139,8 @@ func (st *state) closeFiles() {
 // number. Guarded by Store.flushMu.
 type idFiles map[uint64]*idfile.File
 
-// filesOf returns the files of a state that was just loaded.
-func filesOf(st *state) idFiles {
+// idFiles returns the files of a state that was just loaded.
+func (st *state) idFiles() idFiles {
 	fs := idFiles{}
 	for _, p := range st.parts.list {
 		for _, f := range p.files {

@@ -164,7 +164,7 @@ func (st *state) revive(c *Revive) ([]Verdict, *model.Error) {
 		// Each request gets a due time of its own, so that Take keeps its
 		// members together and splits only between requests.
 		if before < 0 || r.when.deadAt() != before+1 {
-			st.dead.due = nextDue(st, now)
+			st.dead.due = st.nextDue(now)
 		}
 		before = r.when.deadAt()
 		st.reviveRow(r, now, st.dead.due)

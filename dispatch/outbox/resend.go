@@ -223,7 +223,7 @@ func (st *state) addCopy(now int64, ev *eventRow, x *Copy, catchUp time.Duration
 	}
 	if catchUp == 0 {
 		attempts := uint16(x.Attempts) //nolint:gosec // at most MaxReplayAttempt
-		st.dead.due = nextDue(st, now)
+		st.dead.due = st.nextDue(now)
 		r.status, r.attempt, r.base, r.when, r.flags = retryingNo, attempts, attempts, retryAt(st.dead.due), revived
 		st.series[r] = series{at: now, pos: r.seq}
 	}

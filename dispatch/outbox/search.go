@@ -31,7 +31,7 @@ const (
 // be more than limit. f's conditions on a delivery apply to its pending and
 // dead ones.
 func (s *Store) Scan(account string, f *event.Filter, after event.Ref, limit int) (event.Scan, error) {
-	return scan(s, account, f, after, func(c *scanning) (event.Scan, error) {
+	return s.scan(account, f, after, func(c *scanning) (event.Scan, error) {
 		logged, err := c.run(limit)
 		if err != nil || len(c.datedList) == 0 {
 			return logged, err
@@ -47,7 +47,7 @@ func (s *Store) Scan(account string, f *event.Filter, after event.Ref, limit int
 func (set *Set) ScanResent(account string, f *event.Filter, after event.Ref) (event.Scan, error) {
 	var scans []event.Scan
 	for _, s := range set.Of(account) {
-		found, err := scan(s, account, f, after, func(c *scanning) (event.Scan, error) {
+		found, err := s.scan(account, f, after, func(c *scanning) (event.Scan, error) {
 			c.most = MaxResentScan
 			return c.runByDate(0)
 		})
@@ -60,7 +60,7 @@ func (set *Set) ScanResent(account string, f *event.Filter, after event.Ref) (ev
 	return event.Scan{Refs: refs, Upto: upto, Done: upto == event.Ref{}}, nil
 }
 
-func scan(s *Store, account string, f *event.Filter, after event.Ref, run func(*scanning) (event.Scan, error)) (event.Scan, error) {
+func (s *Store) scan(account string, f *event.Filter, after event.Ref, run func(*scanning) (event.Scan, error)) (event.Scan, error) {
 	// No flush may run in between: every row is in memory's lists or in the
 	// file, and moves from there to the file.
 	s.flushMu.Lock()

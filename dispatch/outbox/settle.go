@@ -122,7 +122,7 @@ func (st *state) setTrace(r *row, webhookID string, f *event.Failure) {
 func (st *state) resolve(r *row, id string, status uint8, now int64) {
 	wasFirst := r.lane.leads(r)
 	r.status = status
-	noteEnd(st, r, id)
+	st.noteEnd(r, id)
 	st.throttle(r, Throttling{})
 	st.untake(r)
 	st.markRow(r)

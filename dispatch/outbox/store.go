@@ -179,7 +179,7 @@ func open(o Options, sh *shared) (*Store, error) {
 	s := &Store{
 		opts: o, log: o.Logger.Named("outbox"), db: db, st: st,
 		wantFlush: make(chan struct{}, 1), shared: sh,
-		captured: st.applied, flushed: st.applied, files: filesOf(st),
+		captured: st.applied, flushed: st.applied, files: st.idFiles(),
 	}
 	named := map[uint64]bool{}
 	for number := range s.files {
@@ -335,7 +335,7 @@ func (s *Store) applyOne(index uint64, c Command, sum uint64) any {
 	}
 	var res any
 	if c != nil {
-		res = applyWatched(s, c, sum)
+		res = s.applyWatched(c, sum)
 	}
 	s.st.applied = index
 	s.mirror()
@@ -442,7 +442,7 @@ func (s *Store) swap(next string) error {
 	}
 	s.mu.Lock()
 	s.dropFiles()
-	s.files = filesOf(st)
+	s.files = st.idFiles()
 	st.watched, st.dead.forgot, st.dead.cutAt = s.st.watched, s.st.dead.forgot, s.st.dead.cutAt
 	st.doubts.before = s.st.doubts.before
 	for p, on := range st.watched {

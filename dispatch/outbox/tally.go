@@ -53,7 +53,7 @@ func readTally(r *codec.Reader) *Tally {
 	return c
 }
 
-func (c *Tally) apply(st *state) any {
+func (st *state) tally(c *Tally) any {
 	if st.level < model.LevelFour {
 		return model.Errorf(model.CodeConflict, "events are counted in the log once all servers run this version")
 	}
@@ -61,7 +61,7 @@ func (c *Tally) apply(st *state) any {
 	if st.clock(c.At); st.senders.Advance(c.Sender, c.Number) {
 		st.dirtySenders = true
 		for _, e := range c.Entries {
-			bill(st, e.Account, unixNano(e.At), usage.Counts{usage.Accepted: int64(e.Events), usage.System: int64(e.System)})
+			st.bill(e.Account, unixNano(e.At), usage.Counts{usage.Accepted: int64(e.Events), usage.System: int64(e.System)})
 			st.lastAt += int64(max(0, e.Events)) // each has an instant of its own, and log time is after it
 		}
 	}

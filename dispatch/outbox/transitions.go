@@ -94,20 +94,20 @@ var usagePlaces = [...]int{deliveredNo: usage.Delivered, deadNo: usage.Dead, dro
 // noteEnd is called for every row that gets a final status, while it has its heavy parts.
 //
 // INV outbox-ends-in-order: from feature level 4, each end of a delivery has a later time than the one before.
-func noteEnd(st *state, r *row, id string) {
+func (st *state) noteEnd(r *row, id string) {
 	var n usage.Counts
 	n[usagePlaces[r.status]] = 1
 	//mutant:dead-not-billed
-	bill(st, r.lane.key.Account, stampOf(st), n)
+	st.bill(r.lane.key.Account, st.stamp(), n)
 	at := st.lastAt
 	if st.level >= model.LevelFour && r.status != deadNo { // also while log time stands still
 		at = max(at, st.dead.last+1)
 		st.lastAt = at + 1
 	}
-	journalEnd(st, r, id, at)
+	st.journalEnd(r, id, at)
 }
 
-func journalEnd(st *state, r *row, id string, at int64) {
+func (st *state) journalEnd(r *row, id string, at int64) {
 	j := &st.journal
 	e := Ended{
 		ID: id, Account: r.lane.key.Account, At: fromNano(at), Status: statuses[r.status], Delivered: r.status == deliveredNo,
@@ -125,9 +125,9 @@ func journalEnd(st *state, r *row, id string, at int64) {
 // to the Witness. sum is that of its bytes. The caller holds mu.
 //
 // INV outbox-transitions-told-once: a process hears of a transition that it applies at most once.
-func applyWatched(s *Store, c Command, sum uint64) any {
+func (s *Store) applyWatched(c Command, sum uint64) any {
 	st, w := s.st, s.opts.Witness
-	if c, ok := c.(*Claim); ok && witnessed(s) {
+	if c, ok := c.(*Claim); ok && s.witnessed() {
 		w.Claimed(s, st.claims[c.Partition].Owner)
 	}
 	st.journal = journal{Transitions: Transitions{Billed: st.level >= model.LevelFour}}
@@ -155,7 +155,7 @@ func applyWatched(s *Store, c Command, sum uint64) any {
 		}
 	default:
 	}
-	if !s.followed.tell(sum, j.Transitions) && len(j.Ends) > 0 && witnessed(s) {
+	if !s.followed.tell(sum, j.Transitions) && len(j.Ends) > 0 && s.witnessed() {
 		w.Ended(s, j.owner, j.Ends)
 	}
 	return answer

@@ -19,7 +19,7 @@ import (
 //
 // INV outbox-usage-exact: from feature level 4, the usage counts each acceptance and each end that was
 // applied, once.
-func bill(st *state, account string, at int64, n usage.Counts) {
+func (st *state) bill(account string, at int64, n usage.Counts) {
 	if st.level >= model.LevelFour {
 		st.used.Of(usage.Key{Day: usage.DayAt(at), Account: account}).Add(n)
 	}
@@ -103,7 +103,7 @@ func loadUsage(meta *bolt.Bucket, senders *usage.Senders) error {
 }
 
 // viewUsage calls read for each group with its rows, and then change with what they lack.
-func viewUsage(set *Set, read func(meta *bolt.Bucket) error, change func(usage.Changes)) error {
+func (set *Set) viewUsage(read func(meta *bolt.Bucket) error, change func(usage.Changes)) error {
 	return set.each(func(s *Store) error {
 		s.flushMu.Lock() // or changes could be on their way into the file
 		defer s.flushMu.Unlock()
@@ -124,7 +124,7 @@ func viewUsage(set *Set, read func(meta *bolt.Bucket) error, change func(usage.C
 func (set *Set) Billed(first, last time.Time) ([]string, error) {
 	names := map[string]bool{}
 	for day, n := span(first, last); n > 0; day, n = day+1, n-1 { // one at a time, so that flushes go on
-		if err := viewUsage(set, func(meta *bolt.Bucket) error {
+		if err := set.viewUsage(func(meta *bolt.Bucket) error {
 			for k := range usageRows(meta, day, day) {
 				names[k.Account] = true
 			}
@@ -155,7 +155,7 @@ func (set *Set) Usage(account string, first, last time.Time) (days []event.Usage
 	from, n := span(first, last)
 	sums := make([]usage.Counts, n)
 	key := func(i int) usage.Key { return usage.Key{Day: from + usage.Day(i), Account: account} } //nolint:gosec // a number of days
-	err := viewUsage(set, func(meta *bolt.Bucket) error {
+	err := set.viewUsage(func(meta *bolt.Bucket) error {
 		for i := range sums {
 			n, err := readUsage(meta, key(i).Bytes())
 			if err != nil {

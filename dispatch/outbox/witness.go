@@ -13,4 +13,4 @@ type Witness interface {
 	Flushing()
 }
 
-func witnessed(s *Store) bool { return s.opts.Witness != nil && s.st.level >= model.LevelThree }
+func (s *Store) witnessed() bool { return s.opts.Witness != nil && s.st.level >= model.LevelThree }
