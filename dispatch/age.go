@@ -18,7 +18,7 @@ func since(d *outbox.Delivery) time.Time {
 // aged returns a delivery as the limits on its age see it. It takes the outbox's lock.
 //
 // INV dispatch-woken-is-sent: the age of a pending delivery restarts when a job makes it due.
-func (d *Dispatcher) aged(o *outbox.Delivery, resumed time.Time) *outbox.Delivery {
+func (d *Dispatcher) withEffectiveAge(o *outbox.Delivery, resumed time.Time) *outbox.Delivery {
 	return &outbox.Delivery{AcceptedAt: since(o), SeriesAt: outbox.Woken(d.opts.Groups, o, resumed), NextAt: o.NextAt}
 }
 

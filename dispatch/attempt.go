@@ -16,7 +16,7 @@ import (
 
 	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/internal/books"
+	"example.com/belfry/dispatch/internal/outcomes"
 	"example.com/belfry/dispatch/internal/pool"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
@@ -40,13 +40,13 @@ type attempt struct {
 	retry    model.Retry
 	resumed  time.Time // that of the lane's profile
 	cost     pool.Cost
-	trial    bool   // counts as a trial of the account
-	rests    bool   // if it is a batch and refused, it waits for its next attempt
-	works    bool   // the receiver has accepted a request lately
-	down     bool   // or has failed too many in a row
-	reviewed uint64 // that of the lane when the request was made
-	checked  uint64 // the config index of the lane's settings then
-	room     room   // of request, while it is sent
+	trial    bool          // counts as a trial of the account
+	rests    bool          // if it is a batch and refused, it waits for its next attempt
+	works    bool          // the receiver has accepted a request lately
+	down     bool          // or has failed too many in a row
+	reviewed uint64        // that of the lane when the request was made
+	checked  uint64        // the config index of the lane's settings then
+	buffer   requestBuffer // holds the request while it is sent
 
 	// The outcome.
 	unsent  bool // nothing was sent, and it does not count as an attempt
@@ -54,7 +54,7 @@ type attempt struct {
 	erased  bool // of one that is unsent: a member was erased after it was taken
 	parted  bool // a batch was refused: it is sent again in parts, and this does not count as an attempt
 	result  webhook.Result
-	outcomes
+	outcomeSet
 	url     string // of the profile; empty: there was none
 	created uint64 // config index at which that profile was created
 	pause   pause  // nothing else of the lane starts before it ends
@@ -92,13 +92,13 @@ func (d *Dispatcher) perform(ctx context.Context, a *attempt) {
 	}
 	dest, err := d.destination(first)
 	if model.CodeOf(err) == model.CodeNotFound {
-		a.outcomes = d.dropped(a.request.deliveries, a.epoch, orphanProfile)
+		a.outcomeSet = d.dropped(a.request.deliveries, a.epoch, orphanProfile)
 		return
 	}
 	if dest != nil && first.Target.ProfileID != "" {
 		switch left := a.request.meantFor(dest); {
 		case left == 0:
-			a.outcomes = d.dropped(a.request.deliveries, a.epoch, orphanRecreated)
+			a.outcomeSet = d.dropped(a.request.deliveries, a.epoch, orphanRecreated)
 			return
 		case left < len(a.request.deliveries), dest.Pulled: // each is checked again
 			a.unsent = true
@@ -127,7 +127,7 @@ func (d *Dispatcher) perform(ctx context.Context, a *attempt) {
 	if dest != nil && first.Target.ProfileID != "" {
 		a.url, a.created = dest.URL, dest.CreatedIndex
 	}
-	a.request.room = &a.room
+	a.request.buffer = &a.buffer
 	res := d.try(ctx, dest, err, &a.request, nil)
 	if refused.Load() {
 		a.unsent = true // the lease expired, the partition was revoked, the account was disabled or an event erased, before there was a connection
@@ -214,10 +214,10 @@ func (d *Dispatcher) try(ctx context.Context, dest *webhook.Destination, cause e
 		return shapeFailure(q.out.failure, started)
 	}
 	sent := cmp.Or(q.out.request, q)
-	if q.room.headers == nil {
-		q.room.headers = map[string]string{}
+	if q.buffer.headers == nil {
+		q.buffer.headers = map[string]string{}
 	}
-	headers, r := q.headers(q.room.headers), &q.room.call
+	headers, r := q.headers(q.buffer.headers), &q.buffer.call
 	maps.Copy(headers, more)
 	body, contentType := sent.render(dest.ContentType)
 	if q.rendered = body; contentType != dest.ContentType {
@@ -344,16 +344,16 @@ func (d *Dispatcher) record(a *attempt, dest *webhook.Destination, res webhook.R
 	replaced := d.opts.Figures != nil && d.replaced(a)
 	sent, sentWith := d.sentOf(&a.request)
 	if status.Final() {
-		a.ends = make([]books.End, len(a.settlements))
+		a.ends = make([]outcomes.End, len(a.settlements))
 	}
 	for i := range a.request.deliveries {
 		o, s := &a.request.deliveries[i], &a.settlements[i]
 		seen := d.view(res, s.Attempt, webhookID)
 		e := attemptlog.Entry{URL: url, Status: status, NextAt: s.NextAt, Attempt: &seen, Sent: sent, More: i+1 < len(a.request.deliveries)}
 		if sent = sentWith; status.Final() {
-			a.ends[i] = books.End{Of: o, Entry: e, Why: res.Error, Failure: s.Failure, Attempts: s.Attempt, Replaced: replaced}
+			a.ends[i] = outcomes.End{Of: o, Entry: e, Why: res.Error, Failure: s.Failure, Attempts: s.Attempt, Replaced: replaced}
 		} else {
-			d.books.Note(o, e)
+			d.recorder.RecordEntry(o, e)
 		}
 	}
 	if f := d.opts.Figures; f != nil && !replaced {

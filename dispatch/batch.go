@@ -27,9 +27,9 @@ type request struct {
 	fresh      bool   // it asks for a new connection
 	rendered   []byte // its body, from its attempt until that is recorded; nil: there was none
 	out        outgoing
-	whole      []byte      // its body, if the destination takes no envelope
-	permit     func() bool // checked right before it is written; nil: always permitted
-	room       *room       // nil: none
+	whole      []byte         // its body, if the destination takes no envelope
+	permit     func() bool    // checked right before it is written; nil: always permitted
+	buffer     *requestBuffer // nil: the body is allocated
 }
 
 // group is the event group of all its deliveries.
@@ -196,11 +196,11 @@ func (q *request) body() []byte {
 		return q.whole
 	case !first.Batches():
 		return first.Payload
-	case q.room == nil:
+	case q.buffer == nil:
 		return first.Results(q.payloads()...)
 	}
-	q.room.body = first.AppendResults(q.room.body[:0], q.payloads()...)
-	return q.room.body
+	q.buffer.body = first.AppendResults(q.buffer.body[:0], q.payloads()...)
+	return q.buffer.body
 }
 
 func (q *request) payloads() []json.RawMessage {

@@ -15,7 +15,7 @@ import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/dispatch/internal/activity"
-	"example.com/belfry/dispatch/internal/books"
+	"example.com/belfry/dispatch/internal/outcomes"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
 	"example.com/belfry/dispatch/webhook"
@@ -259,12 +259,12 @@ func (o *DispatcherOptions) validate() error {
 // One goroutine, in Run, owns the lanes and decides what starts next. Each
 // request has its own goroutine, and one for each event group settles the outcomes.
 type Dispatcher struct {
-	opts    DispatcherOptions
-	log     hclog.Logger
-	metrics *Metrics
-	report  *report.Log
-	books   books.Keeper
-	running context.Context // of Run: transforms that wait do not hold up a shutdown
+	opts     DispatcherOptions
+	log      hclog.Logger
+	metrics  *Metrics
+	report   *report.Log
+	recorder outcomes.Recorder
+	running  context.Context // of Run: transforms that wait do not hold up a shutdown
 
 	deletions deletions
 	outcomes  atomic.Uint64
@@ -311,7 +311,7 @@ func NewDispatcher(o DispatcherOptions) (*Dispatcher, error) {
 		results: make(chan *attempt, o.MaxInFlight),
 		settled: make(chan settledGroup),
 	}
-	d.books = books.Keeper{NodeID: o.NodeID, Groups: o.Groups, History: o.Attempts, Figures: o.Figures, Billed: o.Billed, Tail: o.Tail, Now: o.Now, Ended: d.tellEnd}
+	d.recorder = outcomes.Recorder{NodeID: o.NodeID, Groups: o.Groups, History: o.Attempts, Figures: o.Figures, Billed: o.Billed, Tail: o.Tail, Now: o.Now, Ended: d.tellEnd}
 	return d, nil
 }
 
@@ -348,7 +348,7 @@ func (d *Dispatcher) Lookup(account, eventID string) (event.Record, bool) {
 	if err != nil {
 		d.log.Error("outbox lookup failed", "error", err)
 	}
-	d.books.Await(account, eventID)
+	d.recorder.Await(account, eventID)
 	rec, found, err := d.opts.Attempts.Lookup(account, eventID)
 	if err != nil {
 		d.log.Error("attempt log lookup failed", "error", err)

@@ -23,7 +23,7 @@ func (d *Dispatcher) Run(ctx context.Context) error {
 	defer cancelSettle()
 
 	s := newScheduler(sendCtx, d, &settlers{d: d, ctx: settleCtx})
-	d.hooks.Go(func() { s.health.watch.Run(ctx, func() bool { return s.health.canSend(ctx) }) })
+	d.hooks.Go(func() { s.health.stopwatch.Run(ctx, func() bool { return s.health.canSend(ctx) }) })
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
 	s.reassign(ctx)
@@ -133,7 +133,7 @@ func (s *scheduler) reassign(ctx context.Context) {
 			continue
 		}
 		if have == nil {
-			have = &ownedPartition{epoch: slot.Epoch, tenure: rand.Uint64(), takenAt: s.health.watch.Elapsed()} //nolint:gosec // it only has to differ
+			have = &ownedPartition{epoch: slot.Epoch, tenure: rand.Uint64(), takenAt: s.health.stopwatch.Elapsed()} //nolint:gosec // it only has to differ
 			s.owned[p] = have
 		}
 		for g := len(have.cancel); g < s.groups; g++ {

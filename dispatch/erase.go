@@ -35,7 +35,7 @@ func (d *Dispatcher) Erase(ctx context.Context, group int, ds []outbox.Delivery)
 	for i := range ds {
 		c.IDs = append(c.IDs, ds[i].ID)
 	}
-	held := d.books.Hold(d.dropped(ds, 0, reasonErased).ends)
+	held := d.recorder.Hold(d.dropped(ds, 0, reasonErased).ends)
 	defer held.Release()
 	for {
 		c.At = d.opts.Now()
@@ -54,7 +54,7 @@ func (d *Dispatcher) RecordErased(o outbox.Delivery) {
 	if end.Earlier = o.Status == event.StatusDead; end.Earlier {
 		end.Status = o.Status
 	}
-	d.books.Book(d.dropped([]outbox.Delivery{o}, 0, reasonErased).ends, outbox.Transitions{Ends: []outbox.Ended{end}})
+	d.recorder.RecordEnds(d.dropped([]outbox.Delivery{o}, 0, reasonErased).ends, outbox.Transitions{Ends: []outbox.Ended{end}})
 }
 
 // EraseResponses forgets what the failing webhooks of an account have answered, which may repeat
@@ -63,7 +63,7 @@ func (d *Dispatcher) EraseResponses(ctx context.Context, account string) error {
 	return d.ask(ctx, func(s *scheduler) {
 		for _, k := range s.health.failing.Keys() {
 			if o, _ := s.health.failing.Peek(k); k.Account == account {
-				o.unquote()
+				o.redact()
 				s.health.failing.Add(k, o)
 			}
 		}

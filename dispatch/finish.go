@@ -36,8 +36,8 @@ func (s *scheduler) finish(a *attempt) {
 		}
 		//mutant:late-answer-holds-url
 		if !a.superseded() && l.settings.state != profileDeleted {
-			if s.learn(a); a.result.Class != "" && !a.parted && !a.notice() {
-				s.health.show(l, a.request.group(), &a.outcomes, signOf(a))
+			if s.learn(a); a.result.Class != "" && !a.parted && !a.isNotice() {
+				s.health.observe(l, a.request.group(), &a.outcomeSet, observationOf(a))
 			}
 			l.receiver.pause.extend(a.pause)
 			if a.pause.unauthorized {
@@ -50,7 +50,7 @@ func (s *scheduler) finish(a *attempt) {
 		} else {
 			s.notePostponed(a)
 			ordered := l.settings.order != outbox.OrderNone
-			s.propose(a.request.group(), finding{outcomes: a.outcomes, bundle: s.bundleAhead(a), patient: !ordered, chained: ordered, took: a.result.Duration})
+			s.propose(a.request.group(), finding{outcomeSet: a.outcomeSet, bundle: s.bundleAhead(a), patient: !ordered, chained: ordered, took: a.result.Duration})
 		}
 	}
 	s.d.activity.Finish(l.key.Partition)
@@ -59,7 +59,7 @@ func (s *scheduler) finish(a *attempt) {
 	// INV dispatch-reused-when-released: only a delivered attempt that the sender has released is used again.
 	// Its deliveries and outcomes, which the settler and the history still need, are not a part of it.
 	if s.d.opts.ReuseRequests && a.result.Released && a.result.Class == webhook.ClassOK {
-		*a = attempt{room: a.room.emptied()}
+		*a = attempt{buffer: a.buffer.emptied()}
 		s.attempts.Put(a)
 	}
 }

@@ -45,8 +45,8 @@ func formStyle(o *outbox.Delivery, dest *webhook.Destination) string {
 	return dest.FormStyle
 }
 
-// styled returns dest with the style of forms that o has.
-func styled(o *outbox.Delivery, dest *webhook.Destination) *webhook.Destination {
+// withFormStyle returns dest with the style of forms that o has.
+func withFormStyle(o *outbox.Delivery, dest *webhook.Destination) *webhook.Destination {
 	if !model.IsForm(dest.ContentType) {
 		return dest
 	}

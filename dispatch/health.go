@@ -32,11 +32,11 @@ const maxFailing = 10_000
 // when one begins to fail and when it works again. Lanes cannot do that, because an idle
 // lane is forgotten. It belongs to the goroutine of the lanes.
 type health struct {
-	d       *Dispatcher
-	failing cache.LRU[outbox.LaneKey, incident]
-	settle  *settlers
-	owned   map[int]*ownedPartition // the scheduler's
-	watch   outage.Stopwatch
+	d         *Dispatcher
+	failing   cache.LRU[outbox.LaneKey, incident]
+	settle    *settlers
+	owned     map[int]*ownedPartition // the scheduler's
+	stopwatch outage.Stopwatch
 }
 
 // incident is a run of failed attempts at one URL, as far as this node has made them.
@@ -58,7 +58,7 @@ func (o *incident) with(a *attempt) incident {
 	seen := &event.Attempt{
 		At: res.Started, Outcome: string(res.Class), StatusCode: res.StatusCode, ErrorClass: string(res.ErrorClass), Error: res.Error, Response: string(res.Body),
 	}
-	next := incident{event.IncidentOf(a.url, seen), o.failed + 1, a.created, a.notice()}
+	next := incident{event.IncidentOf(a.url, seen), o.failed + 1, a.created, a.isNotice()}
 	if next.Since = next.At; o.of(a.url, a.created) {
 		next.Since = o.Since
 	}
@@ -72,10 +72,10 @@ func (h *health) answered(a *attempt, opened, closed bool) {
 	before, _ := h.failing.Peek(k)
 	failed := before.failed
 	if failed > 0 && !before.notices {
-		if a.notice() {
+		if a.isNotice() {
 			return
 		}
-		a.lane.sound, a.lane.unsound = false, true // perhaps it failed in an earlier lane
+		a.lane.knownHealthy, a.lane.lastFailed = false, true // perhaps it failed in an earlier lane
 	}
 	if a.result.Class == webhook.ClassOK {
 		h.failing.Remove(k)
@@ -97,8 +97,8 @@ func (h *health) answered(a *attempt, opened, closed bool) {
 	}
 }
 
-// unquote removes what may repeat a payload.
-func (o *incident) unquote() { o.Response, o.Error = "", event.Unquoted(o.Error) }
+// redact removes what may repeat a payload.
+func (o *incident) redact() { o.Response, o.Error = "", event.Unquoted(o.Error) }
 
 // outlived reports whether the account's payload retention has ended for the last attempt. With the
 // retention "until delivered" a response stays for an hour, as in the history.

@@ -89,7 +89,7 @@ func (d *Dispatcher) EndIncident(ctx context.Context, account, profileID string)
 	return d.ask(ctx, func(s *scheduler) {
 		s.health.failing.Remove(k)
 		if run, group, ok := d.opts.Groups.Outage(account, profileID); ok && s.owned[k.Partition] != nil {
-			s.settle.sendSign(group, outage.Sign{Subject: run.Subject, Kind: outage.Success, At: d.opts.Now()})
+			s.settle.sendObservation(group, outage.Observation{Subject: run.Subject, Kind: outage.Success, At: d.opts.Now()})
 		}
 	})
 }
@@ -113,7 +113,7 @@ func (s *scheduler) describe(k outbox.LaneKey, now time.Time) (st event.Destinat
 	}
 	if st = l.state(now); ok {
 		if a, err := s.d.readAccount(k.Account); err != nil || out.outlived(&a, now) {
-			out.unquote()
+			out.redact()
 		}
 		st.Incident = &out.Incident
 	}

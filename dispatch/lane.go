@@ -46,7 +46,7 @@ type lane struct {
 	previous previousOwner // of the partition
 	// sound: the outbox had no run of failures of it at its last success. unsound: a failure came last,
 	// which the outbox may not have yet.
-	sound, unsound bool
+	knownHealthy, lastFailed bool
 	// written has the ids of deliveries whose request was cut off by the egress proxy.
 	written map[string]bool
 	pulled  pulled // if the receiver polls

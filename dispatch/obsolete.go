@@ -98,7 +98,7 @@ func (q *request) meantFor(dest *webhook.Destination) int {
 }
 
 // dropped ends obsolete deliveries.
-func (d *Dispatcher) dropped(ds []outbox.Delivery, epoch uint64, why string) outcomes {
+func (d *Dispatcher) dropped(ds []outbox.Delivery, epoch uint64, why string) outcomeSet {
 	return d.ended(ds, epoch, outbox.Settlement{Status: event.StatusDropped}, why)
 }
 
@@ -156,7 +156,7 @@ func (s *scheduler) dropQueued(l *lane, now time.Time) bool {
 		case why != "":
 			drop[why] = append(drop[why], *d)
 			dropped++
-		case l.tooOld(d, now) && l.tooOld(s.d.aged(d, l.settings.profile.ResumedAt), now):
+		case l.tooOld(d, now) && l.tooOld(s.d.withEffectiveAge(d, l.settings.profile.ResumedAt), now):
 			old = append(old, *d)
 		default:
 			keep = append(keep, *d)
@@ -168,10 +168,10 @@ func (s *scheduler) dropQueued(l *lane, now time.Time) bool {
 	s.setQueue(l, keep)
 	s.count(dropped + len(old))
 	for why, ds := range drop {
-		s.propose(ds[0].Group, finding{outcomes: s.d.dropped(ds, l.epoch, why)})
+		s.propose(ds[0].Group, finding{outcomeSet: s.d.dropped(ds, l.epoch, why)})
 	}
 	if len(old) > 0 {
-		s.propose(old[0].Group, finding{outcomes: s.d.outdated(old, l.epoch)})
+		s.propose(old[0].Group, finding{outcomeSet: s.d.outdated(old, l.epoch)})
 	}
 	return true
 }

@@ -23,16 +23,16 @@ const (
 // notice reports whether an attempt is that of a notice, which shows nothing of its webhook.
 //
 // INV dispatch-notices-end: a notice leads to no other, whether it is delivered or not.
-func (a *attempt) notice() bool {
+func (a *attempt) isNotice() bool {
 	return a.request.deliveries[0].Event.Channel == event.ChannelOperator
 }
 
-// signOf is what an attempt shows of its webhook.
-func signOf(a *attempt) outage.Sign {
+// observationOf is what an attempt shows of its webhook.
+func observationOf(a *attempt) outage.Observation {
 	res, first := &a.result, &a.request.deliveries[0]
-	s := outage.Sign{Kind: outage.First, At: res.Started, Failure: outage.Failure{Outcome: string(res.Class), StatusCode: res.StatusCode, ErrorClass: string(res.ErrorClass)}}
+	s := outage.Observation{Kind: outage.First, At: res.Started, Failure: outage.Failure{Outcome: string(res.Class), StatusCode: res.StatusCode, ErrorClass: string(res.ErrorClass)}}
 	if first.Target.ProfileID == "" {
-		s.Witness = outage.Witness{EventID: first.Event.ID, DeliveryID: first.ID}
+		s.Delivery = outage.DeliveryRef{EventID: first.Event.ID, DeliveryID: first.ID}
 	}
 	switch {
 	case res.Class == webhook.ClassOK:
@@ -49,11 +49,11 @@ func signOf(a *attempt) outage.Sign {
 	return s
 }
 
-// show has the outbox record a sign of a lane's webhook, with the outcomes that are about to be settled in a
+// observe has the outbox record a sign of a lane's webhook, with the outcomes that are about to be settled in a
 // group. If the run of failures began in another group, the sign goes there alone.
-func (h *health) show(l *lane, group int, out *outcomes, s outage.Sign) {
+func (h *health) observe(l *lane, group int, out *outcomeSet, s outage.Observation) {
 	groups, profileID := h.d.opts.Groups, profileOf(l.key) // without one, the run is shared with other lanes
-	if s.Kind == outage.Success && l.sound && profileID != "" {
+	if s.Kind == outage.Success && l.knownHealthy && profileID != "" {
 		return
 	}
 	level := groups.Store(group).Level()
@@ -64,7 +64,7 @@ func (h *health) show(l *lane, group int, out *outcomes, s outage.Sign) {
 	run, where, recorded := outbox.OutageOf(groups, s.Key)
 	switch {
 	case level < model.LevelFive: // older nodes must store the same
-		if s.Witness = (outage.Witness{}); s.Kind == outage.Success {
+		if s.Delivery = (outage.DeliveryRef{}); s.Kind == outage.Success {
 			s.Failure = outage.Failure{}
 		}
 	case profileID == "" && !recorded: // a run that all hosts share, from level four, ends first
@@ -72,28 +72,28 @@ func (h *health) show(l *lane, group int, out *outcomes, s outage.Sign) {
 		run, where, recorded = outbox.OutageOf(groups, s.Key)
 	}
 	if level >= model.LevelFive && s.Kind != outage.Success {
-		s.Reading = h.reading(l)
-		h.abandon(l, run.Lasted(&s))
+		s.Reading = h.readStopwatch(l)
+		h.disableIfAbandoned(l, run.Lasted(&s))
 	}
-	unsettled := l.unsound
-	l.unsound = s.Kind != outage.Success
-	switch l.sound = !l.unsound && !recorded && !unsettled; {
-	case l.sound:
+	unsettled := l.lastFailed
+	l.lastFailed = s.Kind != outage.Success
+	switch l.knownHealthy = !l.lastFailed && !recorded && !unsettled; {
+	case l.knownHealthy:
 	case recorded && where != group:
-		h.settle.sendSign(where, s)
+		h.settle.sendObservation(where, s)
 	default:
 		s.Settlement = 1
-		out.signs = append(out.signs, s)
+		out.observations = append(out.observations, s)
 	}
 }
 
 // reading reads the stopwatch for a lane.
-func (h *health) reading(l *lane) outage.Reading {
+func (h *health) readStopwatch(l *lane) outage.Reading {
 	setup := fnv.New64a()
 	_, _ = fmt.Fprint(setup, l.settings.url, " ", l.settings.profile.ResumedAt.UnixMilli()) // a hash takes everything
 	r := outage.Reading{Setup: setup.Sum64()}
 	if p := h.owned[l.key.Partition]; p != nil {
-		r.Tenure, r.Elapsed = p.tenure, h.watch.Elapsed()-p.takenAt
+		r.Tenure, r.Elapsed = p.tenure, h.stopwatch.Elapsed()-p.takenAt
 	}
 	return r
 }
@@ -104,7 +104,7 @@ func (h *health) canSend(ctx context.Context) bool {
 }
 
 // abandon has a profile disabled if it has been failing for as long as the platform allows.
-func (h *health) abandon(l *lane, lasted time.Duration) {
+func (h *health) disableIfAbandoned(l *lane, lasted time.Duration) {
 	days, profileID := int(lasted/(24*time.Hour)), profileOf(l.key)
 	if days == 0 || profileID == "" || l.settings.state != profileActive || h.d.opts.OnAbandoned == nil {
 		return

@@ -219,14 +219,14 @@ func TestOutages_pull(t *testing.T) {
 	})
 }
 
-// Without a quorum, signs that come alone do not fill the queue that outcomes rely on.
+// Without a quorum, observations that come alone do not fill the queue that outcomes rely on.
 func TestOutages_loneSignsLimit(t *testing.T) {
 	t.Parallel()
 	s := &settlers{}
-	s.of[0] = &settler{in: make(chan finding, maxLoneSigns+1)}
-	for i := range maxLoneSigns + 1 {
-		if s.sendSign(0, outage.Sign{}); len(s.of[0].in) != min(i+1, maxLoneSigns) {
-			t.Fatalf("%d of %d signs wait", len(s.of[0].in), i+1)
+	s.of[0] = &settler{in: make(chan finding, maxLoneObservations+1)}
+	for i := range maxLoneObservations + 1 {
+		if s.sendObservation(0, outage.Observation{}); len(s.of[0].in) != min(i+1, maxLoneObservations) {
+			t.Fatalf("%d of %d observations wait", len(s.of[0].in), i+1)
 		}
 	}
 }
@@ -367,7 +367,7 @@ func TestOutages_lateRetry(t *testing.T) {
 	for wait, want := range map[time.Duration]outage.Kind{maxBriefRetry: outage.First, maxBriefRetry + 1: outage.Final} {
 		a := &attempt{request: request{deliveries: make([]outbox.Delivery, 1)}, result: webhook.Result{Class: webhook.ClassTemporary, Started: time.Now()}}
 		a.settlements = []outbox.Settlement{{Status: event.StatusRetrying, NextAt: a.result.Started.Add(wait)}}
-		if got := signOf(a).Kind; got != want {
+		if got := observationOf(a).Kind; got != want {
 			t.Errorf("a retry after %v gives the kind %d, want %d", wait, got, want)
 		}
 	}

@@ -3,37 +3,37 @@ package dispatch
 import (
 	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/internal/books"
 	"example.com/belfry/dispatch/internal/outage"
+	"example.com/belfry/dispatch/internal/outcomes"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
 	"example.com/belfry/fsm/model"
 )
 
 // outcomes is what is proposed for some deliveries.
-type outcomes struct {
-	settlements []outbox.Settlement
-	ends        []books.End   // of those with a final status
-	signs       []outage.Sign // what they show of their webhooks
+type outcomeSet struct {
+	settlements  []outbox.Settlement
+	ends         []outcomes.End       // of those with a final status
+	observations []outage.Observation // what they show of their webhooks
 }
 
-func (o *outcomes) add(more outcomes) {
-	for _, s := range more.signs {
+func (o *outcomeSet) add(more outcomeSet) {
+	for _, s := range more.observations {
 		if s.Settlement > 0 {
 			s.Settlement += len(o.settlements)
 		}
-		o.signs = append(o.signs, s)
+		o.observations = append(o.observations, s)
 	}
 	o.settlements, o.ends = append(o.settlements, more.settlements...), append(o.ends, more.ends...)
 }
 
 // outdated gives up deliveries that are older than their profile allows.
-func (d *Dispatcher) outdated(ds []outbox.Delivery, epoch uint64) outcomes {
+func (d *Dispatcher) outdated(ds []outbox.Delivery, epoch uint64) outcomeSet {
 	return d.expire(ds, epoch, "it was pending for longer than the retry policy allows")
 }
 
 // expire makes dead letters of deliveries without another attempt.
-func (d *Dispatcher) expire(ds []outbox.Delivery, epoch uint64, why string) outcomes {
+func (d *Dispatcher) expire(ds []outbox.Delivery, epoch uint64, why string) outcomeSet {
 	out := d.ended(ds, epoch, outbox.Settlement{Status: event.StatusDead, Failure: event.Failure{Outcome: outbox.OutcomeExpired, Error: why}}, why)
 	for i := range ds {
 		out.settlements[i].WebhookID = ds[i].WebhookID
@@ -42,8 +42,8 @@ func (d *Dispatcher) expire(ds []outbox.Delivery, epoch uint64, why string) outc
 }
 
 // ended ends deliveries without another attempt. They must not change afterwards.
-func (d *Dispatcher) ended(ds []outbox.Delivery, epoch uint64, s outbox.Settlement, why string) outcomes {
-	out := outcomes{settlements: settlements(ds, epoch, s, 0), ends: make([]books.End, len(ds))}
+func (d *Dispatcher) ended(ds []outbox.Delivery, epoch uint64, s outbox.Settlement, why string) outcomeSet {
+	out := outcomeSet{settlements: settlements(ds, epoch, s, 0), ends: make([]outcomes.End, len(ds))}
 	reason := why
 	if d.opts.Outbox.Level() < model.LevelTwo { // until then nodes may be downgraded to a version that cannot read it
 		reason = ""
@@ -55,7 +55,7 @@ func (d *Dispatcher) ended(ds []outbox.Delivery, epoch uint64, s outbox.Settleme
 			o.Event.Erase()
 			o.Target.URL = ""
 		}
-		out.ends[i] = books.End{
+		out.ends[i] = outcomes.End{
 			Of: o, Entry: attemptlog.Entry{URL: o.Target.URL, Status: s.Status, Reason: reason},
 			Why: why, Failure: s.Failure, Attempts: o.Attempt, Replaced: why == orphanRecreated,
 		}
@@ -64,7 +64,7 @@ func (d *Dispatcher) ended(ds []outbox.Delivery, epoch uint64, s outbox.Settleme
 }
 
 // tellEnd reports an end that the outbox has applied.
-func (d *Dispatcher) tellEnd(end *books.End) {
+func (d *Dispatcher) tellEnd(end *outcomes.End) {
 	status := end.Entry.Status
 	d.metrics.deliveries.WithLabelValues(string(status)).Inc()
 	if status == event.StatusDropped {
@@ -78,4 +78,4 @@ func (d *Dispatcher) tellEnd(end *books.End) {
 
 // AwaitRecords returns when the attempt log has the deliveries of an event that this node has ended, though
 // it may not have learned of that yet; for "", those of all events. Call it before reading the log.
-func (d *Dispatcher) AwaitRecords(account, eventID string) { d.books.Await(account, eventID) }
+func (d *Dispatcher) AwaitRecords(account, eventID string) { d.recorder.Await(account, eventID) }

@@ -10,7 +10,7 @@ import (
 
 	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/internal/books"
+	"example.com/belfry/dispatch/internal/outcomes"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
@@ -139,7 +139,7 @@ func TestBooks_withoutQuorum(t *testing.T) {
 			w.t.Error("another account's read waits")
 		}
 		for range 2 {
-			if w.wantEnds(e, "[]", "PENDING 1"); time.Since(began) > books.MaxHold {
+			if w.wantEnds(e, "[]", "PENDING 1"); time.Since(began) > outcomes.MaxHold {
 				w.t.Errorf("look-ups have waited for %s", time.Since(began))
 			}
 		}

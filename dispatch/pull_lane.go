@@ -78,7 +78,7 @@ func (t *turn) sweep(group int) (next time.Time, _ error) {
 		return t.now.Add(claimBackoff), nil
 	}
 	end := func(o *outbox.Delivery) time.Time {
-		return l.settings.profile.PullEnd(since(t.d.aged(o, l.settings.profile.ResumedAt)))
+		return l.settings.profile.PullEnd(since(t.d.withEffectiveAge(o, l.settings.profile.ResumedAt)))
 	}
 	waits := func(o *outbox.Delivery) bool {
 		return o.ConfigIndex > l.settings.index || t.orphaned(l, o) == "" && t.now.Before(end(o))
@@ -92,7 +92,7 @@ func (t *turn) sweep(group int) (next time.Time, _ error) {
 		return t.now.Add(max(end(first).Sub(t.now), behindRecheck)), nil
 	}
 	front, err = store.Peek(l.key, outbox.Position{}, maxPendingReview, MaxBatchBytes)
-	var ends outcomes
+	var ends outcomeSet
 	missed := false // an event that the receiver could have had
 	for i := range front {
 		o := &front[i].Delivery
@@ -107,7 +107,7 @@ func (t *turn) sweep(group int) (next time.Time, _ error) {
 		}
 	}
 	if missed {
-		t.health.show(l, group, &ends, outage.Sign{Kind: outage.Final, At: t.now, Failure: outage.Failure{Outcome: outbox.OutcomeExpired}})
+		t.health.observe(l, group, &ends, outage.Observation{Kind: outage.Final, At: t.now, Failure: outage.Failure{Outcome: outbox.OutcomeExpired}})
 	}
 	t.settleUntaken(l, group, ends)
 	return t.now.Add(groupRecheck), err // or when the settlements are answered
@@ -115,7 +115,7 @@ func (t *turn) sweep(group int) (next time.Time, _ error) {
 
 // settleUntaken proposes the end of deliveries that were never taken. They count as held
 // until the answer, so that nothing else ends or sends them meanwhile.
-func (s *scheduler) settleUntaken(l *lane, group int, out outcomes) {
+func (s *scheduler) settleUntaken(l *lane, group int, out outcomeSet) {
 	if len(out.settlements) == 0 {
 		return
 	}
@@ -123,7 +123,7 @@ func (s *scheduler) settleUntaken(l *lane, group int, out outcomes) {
 		s.have[out.settlements[i].DeliveryID] = l
 	}
 	s.count(len(out.settlements))
-	s.propose(group, finding{outcomes: out})
+	s.propose(group, finding{outcomeSet: out})
 }
 
 // pulledAnswered goes on with the lane of a pull profile after a settlement.

@@ -7,8 +7,8 @@ import (
 
 	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/internal/books"
 	"example.com/belfry/dispatch/internal/outage"
+	"example.com/belfry/dispatch/internal/outcomes"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
@@ -101,7 +101,7 @@ func (c *concluding) propose(s *scheduler, group int, ds []outbox.Delivery) {
 	if c.answered = l.pulled.answered; s.settling >= MaxSettling || s.unsettled >= s.d.opts.MaxUnsettled {
 		return
 	}
-	var out outcomes
+	var out outcomeSet
 	var confirmed, failed bool // of events that are no notices
 	for i := range ds {
 		switch why := s.orphaned(l, &ds[i]); {
@@ -119,16 +119,16 @@ func (c *concluding) propose(s *scheduler, group int, ds []outbox.Delivery) {
 	}
 	switch now := s.d.opts.Now(); {
 	case confirmed:
-		s.health.show(l, group, &out, outage.Sign{Kind: outage.Success, At: now})
+		s.health.observe(l, group, &out, outage.Observation{Kind: outage.Success, At: now})
 	case failed:
 		why := outage.Failure{Outcome: string(webhook.ClassTemporary), ErrorClass: string(webhook.ErrorTransform)}
-		s.health.show(l, group, &out, outage.Sign{Kind: outage.Final, At: now, Failure: why})
+		s.health.observe(l, group, &out, outage.Observation{Kind: outage.Final, At: now, Failure: why})
 	}
 	s.settleUntaken(l, group, out)
 }
 
 // outcome describes the end of one delivery as that of an attempt.
-func (c *concluding) outcome(d *Dispatcher, one []outbox.Delivery, epoch uint64) outcomes {
+func (c *concluding) outcome(d *Dispatcher, one []outbox.Delivery, epoch uint64) outcomeSet {
 	o, res, status := &one[0], webhook.Result{Class: webhook.ClassOK}, event.StatusDelivered
 	if why, failed := c.Failed[o.ID]; failed {
 		res, status = shapeFailure(transformError(errors.New(why)), time.Time{}), event.StatusDead
@@ -137,8 +137,8 @@ func (c *concluding) outcome(d *Dispatcher, one []outbox.Delivery, epoch uint64)
 	}
 	res.Started = d.opts.Now()
 	seen, failure := d.view(res, o.Attempt+1, ""), failureOf(status, res)
-	return outcomes{
+	return outcomeSet{
 		settlements: settlements(one, epoch, outbox.Settlement{Status: status, Failure: failure}, 1),
-		ends:        []books.End{{Of: o, Entry: attemptlog.Entry{Status: status, Attempt: &seen}, Why: res.Error, Failure: failure, Attempts: seen.Attempt}},
+		ends:        []outcomes.End{{Of: o, Entry: attemptlog.Entry{Status: status, Attempt: &seen}, Why: res.Error, Failure: failure, Attempts: seen.Attempt}},
 	}
 }

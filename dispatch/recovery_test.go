@@ -292,7 +292,7 @@ func TestReplayJob_delivered(t *testing.T) {
 		}
 		k.full = errors.New("full")
 		if job := k.lead(time.Minute); job.Replayed != 100 {
-			k.t.Errorf("without room: %+v", job)
+			k.t.Errorf("without buffer: %+v", job)
 		}
 		k.full, k.absent = nil, []string{"n2"}
 		if job := k.lead(9 * time.Second); job.Replayed != 100 || job.Incomplete {

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/bufpool"
 	"example.com/belfry/dispatch/internal/cache"
 	"example.com/belfry/dispatch/internal/pool"
-	"example.com/belfry/dispatch/internal/reuse"
 	"example.com/belfry/dispatch/outbox"
 )
 
@@ -95,7 +95,7 @@ type scheduler struct {
 	settle   *settlers
 	claims   sync.WaitGroup
 	sends    *pool.Workers[attempt]
-	attempts reuse.Pool[attempt]
+	attempts bufpool.Pool[attempt]
 }
 
 // ownedPartition is a partition that the table assigns to this node.
@@ -104,7 +104,7 @@ type ownedPartition struct {
 	claimed outbox.GroupMask
 	halted  bool                 // claims that succeed from now on do not count
 	cancel  []context.CancelFunc // of the claims, by event group
-	// tenure differs each time that it is taken, and takenAt is what health.watch showed then.
+	// tenure differs each time that it is taken, and takenAt is what health.stopwatch showed then.
 	tenure  uint64
 	takenAt time.Duration
 }

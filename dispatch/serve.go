@@ -93,7 +93,7 @@ func (s *scheduler) reserve(l *lane, q request) *attempt {
 	}
 	a := s.attempts.Get()
 	*a = attempt{
-		room: a.room, lane: l, epoch: l.epoch, request: q, retry: retry, resumed: l.settings.profile.ResumedAt, cost: s.costOf(l, &q),
+		buffer: a.buffer, lane: l, epoch: l.epoch, request: q, retry: retry, resumed: l.settings.profile.ResumedAt, cost: s.costOf(l, &q),
 		reviewed: l.reviewed, checked: l.settings.index, rests: s.d.opts.Now().Before(l.receiver.refusals.rest),
 		works: !l.receiver.breaker.Open && l.receiver.refusals.works(s.d.opts.Now()), down: l.receiver.refusals.failed >= maxFailedRow,
 	}

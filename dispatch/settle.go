@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"example.com/belfry/dispatch/internal/books"
+	"example.com/belfry/dispatch/internal/bufpool"
 	"example.com/belfry/dispatch/internal/outage"
-	"example.com/belfry/dispatch/internal/reuse"
+	"example.com/belfry/dispatch/internal/outcomes"
 	"example.com/belfry/dispatch/internal/sleep"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
@@ -45,7 +45,7 @@ const (
 // finding is proposed as a whole: the outcomes of one request, the bundle of a
 // request that has not started, or both.
 type finding struct {
-	outcomes
+	outcomeSet
 	bundle  *attempt
 	patient bool          // no request waits for its commit
 	chained bool          // it is of an ordered lane, whose rate is one request for each commit
@@ -61,7 +61,7 @@ func (f finding) size() int {
 
 // group is what one command carries.
 type group struct {
-	outcomes
+	outcomeSet
 	attempts []*attempt
 	bundles  []outbox.Bundle // of attempts
 	size     int             // deliveries
@@ -73,7 +73,7 @@ func (g *group) add(f finding) {
 	g.size += f.size()
 	g.spacings += min(f.took/spacingShare, maxSpacing) * time.Duration(f.size())
 	g.urgent = g.urgent || !f.patient
-	g.outcomes.add(f.outcomes)
+	g.outcomeSet.add(f.outcomeSet)
 	if a := f.bundle; a != nil {
 		g.attempts = append(g.attempts, a)
 		g.bundles = append(g.bundles, a.request.bundle(a.epoch))
@@ -95,17 +95,17 @@ func (g *group) add(f finding) {
 // finds the marks that it names.
 type settler struct {
 	proposer Proposer
-	books    *books.Keeper
+	recorder *outcomes.Recorder
 	metrics  *Metrics
 	warn     func(msg string, args ...any)
 	now      func() time.Time
 	spacing  time.Duration
 
-	in    chan finding  // the capacity covers MaxUnsettled and maxLoneSigns
+	in    chan finding  // the capacity covers MaxUnsettled and maxLoneObservations
 	hurry chan struct{} // in has a finding that is chained
 	done  func(settledGroup)
 
-	groups   reuse.Pool[group]
+	groups   bufpool.Pool[group]
 	flights  []*flight     // oldest first
 	proposed time.Time     // when the last command was
 	answered time.Time     // when the last answer came
@@ -208,7 +208,7 @@ func (s *settler) launch(ctx context.Context, g *group) {
 			return
 		}
 		s.done(settledGroup{settlements: slices.Clone(g.settlements), bundled: g.attempts, verdicts: verdicts})
-		*g = group{outcomes: outcomes{settlements: reuse.Emptied(g.settlements), ends: reuse.Emptied(g.ends)}}
+		*g = group{outcomeSet: outcomeSet{settlements: bufpool.Emptied(g.settlements), ends: bufpool.Emptied(g.ends)}}
 		s.groups.Put(g)
 	}()
 }
@@ -226,7 +226,7 @@ func (s *settler) left() int {
 	for range len(s.in) {
 		f := <-s.in
 		n += len(f.settlements)
-		s.books.Book(f.ends, outbox.Transitions{})
+		s.recorder.RecordEnds(f.ends, outbox.Transitions{})
 	}
 	return n
 }
@@ -269,11 +269,11 @@ func (s *settler) gather(g *group) {
 // settle proposes one command until it is answered; false: ctx ended first.
 func (s *settler) settle(ctx context.Context, g *group) ([]outbox.Verdict, bool) {
 	s.metrics.settleBatch.Observe(float64(g.size))
-	held := s.books.Hold(g.ends)
+	held := s.recorder.Hold(g.ends)
 	defer held.Release()
 	backoff := minSettleBackoff
 	for {
-		cmd := held.Encode(&outbox.Settle{At: s.now(), Settlements: g.settlements, Bundles: g.bundles, Outages: outage.Change{Signs: g.signs}})
+		cmd := held.Encode(&outbox.Settle{At: s.now(), Settlements: g.settlements, Bundles: g.bundles, Outages: outage.Change{Signs: g.observations}})
 		_, resp, err := s.proposer.Propose(ctx, cmd)
 		var verdicts []outbox.Verdict
 		if err == nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/internal/books"
+	"example.com/belfry/dispatch/internal/outcomes"
 	"example.com/belfry/dispatch/outbox"
 )
 
@@ -46,7 +46,7 @@ func TestSettle_overlap(t *testing.T) {
 		group := &heldCommands{}
 		var answered []string // under group.mu
 		s := &settler{
-			proposer: group, books: &books.Keeper{},
+			proposer: group, recorder: &outcomes.Recorder{},
 			metrics: NewMetrics(prometheus.NewRegistry()), now: time.Now, in: make(chan finding, 10), hurry: make(chan struct{}, 1),
 			done: func(g settledGroup) {
 				group.mu.Lock()
@@ -61,7 +61,7 @@ func TestSettle_overlap(t *testing.T) {
 		left := make(chan int)
 		go func() { left <- s.run(ctx) }()
 		send := func(id string, chained bool) {
-			s.send(finding{outcomes: outcomes{settlements: []outbox.Settlement{{DeliveryID: id, Status: event.StatusDelivered}}}, patient: !chained, chained: chained})
+			s.send(finding{outcomeSet: outcomeSet{settlements: []outbox.Settlement{{DeliveryID: id, Status: event.StatusDelivered}}}, patient: !chained, chained: chained})
 		}
 		after := func(d time.Duration, commands int, answers ...string) {
 			t.Helper()

@@ -9,8 +9,8 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// maxLoneSigns bounds the findings without deliveries that wait for a settler.
-const maxLoneSigns = 4096
+// maxLoneObservations bounds the findings without deliveries that wait for a settler.
+const maxLoneObservations = 4096
 
 // settlers runs one settler for each event group, from the first finding for it on. Only
 // the scheduler's goroutine calls its methods.
@@ -30,20 +30,20 @@ func (s *settlers) send(group int, f finding) {
 	s.of[group].send(f)
 }
 
-// sendSign passes on a sign without its outcomes, unless the group has maxLoneSigns findings waiting. The
+// sendObservation passes on a sign without its outcomes, unless the group has maxLoneObservations findings waiting. The
 // webhook's next request then shows the same.
-func (s *settlers) sendSign(group int, sign outage.Sign) {
-	if st := s.of[group]; st == nil || len(st.in) < maxLoneSigns {
-		s.send(group, finding{outcomes: outcomes{signs: []outage.Sign{sign}}, patient: true})
+func (s *settlers) sendObservation(group int, o outage.Observation) {
+	if st := s.of[group]; st == nil || len(st.in) < maxLoneObservations {
+		s.send(group, finding{outcomeSet: outcomeSet{observations: []outage.Observation{o}}, patient: true})
 	}
 }
 
 func (s *settlers) start(group int) {
 	d := s.d
 	st := &settler{
-		proposer: d.opts.Groups.Proposer(group), books: &d.books,
+		proposer: d.opts.Groups.Proposer(group), recorder: &d.recorder,
 		metrics: d.metrics, warn: d.log.Warn, now: d.opts.Now, spacing: d.opts.SettleSpacing,
-		in: make(chan finding, d.opts.MaxUnsettled+model.MaxMaxBucketSize+maxLoneSigns), hurry: make(chan struct{}, 1),
+		in: make(chan finding, d.opts.MaxUnsettled+model.MaxMaxBucketSize+maxLoneObservations), hurry: make(chan struct{}, 1),
 		done: func(g settledGroup) {
 			g.eventGroup = group
 			select {

@@ -66,7 +66,7 @@ func (q *request) unwrap(dest *webhook.Destination) (err error) {
 // then nothing is known, and nothing is to be sent.
 func (q *request) shape(work *expr.Work, dest *webhook.Destination) error {
 	first := &q.deliveries[0].Event
-	dest = styled(&q.deliveries[0], dest)
+	dest = withFormStyle(&q.deliveries[0], dest)
 	marked := request{deliveries: q.deliveries, webhookID: markedID(q.webhookID, first, dest)}
 	q.out = outgoing{id: dest.Transform.WebhookID(marked.webhookID)}
 	if model.IsForm(dest.ContentType) {

@@ -48,7 +48,7 @@ func (d *Dispatcher) Test(ctx context.Context, account, profileID, channel, name
 		}
 	}
 	o.Event.Declare(catalogue)
-	q := &request{deliveries: []outbox.Delivery{o}, webhookID: id, room: new(room)}
+	q := &request{deliveries: []outbox.Delivery{o}, webhookID: id, buffer: new(requestBuffer)}
 	report := event.TestReport{Payload: o.Event.Payload}
 	if dest != nil {
 		report.URL = dest.URL

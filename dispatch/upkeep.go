@@ -31,9 +31,9 @@ const (
 	// replayLag is how long a job waits for this node to apply its start in earlier
 	// event groups.
 	replayLag = 5 * time.Second
-	// advanceLooks is in how many looks retries are advanced when the cluster's time has gone back.
+	// advanceRounds is in how many looks retries are advanced when the cluster's time has gone back.
 	// One would miss those whose settlement was under way.
-	advanceLooks = 3
+	advanceRounds = 3
 )
 
 // UpkeepOptions of NewUpkeep. Store and Proposer, or Groups, are required.
@@ -180,7 +180,7 @@ func (u *Upkeep) advanceRetries(ctx context.Context) error {
 		u.advanced = 0
 		return nil
 	}
-	if u.advanced == advanceLooks || u.opts.Store.Level() < model.LevelTwo {
+	if u.advanced == advanceRounds || u.opts.Store.Level() < model.LevelTwo {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, DefaultProposeTimeout) // the next look goes on
@@ -191,7 +191,7 @@ func (u *Upkeep) advanceRetries(ctx context.Context) error {
 			return err
 		}
 	}
-	if u.advanced++; u.advanced == advanceLooks {
+	if u.advanced++; u.advanced == advanceRounds {
 		u.log.Warn("the cluster's time has gone back: check the clocks; until it reaches logTime, dead letters and replay jobs get that date", "logTime", logged.Format(time.RFC3339))
 	}
 	return nil
@@ -227,7 +227,7 @@ func (u *Upkeep) replay(ctx context.Context, job *event.ReplayJob, l *rate.Limit
 	if len(ids) == 0 && !done && upto.IsZero() {
 		return nil
 	}
-	send, drop, err := u.sortOut(ctx, job, ids)
+	send, drop, err := u.splitOrphaned(ctx, job, ids)
 	if err == nil && len(drop) > 0 { // the dispatcher drops them, and the job does not count them as replayed
 		err = u.propose(ctx, &outbox.Revive{At: now, Account: job.Account, IDs: drop})
 	}
@@ -246,9 +246,9 @@ func (u *Upkeep) replay(ctx context.Context, job *event.ReplayJob, l *rate.Limit
 	return nil
 }
 
-// sortOut returns the dead letters that a job sends and those that it drops. Orphaned ones stay
+// splitOrphaned returns the dead letters that a job sends and those that it drops. Orphaned ones stay
 // for a recovery, unless the job was started for a deleted profile, which has no other purpose.
-func (u *Upkeep) sortOut(ctx context.Context, job *event.ReplayJob, ids []string) (send, drop []string, _ error) {
+func (u *Upkeep) splitOrphaned(ctx context.Context, job *event.ReplayJob, ids []string) (send, drop []string, _ error) {
 	if u.opts.Orphaned == nil {
 		return ids, nil, nil
 	}

@@ -19,16 +19,16 @@ type accountState struct {
 
 	dated timeline.Dates // those of events that were resent, caught up on, made up for or backdated
 
-	deadTo    map[string]*ageList[*row] // dead, by destination
-	deadBytes int64
-	cutAt     int64         // like deadLetters.cutAt, of this account
-	places    [rankings]int // in deadLetters.ranks, from 1; 0: no dead letters
+	deadByDestination map[string]*ageList[*row] // dead, by destination
+	deadBytes         int64
+	cutAt             int64         // like deadLetters.cutAt, of this account
+	places            [rankings]int // in deadLetters.ranks, from 1; 0: no dead letters
 }
 
 func (st *state) account(name string) *accountState {
 	a := st.accounts[name]
 	if a == nil {
-		a = &accountState{lanes: map[*lane]struct{}{}, deadTo: map[string]*ageList[*row]{}}
+		a = &accountState{lanes: map[*lane]struct{}{}, deadByDestination: map[string]*ageList[*row]{}}
 		st.accounts[name] = a
 	}
 	return a

@@ -117,7 +117,7 @@ func (st *state) accept(c *Accept) []Result {
 		from = to
 	}
 	for _, a := range st.journal.Accepted {
-		st.bill(a.Account, st.stamp(), usage.Counts{usage.Accepted: int64(a.Events), usage.System: int64(a.System)})
+		st.addUsage(a.Account, st.proposerTime(), usage.Counts{usage.Accepted: int64(a.Events), usage.System: int64(a.System)})
 	}
 	return results
 }
@@ -179,7 +179,7 @@ func (st *state) acceptRequest(now int64, c *Accept, events []AcceptedEvent, res
 				st.lastAt += int64(min(max(0, e.Event.ReceivedAt.Sub(events[i-1].Event.ReceivedAt)), event.MaxBatchEvents))
 			}
 			results[i].At = fromNano(st.lastAt)
-			if st.setBack() && timeline.Leads(results[i].At, e.Event.ReceivedAt) {
+			if st.clocksWentBack() && timeline.Leads(results[i].At, e.Event.ReceivedAt) {
 				e.FirstAt = e.Event.ReceivedAt.Add(time.Duration(i))
 				results[i].At = e.FirstAt
 			}

@@ -7,22 +7,22 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// stamp is the time of the command by its proposer's clock. Log time would stay in the future after
+// proposerTime is the time of the command by its proposer's clock. Log time would stay in the future after
 // a clock was ahead.
-func (st *state) stamp() int64 { return cmp.Or(st.parts.stamp, st.lastAt) }
+func (st *state) proposerTime() int64 { return cmp.Or(st.parts.stamp, st.lastAt) }
 
-// setBack reports whether the clocks have gone back, by the command that is being applied.
+// clocksWentBack reports whether the clocks have gone back, by the command that is being applied.
 //
 // INV outbox-dates-follow-clocks: from feature level 5, the dates of new events and the due times of
 // replays then follow the clocks instead of log time.
-func (st *state) setBack() bool {
-	return st.level >= model.LevelFive && st.lastAt-st.stamp() > int64(timeline.MaxLead)
+func (st *state) clocksWentBack() bool {
+	return st.level >= model.LevelFive && st.lastAt-st.proposerTime() > int64(timeline.MaxLead)
 }
 
 // nextDue returns the due time of the next request that is replayed.
 func (st *state) nextDue(now int64) int64 {
-	if st.setBack() {
-		if now = st.stamp(); st.dead.due-now > int64(timeline.MaxLead) {
+	if st.clocksWentBack() {
+		if now = st.proposerTime(); st.dead.due-now > int64(timeline.MaxLead) {
 			return now
 		}
 	}

@@ -66,9 +66,11 @@ func levelFour(j *event.ReplayJob) bool {
 // Before all these comes Skipped.Deleted, of level 5.
 const markThree, markFour, markRecovery, markDeleted = "", "4", "r", "d"
 
-func countsOf(s *event.Skipped) [3]*int { return [...]*int{&s.Retention, &s.Erased, &s.NotKept} }
+func skippedCounts(s *event.Skipped) [3]*int { return [...]*int{&s.Retention, &s.Erased, &s.NotKept} }
 
-func kindsOf(r *event.Recovery) [3]*int { return [...]*int{&r.Failed, &r.Waiting, &r.NeverSent} }
+func recoveredCounts(r *event.Recovery) [3]*int {
+	return [...]*int{&r.Failed, &r.Waiting, &r.NeverSent}
+}
 
 func appendCounts(b []byte, counts [3]*int) []byte {
 	for _, n := range counts {
@@ -129,11 +131,11 @@ func appendReplay(b []byte, j *event.ReplayJob) []byte {
 		b = codec.AppendCount(codec.AppendString(b, markDeleted), j.Skipped.Deleted)
 	}
 	if f.Recover {
-		b = appendCounts(codec.AppendString(b, markRecovery), kindsOf(&j.Recovered))
+		b = appendCounts(codec.AppendString(b, markRecovery), recoveredCounts(&j.Recovered))
 	}
 	switch {
 	case levelFour(j):
-		b = appendCounts(codec.AppendString(b, markFour), countsOf(&j.Skipped))
+		b = appendCounts(codec.AppendString(b, markFour), skippedCounts(&j.Skipped))
 		b = codec.AppendCount(codec.AppendString(codec.AppendBool(b, j.MayRepeat), j.WaitReason), int(j.Tally))
 	case levelThree(j):
 		b = codec.AppendString(b, markThree)
@@ -177,13 +179,13 @@ func readReplay(r *codec.Reader) event.ReplayJob {
 		}
 	}
 	if f.Recover = mark == markRecovery; f.Recover {
-		readCounts(r, kindsOf(&j.Recovered))
+		readCounts(r, recoveredCounts(&j.Recovered))
 		if mark = r.String(maxString); mark != markFour {
 			r.Fail()
 		}
 	}
 	if mark == markFour {
-		readCounts(r, countsOf(&j.Skipped))
+		readCounts(r, skippedCounts(&j.Skipped))
 		j.MayRepeat, j.WaitReason = r.Bool(), r.String(maxString)
 		j.Tally = event.Tally(r.Int(int(event.TallyDue))) //nolint:gosec // bounded
 	}

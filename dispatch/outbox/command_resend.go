@@ -100,10 +100,10 @@ func appendResend(b []byte, c *Resend) []byte {
 		b = codec.AppendUint(b, c.Erasures)
 	}
 	if s.levelFour() {
-		b = codec.AppendString(codec.AppendBool(appendCounts(b, countsOf(&s.Skipped)), s.MayRepeat), s.Wait)
+		b = codec.AppendString(codec.AppendBool(appendCounts(b, skippedCounts(&s.Skipped)), s.MayRepeat), s.Wait)
 	}
 	if x := &s.Recovery; !x.isZero() || s.Skipped.Deleted > 0 {
-		b = appendCounts(appendNames(appendNames(b, x.Dead), x.Failed), kindsOf(&x.Elsewhere))
+		b = appendCounts(appendNames(appendNames(b, x.Dead), x.Failed), recoveredCounts(&x.Elsewhere))
 	}
 	if s.Skipped.Deleted > 0 {
 		b = codec.AppendCount(b, s.Skipped.Deleted)
@@ -141,14 +141,14 @@ func readResend(r *codec.Reader, tag byte) *Resend {
 // readStepCounts reads what feature levels 4 and 5 add to a step. The last part is never empty.
 func readStepCounts(r *codec.Reader, s *Step) {
 	if r.More() {
-		readCounts(r, countsOf(&s.Skipped))
+		readCounts(r, skippedCounts(&s.Skipped))
 		if s.MayRepeat, s.Wait = r.Bool(), r.String(maxString); !s.levelFour() && !r.More() {
 			r.Fail()
 		}
 	}
 	if x := &s.Recovery; r.More() {
 		x.Dead, x.Failed = readNames(r, event.MaxReplayRate), readNames(r, event.MaxReplayRate)
-		if readCounts(r, kindsOf(&x.Elsewhere)); x.isZero() && !r.More() {
+		if readCounts(r, recoveredCounts(&x.Elsewhere)); x.isZero() && !r.More() {
 			r.Fail()
 		}
 	}

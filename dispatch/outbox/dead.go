@@ -115,10 +115,10 @@ func (st *state) listDead(r *row) *accountState {
 	a.dead.push(r)
 	st.listMissed(a, r)
 	to := r.lane.key.Destination
-	if a.deadTo[to] == nil {
-		a.deadTo[to] = &ageList[*row]{}
+	if a.deadByDestination[to] == nil {
+		a.deadByDestination[to] = &ageList[*row]{}
 	}
-	a.deadTo[to].push(r)
+	a.deadByDestination[to].push(r)
 	a.deadBytes += n
 	st.dead.count++
 	st.dead.bytes += n
@@ -190,8 +190,8 @@ func (st *state) removeDead(r *row) {
 	a.dead.dropped((*row).forgotten)
 	st.unlistMissed(a, r)
 	to := r.lane.key.Destination
-	if a.deadTo[to].dropped((*row).forgotten); a.deadTo[to].live == 0 {
-		delete(a.deadTo, to)
+	if a.deadByDestination[to].dropped((*row).forgotten); a.deadByDestination[to].live == 0 {
+		delete(a.deadByDestination, to)
 	}
 	a.deadBytes -= n
 	st.dead.count--

@@ -13,7 +13,7 @@ func (set *Set) DeadByDestination(account string) map[string]int {
 	for _, s := range set.Of(account) {
 		s.mu.Lock()
 		if a := s.st.accounts[account]; a != nil {
-			for to, dead := range a.deadTo {
+			for to, dead := range a.deadByDestination {
 				held[to] += dead.live
 			}
 		}
@@ -44,12 +44,12 @@ func DeadOfNamesakes(set *Set, account, profileID string, createdIndex uint64) (
 	for _, s := range set.Of(account) {
 		var rows []*row
 		s.mu.Lock()
-		if a := s.st.accounts[account]; a != nil && a.deadTo[to] != nil {
-			rows = a.deadTo[to].rest()
+		if a := s.st.accounts[account]; a != nil && a.deadByDestination[to] != nil {
+			rows = a.deadByDestination[to].rest()
 		}
 		s.mu.Unlock()
 		own := func(i int) bool {
-			first, failed := s.fill(s.firstHeld(rows[i:]))
+			first, failed := s.fill(s.copyFirstLive(rows[i:]))
 			err = cmp.Or(err, failed)
 			return len(first) == 0 || first[0].ConfigIndex >= createdIndex
 		}
@@ -64,8 +64,8 @@ func DeadOfNamesakes(set *Set, account, profileID string, createdIndex uint64) (
 	return n, err
 }
 
-// firstHeld copies the first of rows that is not forgotten, if there is one.
-func (s *Store) firstHeld(rows []*row) []rowCopy {
+// copyFirstLive copies the first of rows that is not forgotten, if there is one.
+func (s *Store) copyFirstLive(rows []*row) []rowCopy {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, r := range rows {

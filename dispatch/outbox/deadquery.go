@@ -115,7 +115,7 @@ func (s *Store) fillDead(copies []rowCopy) ([]*event.DeadLetter, error) {
 			}
 			out[i] = &event.DeadLetter{
 				DeliveryID: d.ID, ProfileID: d.Target.ProfileID, URL: d.Target.URL, SubscriptionIDs: d.Target.SubscriptionIDs,
-				Event: d.Event, AcceptedAt: d.AcceptedAt, DeadAt: fromNano(x.p.when.deadAt()), Attempts: d.Attempt, Failure: readable(x.p.failure),
+				Event: d.Event, AcceptedAt: d.AcceptedAt, DeadAt: fromNano(x.p.when.deadAt()), Attempts: d.Attempt, Failure: displayFailure(x.p.failure),
 				ConfigIndex: d.ConfigIndex, Outranked: d.Target.Outranked,
 			}
 		}

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"example.com/belfry/dispatch/internal/reuse"
+	"example.com/belfry/dispatch/internal/bufpool"
 )
 
 // decoder has the memory of the frequent commands, which are valid until its reset.
@@ -16,7 +16,7 @@ type decoder struct {
 }
 
 func (d *decoder) reset() {
-	*d = decoder{accept: Accept{Events: reuse.Emptied(d.accept.Events)}, settle: Settle{Settlements: reuse.Emptied(d.settle.Settlements)}}
+	*d = decoder{accept: Accept{Events: bufpool.Emptied(d.accept.Events)}, settle: Settle{Settlements: bufpool.Emptied(d.settle.Settlements)}}
 }
 
 // payload returns that of event i in memory of its own. The log alone decides what it says, and

@@ -296,7 +296,7 @@ func (p progress) delivery(seq uint64, k LaneKey, id string, t Target, h *eventH
 		d.NextAt = fromNano(p.when.dueAt())
 	}
 	if d.Status == event.StatusDead {
-		d.Failure = readable(p.failure)
+		d.Failure = displayFailure(p.failure)
 	}
 	return d
 }

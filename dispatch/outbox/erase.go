@@ -11,7 +11,7 @@ import (
 	"example.com/belfry/dispatch/boltfile"
 	"example.com/belfry/dispatch/codec"
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/outbox/internal/begun"
+	"example.com/belfry/dispatch/outbox/internal/erasureseq"
 	"example.com/belfry/fsm/model"
 )
 
@@ -103,9 +103,9 @@ func (set *Set) ErasuresOf(account string) (n Erasures) {
 }
 
 // erasing is what a Set has for erasures.
-type erasing struct {
+type erasureState struct {
 	running atomic.Pointer[Running]
-	walker  *model.Turns // one step of Covered at a time, by account
+	turns   *model.Turns // one step of Covered at a time, by account
 }
 
 // Held is an event.Held. What cannot be read counts as gone.
@@ -188,12 +188,12 @@ func (set *Set) Wipe(ctx context.Context, group int) error {
 	})
 }
 
-func loadErasures(b *bolt.Bucket) (e begun.Erasures, _ error) {
+func loadErasures(b *bolt.Bucket) (e erasureseq.Counter, _ error) {
 	if b.Get(metaErasures) == nil {
 		return e, nil
 	}
 	count, err := readMeta(b, metaErasures)
-	if e = begun.OfAll(count); err != nil || b.Get(metaErased) == nil {
+	if e = erasureseq.OfAll(count); err != nil || b.Get(metaErased) == nil {
 		return e, err
 	}
 	v, err := getRow(b, metaErased)

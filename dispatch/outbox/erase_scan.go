@@ -28,7 +28,7 @@ type CoveredEvent struct {
 // Covered calls found with the events that erasures select, a step at a time. It looks at all that
 // this replica has when it is called. Accounts take turns, in half of one processor's time at most.
 func (set *Set) Covered(ctx context.Context, group int, xs []*event.Erasure, found func([]CoveredEvent) error) error {
-	c := covering{s: set.Store(group), selection: event.NewSelection(xs, set.Held), turns: set.erasing.walker}
+	c := covering{s: set.Store(group), selection: event.NewSelection(xs, set.Held), turns: set.erasing.turns}
 	c.s.mu.Lock()
 	c.end = c.s.st.nextSeq
 	c.s.mu.Unlock()
@@ -97,7 +97,7 @@ func (c *covering) step(ctx context.Context, account string, seqs []uint64) (eve
 		if err != nil {
 			return err
 		}
-		var selected []walked
+		var selected []scannedEvent
 		for _, w := range read { // outside a transaction, since the selection may read the outbox too
 			var ok bool
 			if w.by, ok = c.selection.Selects(&w.hot.e, fromNano(cmp.Or(w.hot.firstAt, w.hot.acceptedAt))); ok {
@@ -110,8 +110,8 @@ func (c *covering) step(ctx context.Context, account string, seqs []uint64) (eve
 	return events, err
 }
 
-// walked is an event that a step has read.
-type walked struct {
+// scannedEvent is an event that a step has read.
+type scannedEvent struct {
 	seq uint64
 	hot *eventHot
 	by  []int
@@ -138,7 +138,7 @@ func (c *covering) page(name string) (seqs []uint64) {
 	return seqs
 }
 
-func (c *covering) read(seqs []uint64) (read []walked, err error) {
+func (c *covering) read(seqs []uint64) (read []scannedEvent, err error) {
 	err = c.s.view(func(tx *bolt.Tx) error {
 		for size := 0; len(seqs) > 0 && size < coveredBytes; seqs = seqs[1:] {
 			c.next = seqs[0] + 1
@@ -153,7 +153,7 @@ func (c *covering) read(seqs []uint64) (read []walked, err error) {
 			if err != nil {
 				return fmt.Errorf("outbox: event %d: %w", seqs[0], err)
 			}
-			read = append(read, walked{seq: seqs[0], hot: h})
+			read = append(read, scannedEvent{seq: seqs[0], hot: h})
 		}
 		return nil
 	})
@@ -161,7 +161,7 @@ func (c *covering) read(seqs []uint64) (read []walked, err error) {
 }
 
 // complete adds their deliveries to events, and leaves out those that have none any more.
-func (c *covering) complete(selected []walked) (events []CoveredEvent, err error) {
+func (c *covering) complete(selected []scannedEvent) (events []CoveredEvent, err error) {
 	err = c.s.view(func(tx *bolt.Tx) error {
 		for _, w := range selected {
 			ds, err := c.deliveries(tx, w.seq, w.hot)

@@ -211,12 +211,12 @@ func (s *Store) flushLocked() error {
 		s.captured = s.st.applied
 		s.unwritten = append(s.unwritten, s.st.capture())
 	}
-	tell := s.witnessed()
+	tell := s.hasWitness()
 	s.mu.Unlock()
 	if len(s.unwritten) == 0 {
 		return nil
 	}
-	if s.followed.book(); tell {
+	if s.followed.runCallbacks(); tell {
 		s.opts.Witness.Flushing()
 	}
 	started := time.Now()

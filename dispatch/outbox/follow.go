@@ -6,11 +6,11 @@ import (
 	"sync"
 )
 
-// maxFollowed is how many encodings of a command are told from other commands: the last ones.
+// maxFollowed is how many encodings of a command are notified from other commands: the last ones.
 const maxFollowed = 64
 
 // followed are the commands that this process is proposing, known by a hash of their bytes.
-type followed struct {
+type followedCommands struct {
 	seed maphash.Seed
 
 	mu   sync.Mutex
@@ -18,12 +18,12 @@ type followed struct {
 }
 
 // tell reports whether somebody follows a command.
-func (all *followed) tell(sum uint64, t Transitions) bool {
+func (all *followedCommands) notify(hash uint64, t Transitions) bool {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	for _, f := range all.list {
-		if slices.Contains(f.sums, sum) && !f.told {
-			f.made, f.told = t, true
+		if slices.Contains(f.hashes, hash) && !f.notified {
+			f.transitions, f.notified = t, true
 			close(f.applied)
 			return true
 		}
@@ -32,11 +32,11 @@ func (all *followed) tell(sum uint64, t Transitions) bool {
 }
 
 // shared returns the payloads that the proposer of a command shares.
-func (all *followed) shared(sum uint64) [][]byte {
+func (all *followedCommands) sharedPayloads(hash uint64) [][]byte {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	for _, f := range all.list {
-		if slices.Contains(f.sums, sum) {
+		if slices.Contains(f.hashes, hash) {
 			return f.payloads
 		}
 	}
@@ -44,34 +44,34 @@ func (all *followed) shared(sum uint64) [][]byte {
 }
 
 // book books the commands that were applied, and whose proposers have not come to that yet.
-func (all *followed) book() {
+func (all *followedCommands) runCallbacks() {
 	all.mu.Lock()
-	told := slices.DeleteFunc(slices.Clone(all.list), func(f *Following) bool { return !f.told })
+	notified := slices.DeleteFunc(slices.Clone(all.list), func(f *Following) bool { return !f.notified })
 	all.mu.Unlock()
-	for _, f := range told {
-		f.book()
+	for _, f := range notified {
+		f.callback()
 	}
 }
 
 // Following learns the transitions of a command when this replica applies it, whatever becomes of the
 // answer. A command that is proposed several times is followed until it is first applied.
 type Following struct {
-	all      *followed
+	all      *followedCommands
 	applied  chan struct{}
-	book     func()
+	callback func()
 	payloads [][]byte
 
-	// all.mu guards these, until told or Stop.
-	sums []uint64
-	made Transitions
-	told bool
+	// all.mu guards these, until notified or Stop.
+	hashes      []uint64
+	transitions Transitions
+	notified    bool
 }
 
 // Follow returns a Following for one command. book is called once: by Stop, or before a flush makes the
 // transitions durable, after which a restart would not apply them again. It must not flush.
-func (set *Set) Follow(book func(Transitions)) *Following {
+func (set *Set) Follow(done func(Transitions)) *Following {
 	f := &Following{all: &set.followed, applied: make(chan struct{})}
-	f.book = sync.OnceFunc(func() { book(f.made) })
+	f.callback = sync.OnceFunc(func() { done(f.transitions) })
 	return f
 }
 
@@ -93,13 +93,13 @@ func (f *Following) Share(c *Accept) {
 // Encode encodes the command for one proposal.
 func (f *Following) Encode(c Command) []byte {
 	cmd := Encode(c)
-	sum := maphash.Bytes(f.all.seed, cmd)
+	hash := maphash.Bytes(f.all.seed, cmd)
 	f.all.mu.Lock()
 	defer f.all.mu.Unlock()
-	if f.sums == nil {
+	if f.hashes == nil {
 		f.all.list = append(f.all.list, f)
 	}
-	f.sums = append(f.sums[max(0, len(f.sums)+1-maxFollowed):], sum)
+	f.hashes = append(f.hashes[max(0, len(f.hashes)+1-maxFollowed):], hash)
 	return cmd
 }
 
@@ -110,9 +110,9 @@ func (f *Following) Applied() <-chan struct{} { return f.applied }
 // Stop books the command. If it has not been applied, it has no transitions, and is left to the Witness.
 func (f *Following) Stop() {
 	f.all.mu.Lock()
-	f.sums = nil // it stays in the list, so that a flush waits for book
+	f.hashes = nil // it stays in the list, so that a flush waits for the callback
 	f.all.mu.Unlock()
-	f.book()
+	f.callback()
 	f.all.mu.Lock()
 	defer f.all.mu.Unlock()
 	f.all.list = slices.DeleteFunc(f.all.list, func(x *Following) bool { return x == f })

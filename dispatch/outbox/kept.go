@@ -27,7 +27,7 @@ const (
 )
 
 // readable returns a stored failure as its readers get it: that of a kept delivery is worded by its outcome.
-func readable(f event.Failure) event.Failure {
+func displayFailure(f event.Failure) event.Failure {
 	if f.Outcome == OutcomeDisabled {
 		f.Error = keptReason
 	}

@@ -155,7 +155,7 @@ type loading struct {
 	deadLanes map[LaneKey]*lane
 	ofAnEvent []*row
 	named     int    // deliveries that need a byEvent entry
-	receipts  uint32 // how far the table has been walked
+	receipts  uint32 // how far the table has been scannedEvent
 }
 
 // loadRows walks events and deliveries in parallel: an event's deliveries

@@ -12,7 +12,7 @@ import (
 // The types of an event group's record of failing webhooks.
 type (
 	// OutageLedger is the record.
-	OutageLedger = outage.Ledger
+	OutageLedger = outage.Tracker
 	// OutageQueue is its notices to the platform, or those to the accounts.
 	OutageQueue = outage.Queue
 	// OutageChange changes it.
@@ -35,7 +35,7 @@ func (set *Set) Outage(account, profileID string) (run outage.Run, group int, ok
 // OutageOf is Outage for any webhook.
 func OutageOf(set *Set, k outage.Key) (run outage.Run, group int, ok bool) {
 	for g := range set.Of(k.Account) {
-		if set.Outages(g, func(l *outage.Ledger) { run, ok = l.Run(k) }); ok {
+		if set.Outages(g, func(l *outage.Tracker) { run, ok = l.Run(k) }); ok {
 			return run, g, true
 		}
 	}
@@ -59,7 +59,7 @@ func readOutages(r *codec.Reader, c *Settle) *Settle {
 	return c
 }
 
-func loadOutages(meta *bolt.Bucket, l *outage.Ledger) error {
+func loadOutages(meta *bolt.Bucket, l *outage.Tracker) error {
 	c := meta.Cursor()
 	for k, stored := c.Seek([]byte{outage.Prefix}); len(k) > 0 && k[0] == outage.Prefix; k, stored = c.Next() {
 		v, err := checkedRow(k, stored)

@@ -25,7 +25,7 @@ func TestOutages_command(t *testing.T) {
 	c := &Settle{
 		At: at, Settlements: []Settlement{{DeliveryID: "d", Status: event.StatusDelivered}},
 		Outages: OutageChange{
-			Signs:  []outage.Sign{{Subject: subject, Kind: outage.Retry, At: at, Failure: outage.Failure{Outcome: "o", StatusCode: 5, ErrorClass: "e"}, Settlement: 1}},
+			Signs:  []outage.Observation{{Subject: subject, Kind: outage.Retry, At: at, Failure: outage.Failure{Outcome: "o", StatusCode: 5, ErrorClass: "e"}, Settlement: 1}},
 			Forget: []OutageSubject{subject}, Report: true, Told: 9,
 		},
 	}
@@ -44,11 +44,11 @@ func TestOutages_command(t *testing.T) {
 	}
 	c.Outages.Signs[0].Settlement = 2
 	if _, err := Decode(Encode(c)); err == nil {
-		t.Error("a sign of a settlement that the command lacks is decoded")
+		t.Error("an observation of a settlement that the command lacks is decoded")
 	}
 }
 
-// A sign counts with its settlement: at level 4, from the owner, and once. What it leaves survives
+// An observation counts with its settlement: at level 4, from the owner, and once. What it leaves survives
 // crashes, failed flushes and snapshots.
 func TestOutages_model(t *testing.T) {
 	t.Parallel()
@@ -73,10 +73,10 @@ func TestOutages_model(t *testing.T) {
 			m.now = m.now.Add(time.Second)
 			id, epoch := fmt.Sprint("d", i), m.r.Uint64N(5)/4
 			m.apply(&Accept{At: m.now, Events: []AcceptedEvent{{Event: given(id), ForgetAt: m.now, Targets: []Target{{DeliveryID: id, ProfileID: "p"}}}}})
-			sign := outage.Sign{Kind: []outage.Kind{outage.Success, outage.Final}[m.r.IntN(2)], At: m.now, Settlement: 1}
-			sign.Account, sign.ProfileID = "acme", fmt.Sprint(m.r.IntN(5))
+			seen := outage.Observation{Kind: []outage.Kind{outage.Success, outage.Final}[m.r.IntN(2)], At: m.now, Settlement: 1}
+			seen.Account, seen.ProfileID = "acme", fmt.Sprint(m.r.IntN(5))
 			c := &Settle{At: m.now, Settlements: []Settlement{{DeliveryID: id, Status: event.StatusDelivered, Attempt: 1, Epoch: epoch}}}
-			c.Outages = OutageChange{Signs: []outage.Sign{sign}, Report: true, Told: want.Backlog().Last * m.r.Uint64N(10) / 9}
+			c.Outages = OutageChange{Signs: []outage.Observation{seen}, Report: true, Told: want.Backlog().Last * m.r.Uint64N(10) / 9}
 			if i >= 150 {
 				c.Outages.ToAccounts = i%3 == 0
 				c.Outages.Signs[0].Reading = outage.Reading{Tenure: m.r.Uint64N(2), Elapsed: time.Duration(i) * outage.Tick}

@@ -140,7 +140,7 @@ func (st *state) resend(c *Resend) (vs []Verdict, err *model.Error) {
 		n := made.Total()
 		if j.job.Filter.Recover && c.Step.Wait == "" {
 			j.job.Recovered.Add(made)
-			capCounts(kindsOf(&j.job.Recovered))
+			capCounts(recoveredCounts(&j.job.Recovered))
 		} else if c.CatchUp == 0 {
 			n = c.Step.Replayed
 		}
@@ -178,7 +178,7 @@ func (j *replay) step(now int64, s *Step, replayed int) {
 		j.job.Total = min(j.job.Replayed+s.Left, maxNumber)
 	}
 	j.job.Skipped.Add(s.Skipped)
-	capCounts(countsOf(&j.job.Skipped))
+	capCounts(skippedCounts(&j.job.Skipped))
 	j.job.Skipped.Deleted = min(j.job.Skipped.Deleted, maxNumber)
 	j.job.MayRepeat = j.job.MayRepeat || s.MayRepeat
 	if len(s.Gaps) > 0 {

@@ -19,7 +19,7 @@ import (
 // shared is what the stores of a node have in common.
 type shared struct {
 	stores   atomic.Pointer[[]*Store] // by the number of their group
-	followed followed
+	followed followedCommands
 	work     chan struct{}
 	metrics  *metrics
 }
@@ -62,7 +62,7 @@ type Set struct {
 	proposer func(group int) Proposer
 	added    chan struct{}              // for Run
 	swept    [model.MaxEventGroups]bool // for GiveBack
-	erasing  erasing
+	erasing  erasureState
 }
 
 // NewSet returns the set that begins with the store of group 0. proposer may be asked
@@ -70,7 +70,7 @@ type Set struct {
 func NewSet(first *Store, proposer func(group int) Proposer) *Set {
 	return &Set{
 		shared: first.shared, Levels: Levels{stores: first.shared, proposer: proposer}, proposer: proposer,
-		added: make(chan struct{}, 1), erasing: erasing{walker: model.NewTurns(1)},
+		added: make(chan struct{}, 1), erasing: erasureState{turns: model.NewTurns(1)},
 	}
 }
 

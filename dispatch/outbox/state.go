@@ -7,7 +7,7 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/outage"
-	"example.com/belfry/dispatch/outbox/internal/begun"
+	"example.com/belfry/dispatch/outbox/internal/erasureseq"
 	"example.com/belfry/dispatch/outbox/internal/usage"
 	"example.com/belfry/fsm/model"
 )
@@ -147,9 +147,9 @@ type laneName struct{ account, destination string }
 type state struct {
 	limits Limits
 
-	level     uint64         // feature level, see Raise
-	fence     Fence          // zero: none
-	erasures  begun.Erasures // see Erase
+	level     uint64             // feature level, see Raise
+	fence     Fence              // zero: none
+	erasures  erasureseq.Counter // see Erase
 	applied   uint64
 	lastAt    int64
 	nextSeq   uint64
@@ -173,7 +173,7 @@ type state struct {
 	used    usage.Changes // since the last flush
 	senders usage.Senders
 	journal journal
-	outages *outage.Ledger
+	outages *outage.Tracker
 
 	pending      int
 	pendingBytes int // payload

@@ -18,7 +18,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"example.com/belfry/dispatch/boltfile"
-	"example.com/belfry/dispatch/internal/reuse"
+	"example.com/belfry/dispatch/internal/bufpool"
 	"example.com/belfry/dispatch/outbox/idfile"
 	"example.com/belfry/fsm/datafile"
 )
@@ -125,7 +125,7 @@ type Store struct {
 
 	wantFlush chan struct{}
 	ticks     atomic.Int64 // of Run since the last flush, whoever asked for it
-	decoders  reuse.Pool[decoder]
+	decoders  bufpool.Pool[decoder]
 
 	spillMu    sync.Mutex // serialises moves of event ids; taken before flushMu and mu
 	fileNumber atomic.Uint64
@@ -161,7 +161,7 @@ func Open(o Options) (*Store, error) {
 	if err := o.validate(); err != nil {
 		return nil, err
 	}
-	sh := &shared{work: make(chan struct{}, 1), followed: followed{seed: maphash.MakeSeed()}}
+	sh := &shared{work: make(chan struct{}, 1), followed: followedCommands{seed: maphash.MakeSeed()}}
 	s, err := open(o, sh)
 	if err != nil {
 		return nil, err
@@ -314,7 +314,7 @@ func (s *Store) ApplyBatch(logs []*raft.Log) []any {
 		sum := maphash.Bytes(s.followed.seed, l.Data)
 		if l.Type == raft.LogCommand && l.Index > applied { // INV outbox-applied-once: entries the file includes are not decoded again
 			var err error
-			d.shared = s.followed.shared(sum)
+			d.shared = s.followed.sharedPayloads(sum)
 			if c, err = d.decode(l.Data); err != nil {
 				panic(fmt.Sprintf("log entry %d cannot be applied by this version: %v", l.Index, err))
 			}
@@ -335,7 +335,7 @@ func (s *Store) applyOne(index uint64, c Command, sum uint64) any {
 	}
 	var res any
 	if c != nil {
-		res = s.applyWatched(c, sum)
+		res = s.applyAndNotify(c, sum)
 	}
 	s.st.applied = index
 	s.mirror()

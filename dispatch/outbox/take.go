@@ -69,12 +69,12 @@ func (t *taking) from(st *state, k LaneKey) (b Batch) {
 }
 
 // copies appends those of its rows to room.
-func (t *taking) copies(room []rowCopy) []rowCopy {
-	room = slices.Grow(room, len(t.rows))
+func (t *taking) copies(dst []rowCopy) []rowCopy {
+	dst = slices.Grow(dst, len(t.rows))
 	for _, r := range t.rows {
-		room = append(room, t.st.copyRow(r))
+		dst = append(dst, t.st.copyRow(r))
 	}
-	return room
+	return dst
 }
 
 // handOut completes a Take, from disk if needed.

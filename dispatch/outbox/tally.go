@@ -61,7 +61,7 @@ func (st *state) tally(c *Tally) any {
 	if st.clock(c.At); st.senders.Advance(c.Sender, c.Number) {
 		st.dirtySenders = true
 		for _, e := range c.Entries {
-			st.bill(e.Account, unixNano(e.At), usage.Counts{usage.Accepted: int64(e.Events), usage.System: int64(e.System)})
+			st.addUsage(e.Account, unixNano(e.At), usage.Counts{usage.Accepted: int64(e.Events), usage.System: int64(e.System)})
 			st.lastAt += int64(max(0, e.Events)) // each has an instant of its own, and log time is after it
 		}
 	}

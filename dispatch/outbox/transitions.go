@@ -73,7 +73,7 @@ func (e *Ended) Delivery(s *Store) (d Delivery, ok bool) {
 		d = ds[0]
 	}
 	if d.ID, d.Event.Account, d.Status, d.Attempt = e.ID, e.Account, e.Status, int(e.attempt); e.failure != nil {
-		d.Failure = readable(*e.failure)
+		d.Failure = displayFailure(*e.failure)
 	}
 	if d.NextAt = e.At; e.erased {
 		d.Event.Erase()
@@ -88,17 +88,17 @@ type journal struct {
 	owner string // of the partition of the last end
 }
 
-// usagePlaces are by the number of a final status.
-var usagePlaces = [...]int{deliveredNo: usage.Delivered, deadNo: usage.Dead, droppedNo: usage.Dropped}
+// usageIndexes are by the number of a final status.
+var usageIndexes = [...]int{deliveredNo: usage.Delivered, deadNo: usage.Dead, droppedNo: usage.Dropped}
 
 // noteEnd is called for every row that gets a final status, while it has its heavy parts.
 //
 // INV outbox-ends-in-order: from feature level 4, each end of a delivery has a later time than the one before.
 func (st *state) noteEnd(r *row, id string) {
 	var n usage.Counts
-	n[usagePlaces[r.status]] = 1
+	n[usageIndexes[r.status]] = 1
 	//mutant:dead-not-billed
-	st.bill(r.lane.key.Account, st.stamp(), n)
+	st.addUsage(r.lane.key.Account, st.proposerTime(), n)
 	at := st.lastAt
 	if st.level >= model.LevelFour && r.status != deadNo { // also while log time stands still
 		at = max(at, st.dead.last+1)
@@ -121,13 +121,13 @@ func (st *state) journalEnd(r *row, id string, at int64) {
 	j.Ends, j.owner = append(j.Ends, e), st.claims[r.lane.key.Partition].Owner
 }
 
-// applyWatched applies a command, and passes its transitions to the one who follows it, or else
+// applyAndNotify applies a command, and passes its transitions to the one who follows it, or else
 // to the Witness. sum is that of its bytes. The caller holds mu.
 //
 // INV outbox-transitions-told-once: a process hears of a transition that it applies at most once.
-func (s *Store) applyWatched(c Command, sum uint64) any {
+func (s *Store) applyAndNotify(c Command, sum uint64) any {
 	st, w := s.st, s.opts.Witness
-	if c, ok := c.(*Claim); ok && s.witnessed() {
+	if c, ok := c.(*Claim); ok && s.hasWitness() {
 		w.Claimed(s, st.claims[c.Partition].Owner)
 	}
 	st.journal = journal{Transitions: Transitions{Billed: st.level >= model.LevelFour}}
@@ -155,7 +155,7 @@ func (s *Store) applyWatched(c Command, sum uint64) any {
 		}
 	default:
 	}
-	if !s.followed.tell(sum, j.Transitions) && len(j.Ends) > 0 && s.witnessed() {
+	if !s.followed.notify(sum, j.Transitions) && len(j.Ends) > 0 && s.hasWitness() {
 		w.Ended(s, j.owner, j.Ends)
 	}
 	return answer

@@ -15,11 +15,11 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// bill adds to the usage of an account.
+// addUsage adds to the usage of an account.
 //
 // INV outbox-usage-exact: from feature level 4, the usage counts each acceptance and each end that was
 // applied, once.
-func (st *state) bill(account string, at int64, n usage.Counts) {
+func (st *state) addUsage(account string, at int64, n usage.Counts) {
 	if st.level >= model.LevelFour {
 		st.used.Of(usage.Key{Day: usage.DayAt(at), Account: account}).Add(n)
 	}
@@ -123,7 +123,7 @@ func (set *Set) viewUsage(read func(meta *bolt.Bucket) error, change func(usage.
 // Billed returns the accounts that have usage in the days from first to last, sorted.
 func (set *Set) Billed(first, last time.Time) ([]string, error) {
 	names := map[string]bool{}
-	for day, n := span(first, last); n > 0; day, n = day+1, n-1 { // one at a time, so that flushes go on
+	for day, n := dayRange(first, last); n > 0; day, n = day+1, n-1 { // one at a time, so that flushes go on
 		if err := set.viewUsage(func(meta *bolt.Bucket) error {
 			for k := range usageRows(meta, day, day) {
 				names[k.Account] = true
@@ -143,7 +143,7 @@ func (set *Set) Billed(first, last time.Time) ([]string, error) {
 }
 
 // span returns the day of first, and how many to read from it up to that of last: usage.MaxDays at most.
-func span(first, last time.Time) (usage.Day, int) {
+func dayRange(first, last time.Time) (usage.Day, int) {
 	day := usage.DayAt(unixNano(first))
 	return day, max(0, min(int(last.Sub(day.Start())/(24*time.Hour))+1, usage.MaxDays))
 }
@@ -152,7 +152,7 @@ func span(first, last time.Time) (usage.Day, int) {
 // an account in the days from first to last, as this node has applied them. They count from feature
 // level 4 on. Days without usage are missing.
 func (set *Set) Usage(account string, first, last time.Time) (days []event.UsageDay, _ error) {
-	from, n := span(first, last)
+	from, n := dayRange(first, last)
 	sums := make([]usage.Counts, n)
 	key := func(i int) usage.Key { return usage.Key{Day: from + usage.Day(i), Account: account} } //nolint:gosec // a number of days
 	err := set.viewUsage(func(meta *bolt.Bucket) error {

@@ -13,4 +13,4 @@ type Witness interface {
 	Flushing()
 }
 
-func (s *Store) witnessed() bool { return s.opts.Witness != nil && s.st.level >= model.LevelThree }
+func (s *Store) hasWitness() bool { return s.opts.Witness != nil && s.st.level >= model.LevelThree }

@@ -13,7 +13,7 @@ func Woken(set *Set, d *Delivery, resumed time.Time) (last time.Time) {
 	for _, s := range set.Of(d.Event.Account) {
 		s.mu.Lock()
 		for _, j := range s.st.replays[d.Event.Account] {
-			if !wakes(&j.job.Filter, d) {
+			if !selectsPending(&j.job.Filter, d) {
 				continue
 			}
 			ran := resumed
@@ -28,7 +28,7 @@ func Woken(set *Set, d *Delivery, resumed time.Time) (last time.Time) {
 }
 
 // wakes reports whether a job with this filter is for a pending delivery.
-func wakes(f *event.DeadFilter, d *Delivery) bool {
+func selectsPending(f *event.DeadFilter, d *Delivery) bool {
 	if f.Recover {
 		return f.ProfileID == d.Target.ProfileID
 	}

@@ -6,7 +6,7 @@ import (
 
 	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/internal/books"
+	"example.com/belfry/dispatch/internal/outcomes"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
 	"example.com/belfry/fsm/model"
@@ -40,16 +40,16 @@ func awaitLate(ctx context.Context, f *outbox.Following) {
 // book enters what an Accept has done.
 func (p *Publisher) book(group int, t outbox.Transitions) {
 	p.accepted(t.Accepted, t.Billed)
-	ends := make([]books.End, len(t.Ends))
+	ends := make([]outcomes.End, len(t.Ends))
 	for i := range ends {
 		s := p.opts.Groups.Store(group)
 		o, _ := t.Ends[i].Delivery(s) // it was in memory
-		ends[i] = books.End{Of: &o, Entry: attemptlog.Entry{URL: o.Target.URL, Status: o.Status}, Failure: o.Failure}
+		ends[i] = outcomes.End{Of: &o, Entry: attemptlog.Entry{URL: o.Target.URL, Status: o.Status}, Failure: o.Failure}
 		if s.Level() >= model.LevelTwo { // until then nodes may be downgraded to a version that cannot read it
 			ends[i].Entry.Reason = o.Failure.Error
 		}
 	}
-	p.books.Book(ends, t)
+	p.books.RecordEnds(ends, t)
 }
 
 // accepted counts new events in the figures.
@@ -65,7 +65,7 @@ func (p *Publisher) accepted(list []outbox.Acceptance, billed bool) {
 
 // tellDead reports a delivery that is a dead letter from the start. There is no notice for one that is
 // kept: the account has had one about the profile.
-func (p *Publisher) tellDead(end *books.End) {
+func (p *Publisher) tellDead(end *outcomes.End) {
 	o := end.Of
 	if end.Failure.Outcome == outbox.OutcomeDisabled {
 		p.metrics.kept.Inc()

@@ -14,8 +14,8 @@ import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/dispatch/index"
-	"example.com/belfry/dispatch/internal/books"
-	"example.com/belfry/dispatch/internal/reuse"
+	"example.com/belfry/dispatch/internal/bufpool"
+	"example.com/belfry/dispatch/internal/outcomes"
 	"example.com/belfry/dispatch/internal/timeline"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
@@ -193,10 +193,10 @@ type Publisher struct {
 	metrics   *metrics
 	admission *admission
 	report    *report.Log
-	books     books.Keeper
+	books     outcomes.Recorder
 	tally     tally
 
-	requestEvents, groupEvents reuse.Lists[outbox.AcceptedEvent]
+	requestEvents, groupEvents bufpool.Lists[outbox.AcceptedEvent]
 
 	mu      sync.Mutex
 	stopped bool
@@ -268,7 +268,7 @@ func New(o Options) (*Publisher, error) {
 		opts: o, log: log, report: report.NewLog(log), metrics: newMetrics(o.Registerer),
 		admission: newAdmission(o.Admission, o.Groups), of: map[string]load{},
 	}
-	p.books = books.Keeper{History: o.History, Figures: o.Figures, Billed: o.Billed, Ended: p.tellDead}
+	p.books = outcomes.Recorder{History: o.History, Figures: o.Figures, Billed: o.Billed, Ended: p.tellDead}
 	p.tally = tally{node: o.NodeID, groups: o.Groups, now: o.Now, more: make(chan struct{}, 1), begun: make(chan struct{}), stopped: make(chan struct{})}
 	for i := range p.lines {
 		p.lines[i].more = make(chan struct{}, 1)

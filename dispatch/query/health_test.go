@@ -245,10 +245,10 @@ func TestHealth_byOutbox(t *testing.T) {
 	n1 := c.peers["n1"]
 	n1.o.Profile = func(string, string) (p model.Profile, _ error) { p.CreatedIndex = 7; return p, nil }
 	c.groups.Must(0, &outbox.Raise{Level: model.LevelFive})
-	fails := func(account string, created uint64, kind outage.Kind) outage.Sign {
-		return outage.Sign{Subject: outage.Subject{Key: outage.Key{Account: account, ProfileID: "p"}, Created: created}, Kind: kind, At: c.now}
+	fails := func(account string, created uint64, kind outage.Kind) outage.Observation {
+		return outage.Observation{Subject: outage.Subject{Key: outage.Key{Account: account, ProfileID: "p"}, Created: created}, Kind: kind, At: c.now}
 	}
-	signs := []outage.Sign{fails("down", 7, outage.Final), fails("blip", 7, outage.First), fails("recreated", 6, outage.Final)}
+	signs := []outage.Observation{fails("down", 7, outage.Final), fails("blip", 7, outage.First), fails("recreated", 6, outage.Final)}
 	c.groups.Must(0, &outbox.Settle{At: c.now, Outages: outbox.OutageChange{Signs: signs}})
 	c.now = c.now.Add(2 * stats.Window)
 	n1.o.Stats.Attempt("down", "p", "ok", 0) // a notice

@@ -7,7 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/internal/reuse"
+	"example.com/belfry/dispatch/internal/bufpool"
 )
 
 const (
@@ -54,7 +54,7 @@ type table struct {
 	shrink  int    // how many of the two batches are not to be used again
 	figures []byte // room for encoding
 	encoded cells
-	pages   reuse.Pool[[]byte]
+	pages   bufpool.Pool[[]byte]
 }
 
 // run is the life of one Recorder.

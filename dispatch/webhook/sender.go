@@ -17,8 +17,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"example.com/belfry/dispatch/internal/bufpool"
 	"example.com/belfry/dispatch/internal/cache"
-	"example.com/belfry/dispatch/internal/reuse"
 	"example.com/belfry/dispatch/webhook/internal/connpool"
 	"example.com/belfry/dispatch/webhook/internal/handshake"
 	"example.com/belfry/dispatch/webhook/internal/unpack"
@@ -149,8 +149,8 @@ type Sender struct {
 	quirks     *quirkCache
 	unpacker   *unpack.Unpacker
 	targets    *cache.Expiring[string, *target]
-	watches    reuse.Pool[watch]
-	headers    sync.Pool // of empty http.Header; a map needs no pointer to it, as in reuse.Pool
+	watches    bufpool.Pool[watch]
+	headers    sync.Pool // of empty http.Header; a map needs no pointer to it, as in bufpool.Pool
 
 	// life ends with Close; token requests, which no single attempt owns, end
 	// with it. Those that use up a refresh token end with ends, closeGrace later.

@@ -11,7 +11,7 @@ import (
 	"example.com/belfry/dispatch/codec"
 )
 
-// Prefix begins the keys of a Ledger's rows. The next byte says what a row holds.
+// Prefix begins the keys of a Tracker's rows. The next byte says what a row holds.
 const Prefix = 0xfe
 
 const (
@@ -63,16 +63,16 @@ func readTicks(r *codec.Reader) time.Duration {
 	return time.Duration(r.Int(int(math.MaxInt64/Tick))) * Tick
 }
 
-func appendExtension(b []byte, w Witness, at Reading) []byte {
-	b = codec.AppendString(codec.AppendString(b, w.EventID), w.DeliveryID)
+func appendExtension(b []byte, d DeliveryRef, at Reading) []byte {
+	b = codec.AppendString(codec.AppendString(b, d.EventID), d.DeliveryID)
 	return appendTicks(codec.AppendUint(codec.AppendUint(b, at.Setup), at.Tenure), at.Elapsed)
 }
 
-func readExtension(r *codec.Reader) (Witness, Reading) {
-	return Witness{r.String(maxText), r.String(maxText)}, Reading{r.Uint(), r.Uint(), readTicks(r)}
+func readExtension(r *codec.Reader) (DeliveryRef, Reading) {
+	return DeliveryRef{r.String(maxText), r.String(maxText)}, Reading{r.Uint(), r.Uint(), readTicks(r)}
 }
 
-func (s *Sign) extended() bool { return s.Witness != Witness{} || s.Reading != Reading{} }
+func (s *Observation) extended() bool { return s.Delivery != DeliveryRef{} || s.Reading != Reading{} }
 
 func flagIf(set bool, flag byte) byte {
 	if set {
@@ -89,7 +89,7 @@ func (c *Change) Append(b []byte) []byte {
 		b = codec.AppendTime(append(appendSubject(b, s.Subject), byte(s.Kind)|flagIf(s.extended(), extended)), s.At)
 		b = codec.AppendCount(appendFailure(b, s.Failure), s.Settlement)
 		if s.extended() {
-			b = appendExtension(b, s.Witness, s.Reading)
+			b = appendExtension(b, s.Delivery, s.Reading)
 		}
 	}
 	b = codec.AppendCount(b, len(c.Forget))
@@ -102,10 +102,10 @@ func (c *Change) Append(b []byte) []byte {
 // ReadChange is the inverse of Append, for a command with so many settlements. It refuses a zero Change.
 func ReadChange(r *codec.Reader, settlements int) (c Change) {
 	for n := r.Count(); n > 0 && !r.Failed(); n-- {
-		s := Sign{Subject: readSubject(r), Kind: Kind(r.Byte()), At: r.Time(), Failure: readFailure(r), Settlement: r.Int(settlements)}
+		s := Observation{Subject: readSubject(r), Kind: Kind(r.Byte()), At: r.Time(), Failure: readFailure(r), Settlement: r.Int(settlements)}
 		if s.Kind&extended != 0 {
 			s.Kind &^= extended
-			if s.Witness, s.Reading = readExtension(r); !s.extended() {
+			if s.Delivery, s.Reading = readExtension(r); !s.extended() {
 				r.Fail()
 			}
 		}
@@ -128,17 +128,17 @@ func appendRun(b []byte, r *Run) []byte {
 	b = codec.AppendTime(codec.AppendTime(appendSubject(b, r.Subject), r.Since), r.At)
 	b = codec.AppendCount(appendFailure(b, r.Failure), r.failures)
 	b = codec.AppendBool(codec.AppendBool(b, r.confirmed), r.reported[toPlatform])
-	if r.Witness == (Witness{}) && r.Last.IsZero() && !r.reported[toAccounts] { // always so below feature level five
+	if r.Delivery == (DeliveryRef{}) && r.Last.IsZero() && !r.reported[toAccounts] { // always so below feature level five
 		return b
 	}
-	b = codec.AppendTime(appendExtension(b, r.Witness, r.reading), r.Last)
+	b = codec.AppendTime(appendExtension(b, r.Delivery, r.reading), r.Last)
 	return codec.AppendBool(appendTicks(b, r.counted), r.reported[toAccounts])
 }
 
 func readRun(r *codec.Reader) Run {
 	run := Run{Subject: readSubject(r), Since: r.Time(), At: r.Time(), Failure: readFailure(r), failures: r.Int(blipFailures + 1), confirmed: r.Bool()}
 	if run.reported[toPlatform] = r.Bool(); r.More() {
-		run.Witness, run.reading = readExtension(r)
+		run.Delivery, run.reading = readExtension(r)
 		run.Last, run.counted, run.reported[toAccounts] = r.Time(), readTicks(r), r.Bool()
 	}
 	return run
@@ -149,20 +149,20 @@ func (q *Queue) noticeKey(number uint64) []byte {
 }
 
 // Capture calls put for the rows that have changed since the last call, in no order. A nil value deletes one.
-func (l *Ledger) Capture(put func(key, value []byte)) {
-	for k := range maps.Keys(l.dirty) {
+func (t *Tracker) Capture(put func(key, value []byte)) {
+	for k := range maps.Keys(t.dirty) {
 		var v []byte
-		if r := l.runs[k]; r != nil {
+		if r := t.runs[k]; r != nil {
 			v = appendRun(nil, r)
 		}
 		put(appendKey([]byte{Prefix, rowRun}, k), v)
 	}
-	clear(l.dirty)
-	if l.dirtyBegan {
-		put([]byte{Prefix, rowBegan}, codec.AppendTime(nil, l.began))
-		l.dirtyBegan = false
+	clear(t.dirty)
+	if t.dirtyBegan {
+		put([]byte{Prefix, rowBegan}, codec.AppendTime(nil, t.began))
+		t.dirtyBegan = false
 	}
-	for _, q := range l.queues() {
+	for _, q := range t.queues() {
 		q.capture(put)
 	}
 }
@@ -184,17 +184,17 @@ func (q *Queue) capture(put func(key, value []byte)) {
 
 var errRow = errors.New("a row about failing webhooks is out of place")
 
-// Load adds a row to a new Ledger. Rows must come in the order of their keys, and Loaded after the last.
-func (l *Ledger) Load(key, value []byte) error {
+// Load adds a row to a new Tracker. Rows must come in the order of their keys, and Loaded after the last.
+func (t *Tracker) Load(key, value []byte) error {
 	r := codec.NewReader(value)
 	switch {
 	case len(key) == 2 && key[1] == rowBegan:
-		l.began = r.Time()
-	case l.load(key, r), l.Accounts.load(key, r):
+		t.began = r.Time()
+	case t.load(key, r), t.Accounts.load(key, r):
 	case len(key) > 2 && key[1] == rowRun:
 		run := readRun(r)
-		l.runs[run.Key] = &run
-		l.index(&run)
+		t.runs[run.Key] = &run
+		t.index(&run)
 	default:
 		return errRow
 	}
@@ -217,8 +217,8 @@ func (q *Queue) load(key []byte, r *codec.Reader) bool {
 }
 
 // Loaded returns an error if notices were missing among the rows.
-func (l *Ledger) Loaded() error {
-	if l.last != l.storedLast || l.Accounts.last != l.Accounts.storedLast {
+func (t *Tracker) Loaded() error {
+	if t.last != t.storedLast || t.Accounts.last != t.Accounts.storedLast {
 		return errRow
 	}
 	return nil

@@ -1,5 +1,5 @@
 // Package outage decides which webhooks are failing. It keeps their runs of failed requests, and the notices
-// that are owed about them. A [Ledger] is replicated state of an event group: the outcomes of requests change it
+// that are owed about them. A [Tracker] is replicated state of an event group: the outcomes of requests change it
 // in the command that settles them, so no restart or takeover comes between a failure and its notice.
 //
 // INV outage-told-in-pairs: each Queue reports a run at most once, and its end exactly if it was reported.
@@ -72,8 +72,8 @@ type Failure struct {
 // outcomeThrottled is the Outcome of a request whose webhook has asked for a delay.
 const outcomeThrottled = "throttled"
 
-// Witness is a delivery to an event's own URL. The history has that URL for as long as it may.
-type Witness struct{ EventID, DeliveryID string }
+// Delivery is a delivery to an event's own URL. The history has that URL for as long as it may.
+type DeliveryRef struct{ EventID, DeliveryID string }
 
 // Kind says what a request shows of its webhook.
 type Kind uint8
@@ -88,8 +88,8 @@ const (
 	kinds
 )
 
-// Sign is what one request shows.
-type Sign struct {
+// Observation is what one request shows.
+type Observation struct {
 	Subject
 	Kind Kind
 	At   time.Time
@@ -99,9 +99,12 @@ type Sign struct {
 	Settlement int
 
 	// These need feature level five.
-	Witness Witness
-	Reading Reading
+	Delivery DeliveryRef
+	Reading  Reading
 }
+
+// Sign is the name of Observation in Change.Signs, whose type is released through outbox.OutageChange.
+type Sign = Observation
 
 // Run is the failures of a webhook since its last success.
 type Run struct {
@@ -111,9 +114,9 @@ type Run struct {
 	At time.Time
 	Failure
 
-	// From feature level five on, Witness belongs to At, and Last is within a Tick of the latest failure.
-	Witness Witness
-	Last    time.Time
+	// From feature level five on, Delivery belongs to At, and Last is within a Tick of the latest failure.
+	Delivery DeliveryRef
+	Last     time.Time
 
 	failures  int  // that are not Quiet, until it is confirmed
 	confirmed bool // it is more than a blip
@@ -130,7 +133,7 @@ func (r *Run) Failing(now time.Time) bool {
 // Notice is owed to the platform, or to the account.
 type Notice struct {
 	Number uint64 // rises from 1
-	// Recovered: it is about the end of the Run, whose At and Witness are then those of the success.
+	// Recovered: it is about the end of the Run, whose At and Delivery are then those of the success.
 	Recovered bool
 	Run
 }
@@ -151,8 +154,8 @@ type Change struct {
 // IsZero reports whether c changes nothing.
 func (c *Change) IsZero() bool { return len(c.Signs)+len(c.Forget) == 0 && !c.Report && c.Told == 0 }
 
-// Ledger is the runs and notices of an event group. It is not safe for concurrent use.
-type Ledger struct {
+// Tracker is the runs and notices of an event group. It is not safe for concurrent use.
+type Tracker struct {
 	// Queue has the notices to the platform, and Accounts those to the owners of the webhooks.
 	Queue
 	Accounts Queue
@@ -170,37 +173,37 @@ type Ledger struct {
 	maxRuns, maxNotices int
 }
 
-// New returns an empty Ledger.
-func New() *Ledger {
-	return &Ledger{
+// New returns an empty Tracker.
+func New() *Tracker {
+	return &Tracker{
 		Queue: newQueue(toPlatform), Accounts: newQueue(toAccounts),
 		runs: map[Key]*Run{}, confirmed: map[string]map[Key]*Run{}, dirty: map[Key]struct{}{}, maxRuns: MaxRuns, maxNotices: MaxNotices,
 	}
 }
 
-func (l *Ledger) queues() [audiences]*Queue { return [...]*Queue{&l.Queue, &l.Accounts} }
+func (t *Tracker) queues() [audiences]*Queue { return [...]*Queue{&t.Queue, &t.Accounts} }
 
 // Apply makes a change at the time of its command. applied reports whether the settlement at an index was.
-func (l *Ledger) Apply(c *Change, now time.Time, applied func(settlement int) bool) {
+func (t *Tracker) Apply(c *Change, now time.Time, applied func(settlement int) bool) {
 	for i := range c.Signs {
 		if s := &c.Signs[i]; s.Settlement == 0 || applied(s.Settlement-1) {
-			l.note(s)
+			t.observe(s)
 		}
 	}
 	for _, s := range c.Forget {
-		if r := l.runs[s.Key]; r != nil && r.Created == s.Created {
-			l.remove(s.Key)
+		if r := t.runs[s.Key]; r != nil && r.Created == s.Created {
+			t.remove(s.Key)
 		}
 	}
-	q := &l.Queue
+	q := &t.Queue
 	if c.ToAccounts {
-		q = &l.Accounts
+		q = &t.Accounts
 	}
 	if c.Report {
 		n := 0
 		for _, k := range slices.SortedFunc(maps.Keys(q.waiting), Key.compare) {
 			if r := q.waiting[k]; r.Failing(now) && n < MaxStep {
-				l.report(q, r)
+				t.report(q, r)
 				n++
 			}
 		}
@@ -208,41 +211,41 @@ func (l *Ledger) Apply(c *Change, now time.Time, applied func(settlement int) bo
 	q.remove(c.Told)
 }
 
-func (l *Ledger) note(s *Sign) {
-	r := l.runs[s.Key]
+func (t *Tracker) observe(s *Observation) {
+	r := t.runs[s.Key]
 	if r != nil && r.Created != s.Created {
-		l.remove(s.Key)
+		t.remove(s.Key)
 		r = nil
 	}
 	switch {
 	case s.Kind == Success:
 		if r != nil {
-			l.end(r, s)
+			t.end(r, s)
 		}
 	case r != nil:
-		l.fail(r, s)
-	case len(l.runs) < l.maxRuns:
+		t.fail(r, s)
+	case len(t.runs) < t.maxRuns:
 		r = &Run{Subject: s.Subject, Since: s.At, At: s.At, Failure: s.Failure}
-		l.runs[s.Key], l.dirty[s.Key] = r, struct{}{}
-		if l.began.IsZero() {
-			l.began, l.dirtyBegan = s.At, true
+		t.runs[s.Key], t.dirty[s.Key] = r, struct{}{}
+		if t.began.IsZero() {
+			t.began, t.dirtyBegan = s.At, true
 		}
-		l.fail(r, s)
+		t.fail(r, s)
 	}
 }
 
 // fail adds a failure to a run.
-func (l *Ledger) fail(r *Run, s *Sign) {
+func (t *Tracker) fail(r *Run, s *Observation) {
 	if s.Reading != r.reading {
 		r.counted, r.reading, r.Last = r.countedAt(s.Reading), s.Reading, s.At
-		l.dirty[r.Key] = struct{}{}
+		t.dirty[r.Key] = struct{}{}
 	}
 	if r.confirmed || s.Kind == Quiet {
 		return
 	}
-	r.At, r.Failure, r.Witness = s.At, s.Failure, s.Witness
+	r.At, r.Failure, r.Delivery = s.At, s.Failure, s.Delivery
 	var lasting bool
-	if l.Level < model.LevelFive {
+	if t.Level < model.LevelFive {
 		r.failures = min(r.failures+1, minFailures)
 		lasting = r.failures == minFailures && s.At.Sub(r.Since) >= Grace
 	} else {
@@ -255,63 +258,63 @@ func (l *Ledger) fail(r *Run, s *Sign) {
 	}
 	// A retry that follows a success may be of an event that the webhook cannot take.
 	r.confirmed = s.Kind == Final || r.failures > 1 && (s.Kind == Retry || lasting)
-	l.dirty[r.Key] = struct{}{}
-	l.index(r)
+	t.dirty[r.Key] = struct{}{}
+	t.index(r)
 }
 
 // index lists a run if it is confirmed.
-func (l *Ledger) index(r *Run) {
+func (t *Tracker) index(r *Run) {
 	if !r.confirmed {
 		return
 	}
-	if l.confirmed[r.Account] == nil {
-		l.confirmed[r.Account] = map[Key]*Run{}
+	if t.confirmed[r.Account] == nil {
+		t.confirmed[r.Account] = map[Key]*Run{}
 	}
-	l.confirmed[r.Account][r.Key] = r
-	for _, q := range l.queues() {
+	t.confirmed[r.Account][r.Key] = r
+	for _, q := range t.queues() {
 		if !r.reported[q.to] {
 			q.waiting[r.Key] = r
 		}
 	}
 }
 
-func (l *Ledger) end(r *Run, success *Sign) {
-	over := Run{Subject: r.Subject, Since: r.Since, At: success.At, Failure: success.Failure, Witness: success.Witness}
+func (t *Tracker) end(r *Run, success *Observation) {
+	over := Run{Subject: r.Subject, Since: r.Since, At: success.At, Failure: success.Failure, Delivery: success.Delivery}
 	failing := r.Failing(success.At) || r.reported[toPlatform]
-	for _, q := range l.queues() {
-		if !failing || q.to == toAccounts && l.Level < model.LevelFive {
+	for _, q := range t.queues() {
+		if !failing || q.to == toAccounts && t.Level < model.LevelFive {
 			continue
 		}
 		if !r.reported[q.to] { // nobody has asked in time
-			l.report(q, r)
+			t.report(q, r)
 		}
-		q.add(Notice{Recovered: true, Run: over}, l.maxNotices)
+		q.add(Notice{Recovered: true, Run: over}, t.maxNotices)
 	}
-	l.remove(r.Key)
+	t.remove(r.Key)
 }
 
-func (l *Ledger) report(q *Queue, r *Run) {
-	r.reported[q.to], l.dirty[r.Key] = true, struct{}{}
+func (t *Tracker) report(q *Queue, r *Run) {
+	r.reported[q.to], t.dirty[r.Key] = true, struct{}{}
 	delete(q.waiting, r.Key)
-	q.add(Notice{Run: *r}, l.maxNotices)
+	q.add(Notice{Run: *r}, t.maxNotices)
 }
 
-func (l *Ledger) remove(k Key) {
-	delete(l.runs, k)
-	if delete(l.confirmed[k.Account], k); len(l.confirmed[k.Account]) == 0 {
-		delete(l.confirmed, k.Account)
+func (t *Tracker) remove(k Key) {
+	delete(t.runs, k)
+	if delete(t.confirmed[k.Account], k); len(t.confirmed[k.Account]) == 0 {
+		delete(t.confirmed, k.Account)
 	}
-	for _, q := range l.queues() {
+	for _, q := range t.queues() {
 		delete(q.waiting, k)
 	}
-	l.dirty[k] = struct{}{}
+	t.dirty[k] = struct{}{}
 }
 
 // Failing returns the failing webhooks of an account, or of all for "", in no order.
-func (l *Ledger) Failing(account string, now time.Time) (all []Subject) {
-	accounts := l.confirmed
+func (t *Tracker) Failing(account string, now time.Time) (all []Subject) {
+	accounts := t.confirmed
 	if account != "" {
-		accounts = map[string]map[Key]*Run{account: l.confirmed[account]}
+		accounts = map[string]map[Key]*Run{account: t.confirmed[account]}
 	}
 	for runs := range maps.Values(accounts) {
 		for r := range maps.Values(runs) {
@@ -324,20 +327,20 @@ func (l *Ledger) Failing(account string, now time.Time) (all []Subject) {
 }
 
 // Run returns the run of a webhook; false: it has none.
-func (l *Ledger) Run(k Key) (Run, bool) {
-	if r := l.runs[k]; r != nil {
+func (t *Tracker) Run(k Key) (Run, bool) {
+	if r := t.runs[k]; r != nil {
 		return *r, true
 	}
 	return Run{}, false
 }
 
-// Began is when the first run began; zero: there was none. Of earlier failures the Ledger knows nothing.
-func (l *Ledger) Began() time.Time { return l.began }
+// Began is when the first run began; zero: there was none. Of earlier failures the Tracker knows nothing.
+func (t *Tracker) Began() time.Time { return t.began }
 
 // Subjects returns those of all runs, in no order.
-func (l *Ledger) Subjects() []Subject {
-	all := make([]Subject, 0, len(l.runs))
-	for r := range maps.Values(l.runs) {
+func (t *Tracker) Subjects() []Subject {
+	all := make([]Subject, 0, len(t.runs))
+	for r := range maps.Values(t.runs) {
 		all = append(all, r.Subject)
 	}
 	return all

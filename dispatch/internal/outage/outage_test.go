@@ -17,16 +17,18 @@ import (
 
 var epoch = time.Unix(1_700_000_000, 0).UTC()
 
-func sign(profile string, k Kind, after time.Duration) Sign {
-	return Sign{Subject: Subject{Key{Account: "acme", ProfileID: profile}, 7}, Kind: k, At: epoch.Add(after)}
+func observation(profile string, k Kind, after time.Duration) Observation {
+	return Observation{Subject: Subject{Key{Account: "acme", ProfileID: profile}, 7}, Kind: k, At: epoch.Add(after)}
 }
 
-func (l *Ledger) show(signs ...Sign) { l.Apply(&Change{Signs: signs}, epoch, nil) }
+func (l *Tracker) observeAll(observations ...Observation) {
+	l.Apply(&Change{Signs: observations}, epoch, nil)
+}
 
-func (l *Ledger) ask(after time.Duration) { l.Apply(&Change{Report: true}, epoch.Add(after), nil) }
+func (l *Tracker) ask(after time.Duration) { l.Apply(&Change{Report: true}, epoch.Add(after), nil) }
 
 // owed lists the notices with the seconds at which their runs began.
-func (l *Ledger) owed() string {
+func (l *Tracker) owed() string {
 	var all []string
 	for _, n := range l.Notices(0, MaxNotices) {
 		all = append(all, fmt.Sprint(map[bool]string{false: "failing ", true: "recovered "}[n.Recovered], n.Since.Sub(epoch).Seconds()))
@@ -34,7 +36,7 @@ func (l *Ledger) owed() string {
 	return strings.Join(all, ", ")
 }
 
-func TestLedger_rule(t *testing.T) {
+func TestTracker_rule(t *testing.T) {
 	t.Parallel()
 	type step struct {
 		kind Kind
@@ -64,7 +66,7 @@ func TestLedger_rule(t *testing.T) {
 		l.Level = model.LevelFour
 		for _, st := range tc.steps {
 			if st.kind != asked {
-				l.show(sign("p", st.kind, st.at))
+				l.observeAll(observation("p", st.kind, st.at))
 				continue
 			}
 			due, before := l.Due(epoch.Add(st.at)), l.Backlog()
@@ -78,13 +80,13 @@ func TestLedger_rule(t *testing.T) {
 	}
 }
 
-func TestLedger_anotherProfileWithTheID(t *testing.T) {
+func TestTracker_anotherProfileWithTheID(t *testing.T) {
 	t.Parallel()
-	l, old, next := New(), sign("p", Final, 0), sign("p", First, time.Minute)
+	l, old, next := New(), observation("p", Final, 0), observation("p", First, time.Minute)
 	next.Created++
-	l.show(old)
+	l.observeAll(old)
 	l.ask(Grace)
-	l.show(next)
+	l.observeAll(next)
 	l.Apply(&Change{Forget: []Subject{old.Subject}}, epoch, nil)
 	if r, _ := l.Run(next.Key); !r.Since.Equal(next.At) {
 		t.Errorf("the new profile fails since %v", r.Since)
@@ -95,12 +97,12 @@ func TestLedger_anotherProfileWithTheID(t *testing.T) {
 	}
 }
 
-func TestLedger_limits(t *testing.T) {
+func TestTracker_limits(t *testing.T) {
 	t.Parallel()
 	l := New()
 	l.maxRuns, l.maxNotices = MaxStep+1, MaxStep
 	for i := range l.maxRuns + 1 {
-		l.show(sign(fmt.Sprint(i), Final, 0))
+		l.observeAll(observation(fmt.Sprint(i), Final, 0))
 	}
 	if n := len(l.Subjects()); n != l.maxRuns {
 		t.Errorf("%d runs, want %d", n, l.maxRuns)
@@ -113,7 +115,7 @@ func TestLedger_limits(t *testing.T) {
 }
 
 // INV outage-told-in-pairs, through commands and rows.
-func TestLedger_model(t *testing.T) {
+func TestTracker_model(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(20) {
 		r, l, rows := rand.New(rand.NewPCG(seed, 0)), New(), map[string][]byte{}
@@ -121,12 +123,12 @@ func TestLedger_model(t *testing.T) {
 		failing, seen := map[Key]time.Time{}, uint64(0)
 		for i := range 500 {
 			l.Level = model.LevelFour + seed%2
-			s := sign(fmt.Sprint(r.IntN(4)), Kind(r.IntN(int(kinds))), time.Duration(i)*time.Second)
+			s := observation(fmt.Sprint(r.IntN(4)), Kind(r.IntN(int(kinds))), time.Duration(i)*time.Second)
 			s.Failure, s.Settlement = Failure{"temporary", 500, "status"}, r.IntN(2)
-			c := Change{Signs: []Sign{s}, Report: r.IntN(3) == 0, Told: seen * r.Uint64N(20) / 19 * r.Uint64N(2)}
+			c := Change{Signs: []Observation{s}, Report: r.IntN(3) == 0, Told: seen * r.Uint64N(20) / 19 * r.Uint64N(2)}
 			if l.Level == model.LevelFive {
 				more := &c.Signs[0]
-				more.Host, more.Witness = HostOf("http://a")[:r.IntN(2)], Witness{"e", "d"}
+				more.Host, more.Delivery = HostOf("http://a")[:r.IntN(2)], DeliveryRef{"e", "d"}
 				more.Reading, c.ToAccounts = Reading{r.Uint64N(9) / 8, r.Uint64N(2), time.Duration(i) * Tick}, r.IntN(2) == 0
 				if c.ToAccounts != (to == toAccounts) {
 					c.Told = 0
@@ -160,7 +162,7 @@ func TestLedger_model(t *testing.T) {
 	}
 }
 
-func reopen(t *testing.T, l *Ledger, rows map[string][]byte) *Ledger {
+func reopen(t *testing.T, l *Tracker, rows map[string][]byte) *Tracker {
 	t.Helper()
 	l.Capture(func(k, v []byte) {
 		if rows[string(k)] = v; v == nil {
@@ -177,16 +179,16 @@ func reopen(t *testing.T, l *Ledger, rows map[string][]byte) *Ledger {
 	if len(next.notices) == 0 {
 		next.notices = nil
 	}
-	if diff := cmp.Diff(l, next, cmp.AllowUnexported(Ledger{}, Queue{}, Run{})); diff != "" || next.Loaded() != nil {
+	if diff := cmp.Diff(l, next, cmp.AllowUnexported(Tracker{}, Queue{}, Run{})); diff != "" || next.Loaded() != nil {
 		t.Fatalf("loaded: %v\n%s", next.Loaded(), diff)
 	}
 	return next
 }
 
-func TestLedger_missingRow(t *testing.T) {
+func TestTracker_missingRow(t *testing.T) {
 	t.Parallel()
 	l, next := New(), New()
-	l.show(sign("p", Final, 0), sign("p", Success, Grace))
+	l.observeAll(observation("p", Final, 0), observation("p", Success, Grace))
 	l.Capture(func(k, v []byte) {
 		if k[1] == rowsCounts[toPlatform] {
 			_ = next.Load(k, v)
@@ -198,30 +200,30 @@ func TestLedger_missingRow(t *testing.T) {
 }
 
 // From level five on, both queues and health say the same.
-func TestLedger_oneRule(t *testing.T) {
+func TestTracker_oneRule(t *testing.T) {
 	t.Parallel()
-	first, limited := sign("p", First, 0), sign("p", First, 0)
+	first, limited := observation("p", First, 0), observation("p", First, 0)
 	limited.Outcome = outcomeThrottled
 	for name, tc := range map[string]struct {
-		signs   []Sign
-		failing int
+		observations []Observation
+		failing      int
 	}{
-		"the largest blip":          {slices.Repeat([]Sign{first}, blipFailures), 0},
-		"one failure more":          {slices.Repeat([]Sign{first}, blipFailures+1), 1},
-		"a rate limit":              {slices.Repeat([]Sign{limited}, 50), 0},
-		"the longest blip":          {[]Sign{first, sign("p", First, blipLength-1)}, 0},
-		"a moment longer":           {[]Sign{first, sign("p", First, blipLength)}, 1},
-		"one failure after a 410":   {[]Sign{sign("p", Quiet, 0), sign("p", First, blipLength)}, 0},
-		"the clocks have gone back": {[]Sign{sign("p", First, time.Hour), sign("p", Retry, 0)}, 1},
+		"the largest blip":          {slices.Repeat([]Observation{first}, blipFailures), 0},
+		"one failure more":          {slices.Repeat([]Observation{first}, blipFailures+1), 1},
+		"a rate limit":              {slices.Repeat([]Observation{limited}, 50), 0},
+		"the longest blip":          {[]Observation{first, observation("p", First, blipLength-1)}, 0},
+		"a moment longer":           {[]Observation{first, observation("p", First, blipLength)}, 1},
+		"one failure after a 410":   {[]Observation{observation("p", Quiet, 0), observation("p", First, blipLength)}, 0},
+		"the clocks have gone back": {[]Observation{observation("p", First, time.Hour), observation("p", Retry, 0)}, 1},
 	} {
 		l := New()
 		l.Level = model.LevelFive
-		l.show(tc.signs...)
+		l.observeAll(tc.observations...)
 		now := epoch.Add(Grace)
 		if len(l.Failing("", now)) != tc.failing || len(l.Failing("acme", now)) != tc.failing || l.Failing("other", now) != nil || l.Failing("", now.Add(-1)) != nil {
 			t.Errorf("%s: failing are %v", name, l.Failing("", now))
 		}
-		l.show(sign("p", Success, Grace))
+		l.observeAll(observation("p", Success, Grace))
 		for _, q := range l.queues() {
 			if got := q.Notices(0, 9); len(got) != 2*tc.failing || l.Failing("", now) != nil {
 				t.Errorf("%s: queue %d has %v", name, q.to, got)
@@ -231,14 +233,14 @@ func TestLedger_oneRule(t *testing.T) {
 }
 
 // Level four stores what older nodes store. Afterwards, accounts hear of what is still failing.
-func TestLedger_upgrade(t *testing.T) {
+func TestTracker_upgrade(t *testing.T) {
 	t.Parallel()
 	l, rows := New(), map[string][]byte{}
 	l.Level = model.LevelFour
-	l.show(sign("over", Final, 0), sign("over", Success, Grace), sign("p", Final, 0))
+	l.observeAll(observation("over", Final, 0), observation("over", Success, Grace), observation("p", Final, 0))
 	l.ask(Grace)
 	l = reopen(t, l, rows)
-	if row := rows[string(appendKey([]byte{Prefix, rowRun}, sign("p", Final, 0).Key))]; len(rows) != 6 || !strings.HasSuffix(string(row), "\x01\x01\x01") {
+	if row := rows[string(appendKey([]byte{Prefix, rowRun}, observation("p", Final, 0).Key))]; len(rows) != 6 || !strings.HasSuffix(string(row), "\x01\x01\x01") {
 		t.Errorf("the rows are %x", rows)
 	}
 	l.Level = model.LevelFive
@@ -269,11 +271,11 @@ func TestRun_lasted(t *testing.T) {
 		{"enabled again", Retry, 9001 * h, Reading{2, 2, 2 * h}, 0},
 		{"it goes on", Retry, 9002 * h, Reading{2, 2, 3 * h}, h},
 	} {
-		s := sign("p", step.kind, step.at)
+		s := observation("p", step.kind, step.at)
 		s.Reading = step.reading
 		if run, _ := l.Run(s.Key); run.Lasted(&s) != step.want {
 			t.Errorf("%s: %v, want %v", step.name, run.Lasted(&s), step.want)
 		}
-		l.show(s)
+		l.observeAll(s)
 	}
 }

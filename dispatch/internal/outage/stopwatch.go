@@ -61,7 +61,7 @@ func (r *Run) countedAt(next Reading) time.Duration {
 // after a silence shows nothing: it may be a blip of a webhook that was repaired long ago.
 //
 // INV outage-counts-sending-time: only time counts in which the owner could send to the profile's present URL.
-func (r *Run) Lasted(s *Sign) time.Duration {
+func (r *Run) Lasted(s *Observation) time.Duration {
 	if s.Subject != r.Subject || s.Kind < First || s.Kind == First && s.At.Sub(r.Last) > maxSilence {
 		return 0
 	}

@@ -18,11 +18,11 @@ const (
 	Delivered
 	Dead
 	Dropped
-	places
+	numCounts
 )
 
 // Counts is the usage of an account in one day, or a change of it.
-type Counts [places]int64
+type Counts [numCounts]int64
 
 // Add adds o.
 func (c *Counts) Add(o Counts) {
@@ -42,7 +42,7 @@ func (c *Counts) Append(b []byte) []byte {
 // Read is the inverse of Append. No bytes are no counts.
 func Read(b []byte) (c Counts, err error) {
 	r := codec.NewReader(b)
-	for i := 0; i < places && r.More(); i++ {
+	for i := 0; i < numCounts && r.More(); i++ {
 		c[i] = ReadSigned(r)
 	}
 	return c, r.Done()

@@ -86,9 +86,9 @@ func (p *Platform) ownNotice(ctx context.Context, o *outbox.OutageNotice) report
 		return n
 	}
 	n.Fields["url"] = ""
-	rec, err := p.history(ctx, o.Account, o.Witness.EventID)
+	rec, err := p.history(ctx, o.Account, o.Delivery.EventID)
 	for _, d := range rec.Deliveries {
-		if err == nil && !rec.Erased && d.DeliveryID == o.Witness.DeliveryID {
+		if err == nil && !rec.Erased && d.DeliveryID == o.Delivery.DeliveryID {
 			n.Fields["url"], n.Fields["deliveryId"] = d.URL, d.DeliveryID
 			n.Fields["eventId"], n.Fields["acceptedAt"] = rec.ID, rec.AcceptedAt
 		}

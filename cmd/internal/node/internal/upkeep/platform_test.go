@@ -227,7 +227,7 @@ func TestPlatform_accounts(t *testing.T) {
 			var c outbox.OutageChange
 			c.Signs = slices.Grow(c.Signs, 1)[:1]
 			s := &c.Signs[0]
-			s.Account, s.ProfileID, s.Host, s.Witness.EventID, s.Witness.DeliveryID = of[0], of[1], of[2], of[2], "d"
+			s.Account, s.ProfileID, s.Host, s.Delivery.EventID, s.Delivery.DeliveryID = of[0], of[1], of[2], of[2], "d"
 			s.Kind, s.At, s.Outcome, s.StatusCode = 4, time.Now(), "temporary", 500 // outage.Final
 			groups.Must(0, &outbox.Settle{At: now, Outages: c})
 			look()

@@ -1,4 +1,4 @@
-package begun
+package erasureseq
 
 import (
 	"strconv"

@@ -1,7 +1,7 @@
-// Package spelling makes the term of a search. Keyboards write é as one character, and some
+// Package searchterm makes the term of a search. Keyboards write é as one character, and some
 // programs as e and an accent, so the term finds both. Package event cannot do that itself,
 // because it imports only the standard library.
-package spelling
+package searchterm
 
 import (
 	"golang.org/x/text/unicode/norm"
@@ -9,8 +9,8 @@ import (
 	"example.com/belfry/dispatch/event"
 )
 
-// Term returns the term for what was typed, in both of Unicode's canonical forms.
-func Term(typed string) event.Term {
+// New returns the term for what was typed, in both of Unicode's canonical forms.
+func New(typed string) event.Term {
 	term := event.NewTerm(typed)
 	for _, form := range []norm.Form{norm.NFC, norm.NFD} {
 		if other := form.String(typed); other != typed {

@@ -1,4 +1,4 @@
-package reuse
+package bufpool
 
 import "testing"
 

@@ -1,9 +1,9 @@
-// Package books writes the history records and statistics of finished deliveries, once the outbox
+// Package outcomes writes the history records and statistics of finished deliveries, once the outbox
 // has applied their outcome. If the outbox rejects an outcome, because the delivery was erased or
-// has another owner, the [Keeper] records only the attempt.
+// has another owner, the [Recorder] records only the attempt.
 //
 // INV books-end-once: a process records and counts a finished delivery only if its own command finished it.
-package books
+package outcomes
 
 import (
 	"slices"
@@ -40,7 +40,7 @@ type Tail interface {
 // End is how a delivery ends if the outbox agrees.
 type End struct {
 	Of *outbox.Delivery
-	// Entry has the final status, and the attempt or the reason. The Keeper adds what Of says.
+	// Entry has the final status, and the attempt or the reason. The Recorder adds what Of says.
 	Entry attemptlog.Entry
 	// Why is for the node's log. Failure and Attempts describe a dead letter.
 	Why      string
@@ -50,8 +50,8 @@ type End struct {
 	Replaced bool
 }
 
-// Keeper keeps the books of a node. Set its fields before the first call; any may be nil.
-type Keeper struct {
+// Recorder keeps the books of a node. Set its fields before the first call; any may be nil.
+type Recorder struct {
 	NodeID  string
 	Groups  *outbox.Set // for Hold and Tail
 	History History
@@ -66,126 +66,126 @@ type Keeper struct {
 	held []*Held
 }
 
-// Note records an entry that ends nothing.
-func (k *Keeper) Note(o *outbox.Delivery, e attemptlog.Entry) {
-	k.record(o, e)
-	k.show(o, &e)
+// RecordEntry records an entry that ends nothing.
+func (r *Recorder) RecordEntry(o *outbox.Delivery, e attemptlog.Entry) {
+	r.writeHistory(o, e)
+	r.writeTail(o, &e)
 }
 
-func (k *Keeper) record(o *outbox.Delivery, e attemptlog.Entry) {
-	if k.History != nil {
+func (r *Recorder) writeHistory(o *outbox.Delivery, e attemptlog.Entry) {
+	if r.History != nil {
 		e.DeliveryID, e.ProfileID, e.AcceptedAt = o.ID, o.Target.ProfileID, o.AcceptedAt
 		e.SubscriptionIDs, e.Outranked, e.Groups = o.Target.SubscriptionIDs, o.Target.Outranked, o.Target.Groups
-		k.History.Record(&o.Event, e)
+		r.History.Record(&o.Event, e)
 	}
 }
 
-func (k *Keeper) show(o *outbox.Delivery, e *attemptlog.Entry) {
-	if k.Tail == nil || !k.Tail.Wanted(o.Event.Account) {
+func (r *Recorder) writeTail(o *outbox.Delivery, e *attemptlog.Entry) {
+	if r.Tail == nil || !r.Tail.Wanted(o.Event.Account) {
 		return
 	}
 	ev := o.Event
-	if hidden, err := k.Groups.Hidden(&ev, o.AcceptedAt); hidden || err != nil {
+	if hidden, err := r.Groups.Hidden(&ev, o.AcceptedAt); hidden || err != nil {
 		ev.Erase()
 	}
-	entry := report.TailEntry(event.TailAttempt, k.NodeID, &ev)
+	entry := report.TailEntry(event.TailAttempt, r.NodeID, &ev)
 	entry.DeliveryID, entry.ProfileID, entry.SubscriptionIDs = o.ID, o.Target.ProfileID, o.Target.SubscriptionIDs
-	entry.At, entry.Status, entry.Attempt = k.Now().UTC(), e.Status, e.Attempt
-	k.Tail.Append(o.Event.Account, entry)
+	entry.At, entry.Status, entry.Attempt = r.Now().UTC(), e.Status, e.Attempt
+	r.Tail.Append(o.Event.Account, entry)
 }
 
-// Book enters the transitions of a command. ends are those that it proposed, in its order. Of those
+// RecordEnds enters the transitions of a command. ends are those that it proposed, in its order. Of those
 // that it did not bring about, the attempts are recorded.
-func (k *Keeper) Book(ends []End, t outbox.Transitions) {
-	c := counter{to: k.Figures}
-	if t.Billed && k.Billed != nil {
-		c.to = k.Billed
+func (r *Recorder) RecordEnds(ends []End, t outbox.Transitions) {
+	c := counter{to: r.Figures}
+	if t.Billed && r.Billed != nil {
+		c.to = r.Billed
 	}
 	for i := range ends {
 		end := &ends[i]
 		e := end.Entry
 		if len(t.Ends) == 0 || t.Ends[0].ID != end.Of.ID {
 			if e.Status = event.StatusPending; e.Attempt != nil {
-				k.Note(end.Of, e)
+				r.RecordEntry(end.Of, e)
 			}
 			continue
 		}
-		made := &t.Ends[0]
-		t.Ends, e.NextAt = t.Ends[1:], made.At
-		if made.Earlier { // the history may know nothing else of it
-			e.Status, e.Reason = made.Status, strings.TrimPrefix(end.Of.Reason()+"; "+event.ReasonErased, "; ")
-			k.record(end.Of, e)
+		applied := &t.Ends[0]
+		t.Ends, e.NextAt = t.Ends[1:], applied.At
+		if applied.Earlier { // the history may know nothing else of it
+			e.Status, e.Reason = applied.Status, strings.TrimPrefix(end.Of.Reason()+"; "+event.ReasonErased, "; ")
+			r.writeHistory(end.Of, e)
 			continue
 		}
-		if k.Note(end.Of, e); !end.Replaced {
-			c.add(kind{made.Account, end.Of.Target.ProfileID, made.Status})
+		if r.RecordEntry(end.Of, e); !end.Replaced {
+			c.add(counterKey{applied.Account, end.Of.Target.ProfileID, applied.Status})
 		}
-		if k.Ended != nil {
-			k.Ended(end)
+		if r.Ended != nil {
+			r.Ended(end)
 		}
 	}
 	c.flush()
 }
 
-type kind struct {
+type counterKey struct {
 	account, profileID string
 	status             event.Status
 }
 
 // counter counts neighbours of one kind together.
 type counter struct {
-	to Figures
-	kind
-	n int
+	to  Figures
+	key counterKey
+	n   int
 }
 
-func (c *counter) add(k kind) {
-	if k != c.kind {
+func (c *counter) add(k counterKey) {
+	if k != c.key {
 		c.flush()
 	}
-	c.kind, c.n = k, c.n+1
+	c.key, c.n = k, c.n+1
 }
 
 func (c *counter) flush() {
 	if c.n > 0 && c.to != nil {
-		c.to.Deliveries(c.account, c.profileID, c.status, c.n)
+		c.to.Deliveries(c.key.account, c.key.profileID, c.key.status, c.n)
 	}
 	c.n = 0
 }
 
 // Held is the ends of a command that is being proposed.
 type Held struct {
-	k         *Keeper
+	r         *Recorder
 	ends      []End
 	following *outbox.Following
 	recorded  chan struct{} // closed when the history has the events, with or without the ends
 }
 
 // Hold keeps the ends of a command back until Release. Without ends it returns nil, whose methods work.
-func (k *Keeper) Hold(ends []End) *Held {
+func (r *Recorder) Hold(ends []End) *Held {
 	if len(ends) == 0 {
 		return nil
 	}
-	h := &Held{k: k, ends: ends, recorded: make(chan struct{})}
+	h := &Held{r: r, ends: ends, recorded: make(chan struct{})}
 	overdue := time.AfterFunc(MaxHold, func() {
 		for i := range ends {
 			e := ends[i].Entry
 			e.Status, e.Reason = event.StatusPending, ""
-			k.record(ends[i].Of, e)
+			r.writeHistory(ends[i].Of, e)
 		}
 		close(h.recorded)
 	})
-	h.following = k.Groups.Follow(func(t outbox.Transitions) {
+	h.following = r.Groups.Follow(func(t outbox.Transitions) {
 		if overdue.Stop() {
 			defer close(h.recorded)
 		} else {
 			<-h.recorded
 		}
-		k.Book(ends, t)
+		r.RecordEnds(ends, t)
 	})
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.held = append(k.held, h)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.held = append(r.held, h)
 	return h
 }
 
@@ -198,15 +198,15 @@ func (h *Held) Encode(c outbox.Command) []byte {
 }
 
 // Release books what the command has done. Call it once, when the command is answered or given up.
-// After that, the Keeper no longer reads the ends.
+// After that, the Recorder no longer reads the ends.
 func (h *Held) Release() {
 	if h == nil {
 		return
 	}
 	h.following.Stop()
-	h.k.mu.Lock()
-	defer h.k.mu.Unlock()
-	h.k.held = slices.DeleteFunc(h.k.held, func(x *Held) bool { return x == h })
+	h.r.mu.Lock()
+	defer h.r.mu.Unlock()
+	h.r.held = slices.DeleteFunc(h.r.held, func(x *Held) bool { return x == h })
 }
 
 // Await returns when the history has what the commands under way say of an event; for "", of any event of
@@ -214,10 +214,10 @@ func (h *Held) Release() {
 //
 // INV books-never-in-between: a delivery that has left any node's outbox is in the history of its
 // proposer for a reader who calls Await there.
-func (k *Keeper) Await(account, eventID string) {
+func (r *Recorder) Await(account, eventID string) {
 	var held []*Held
-	k.mu.Lock()
-	for _, h := range k.held {
+	r.mu.Lock()
+	for _, h := range r.held {
 		for i := range h.ends {
 			if e := &h.ends[i].Of.Event; (e.ID == eventID || eventID == "") && (e.Account == account || account == event.AnyAccount) {
 				held = append(held, h)
@@ -225,7 +225,7 @@ func (k *Keeper) Await(account, eventID string) {
 			}
 		}
 	}
-	k.mu.Unlock()
+	r.mu.Unlock()
 	for _, h := range held {
 		<-h.recorded
 	}

@@ -1,6 +1,6 @@
-// Package reuse keeps memory that every event would otherwise allocate anew. What is put back must
+// Package bufpool keeps memory that every event would otherwise allocate anew. What is put back must
 // not be referred to any more; when in doubt, such as after an error, leave it to the collector.
-package reuse
+package bufpool
 
 import "sync"
 

@@ -1,0 +1,78 @@
+// Package erasureseq numbers the erasures that have begun in an event group, by account. The outbox
+// uses [Counter] to reject a resend only if an erasure of its own account began in the
+// meantime. It is replicated state.
+package erasureseq
+
+import (
+	"slices"
+
+	"example.com/belfry/dispatch/codec"
+)
+
+const (
+	// MaxAccounts is how many accounts are told apart. Earlier erasures count for every account.
+	// It is part of the replicated rules.
+	MaxAccounts = 1024
+	maxName     = 64 << 10
+)
+
+type lastErasure struct {
+	account string
+	number  uint64
+}
+
+// Counter numbers the erasures of an event group. The zero value has seen none.
+type Counter struct {
+	count    uint64
+	all      uint64        // the last one that counts for every account
+	accounts []lastErasure // the last one of each account since, oldest first
+}
+
+// OfAll returns the state after count erasures that named no account.
+func OfAll(count uint64) Counter { return Counter{count: count, all: count} }
+
+// Count is how many have begun.
+func (c *Counter) Count() uint64 { return c.count }
+
+// Begin records an erasure of some accounts or, without any, of all.
+func (c *Counter) Begin(accounts []string) {
+	if c.count++; len(accounts) == 0 {
+		*c = OfAll(c.count)
+	}
+	for _, name := range accounts {
+		c.accounts = append(slices.DeleteFunc(c.accounts, func(m lastErasure) bool { return m.account == name }), lastErasure{name, c.count})
+		if len(c.accounts) > MaxAccounts {
+			c.all = c.accounts[0].number
+			c.accounts = slices.Delete(c.accounts, 0, 1)
+		}
+	}
+}
+
+// Last returns the number of the last erasure that counts for an account; 0: there was none.
+func (c *Counter) Last(account string) uint64 {
+	for _, m := range c.accounts {
+		if m.account == account {
+			return m.number
+		}
+	}
+	return c.all
+}
+
+// Append appends all but the count.
+func (c *Counter) Append(b []byte) []byte {
+	b = codec.AppendCount(codec.AppendUint(b, c.all), len(c.accounts))
+	for _, m := range c.accounts {
+		b = codec.AppendUint(codec.AppendString(b, m.account), m.number)
+	}
+	return b
+}
+
+// Read is the inverse of Append.
+func (c *Counter) Read(b []byte) error {
+	r := codec.NewReader(b)
+	c.all, c.accounts = r.Uint(), nil
+	for range r.Int(MaxAccounts) {
+		c.accounts = append(c.accounts, lastErasure{r.String(maxName), r.Uint()})
+	}
+	return r.Done()
+}
