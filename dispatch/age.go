@@ -15,7 +15,8 @@ func since(d *outbox.Delivery) time.Time {
 	return d.AcceptedAt
 }
 
-// aged returns a delivery as the limits on its age see it. It takes the outbox's lock.
+// withEffectiveAge returns a stand-in for o that has only the times from which expired and overdue measure its
+// age. resumed is when its profile was last resumed. It takes the outbox's lock.
 //
 // INV dispatch-woken-is-sent: the age of a pending delivery restarts when a job makes it due.
 func (d *Dispatcher) withEffectiveAge(o *outbox.Delivery, resumed time.Time) *outbox.Delivery {

@@ -38,14 +38,14 @@ type attempt struct {
 	epoch    uint64
 	request  request
 	retry    model.Retry
-	resumed  time.Time // that of the lane's profile
+	resumed  time.Time // when the lane's profile was last resumed
 	cost     pool.Cost
 	trial    bool          // counts as a trial of the account
 	rests    bool          // if it is a batch and refused, it waits for its next attempt
 	works    bool          // the receiver has accepted a request lately
 	down     bool          // or has failed too many in a row
 	reviewed uint64        // that of the lane when the request was made
-	checked  uint64        // the config index of the lane's settings then
+	checked  uint64        // the config index of the lane's settings when the request was made
 	buffer   requestBuffer // holds the request while it is sent
 
 	// The outcome.
@@ -55,7 +55,7 @@ type attempt struct {
 	parted  bool // a batch was refused: it is sent again in parts, and this does not count as an attempt
 	result  webhook.Result
 	outcomeSet
-	url     string // of the profile; empty: there was none
+	url     string // the profile's URL; empty: there was no profile
 	created uint64 // config index at which that profile was created
 	pause   pause  // nothing else of the lane starts before it ends
 }
@@ -74,7 +74,7 @@ func (d *Dispatcher) owns(a *attempt) bool {
 	return slot.Owner == d.opts.NodeID && slot.Epoch == a.epoch
 }
 
-// reconfigured reports whether the config may have changed since the scheduler has checked an attempt.
+// reconfigured reports whether the config may have changed since the scheduler checked it for attempt a.
 func (d *Dispatcher) reconfigured(a *attempt) bool {
 	return a.checked == 0 || a.checked != d.opts.Subscriptions.ConfigIndex()
 }
@@ -191,8 +191,8 @@ func (d *Dispatcher) defaults() (model.ProfileDefaults, error) {
 	return model.ProfileDefaults{}, nil
 }
 
-// try sends the request, which has a room. cause is why there is no destination, if so. A panic
-// in the sender costs one attempt, not the node.
+// try sends request q, whose buffer must be set. If cause is not nil, it says why there is no destination, and
+// nothing is sent. A panic in the sender costs one attempt, not the node.
 func (d *Dispatcher) try(ctx context.Context, dest *webhook.Destination, cause error, q *request, more map[string]string) (res webhook.Result) {
 	started := d.opts.Now()
 	if cause != nil {
@@ -296,7 +296,7 @@ func (d *Dispatcher) judge(a *attempt, res webhook.Result) {
 		Status: status, NextAt: nextAt, Throttled: throttled, WebhookID: d.recordedID(&a.request, status),
 		Failure: failureOf(status, res),
 	}, 1)
-	if status == event.StatusRetrying { // those of a batch that is split only describe the attempt in the history
+	if status == event.StatusRetrying { // the settlements of a batch that is split only describe the attempt in the history
 		d.metrics.deliveries.WithLabelValues(string(status)).Add(float64(len(a.settlements)))
 	}
 }
@@ -333,8 +333,9 @@ func (d *Dispatcher) view(res webhook.Result, number int, webhookID string) even
 	}
 }
 
-// record adds the attempt to the history, the figures and the debug log. If it ends its deliveries, their
-// records wait for the outbox.
+// record adds the attempt to the history, the statistics and the debug log. If the attempt finishes its
+// deliveries, their history records go into a.ends instead, and are written once the outbox has applied the
+// outcome.
 func (d *Dispatcher) record(a *attempt, dest *webhook.Destination, res webhook.Result) {
 	url, webhookID := "", cmp.Or(a.request.out.id, a.request.webhookID)
 	if dest != nil {

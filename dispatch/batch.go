@@ -24,7 +24,7 @@ type request struct {
 	deliveries []outbox.Delivery
 	webhookID  string
 	ahead      bool   // it is only bundled: its turn has not come
-	fresh      bool   // it asks for a new connection
+	fresh      bool   // it must be sent on a new connection
 	rendered   []byte // its body, from its attempt until that is recorded; nil: there was none
 	out        outgoing
 	whole      []byte         // its body, if the destination takes no envelope
@@ -124,8 +124,8 @@ func pick(queue []outbox.Delivery, members []int) (q request, rest []outbox.Deli
 // unbundled reports whether the request has to be recorded in the outbox before
 // it is sent. A single delivery under its own id does not need a record.
 func (q *request) unbundled() bool {
-	have := q.deliveries[0].WebhookID  // of all, see takeBatch
-	if triedAsForm(&q.deliveries[0]) { // alone, under its own id with marks
+	have := q.deliveries[0].WebhookID  // the same for all members, see takeBatch
+	if triedAsForm(&q.deliveries[0]) { // a form is sent alone, under its delivery id with a suffix
 		return false
 	}
 	//mutant:request-not-on-record
@@ -214,7 +214,7 @@ func (q *request) payloads() []json.RawMessage {
 // overhead is the most that a body which begins with d has beside payloads and commas.
 func overhead(d *outbox.Delivery) int { return d.Event.ResultsOverhead(model.MaxMaxBucketSize) }
 
-// headers adds those that describe the request to the receiver.
+// headers adds the Belfry-* headers, which describe the request to the receiver, to h and returns h.
 func (q *request) headers(h map[string]string) map[string]string {
 	first := &q.deliveries[0]
 	h["Belfry-Channel"], h["Belfry-Event"], h["Belfry-Attempt"] = first.Event.Channel, first.Event.Name, strconv.Itoa(first.Attempt+1)

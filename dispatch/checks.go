@@ -158,8 +158,8 @@ func checkWanted(t *turn) decision {
 	return decision{again: t.dropQueued(l, t.now)}
 }
 
-// checkSilence keeps slots free when many destinations begin to hang at once, and none counts as
-// failing yet.
+// checkSilence holds back a lane whose destination has stopped responding. That keeps request slots free when
+// many destinations begin to hang at once, before any of them counts as failing.
 //
 // INV dispatch-silent-get-spare-slots: a destination that has stopped responding gets another
 // request only while less than half of the slots are in use.

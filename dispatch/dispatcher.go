@@ -124,7 +124,8 @@ type Attempts interface {
 // BufferedAttempts is an Attempts that may lose records when its buffer is full.
 type BufferedAttempts interface {
 	Attempts
-	// Crowded reports whether the buffer is so full that drops of obsolete deliveries should wait.
+	// Crowded reports whether the buffer is so full that the dispatcher should wait before it drops more obsolete
+	// deliveries.
 	Crowded() bool
 }
 
@@ -134,7 +135,8 @@ type Figures interface {
 	Deliveries(account, profileID string, status event.Status, n int)
 }
 
-// Billed counts the ends that the outbox has in its usage already. It is stats.Billed.
+// Billed receives the statistics of finished deliveries that the outbox has already counted in its usage, so
+// that they are not billed twice. It is implemented by stats.Billed.
 type Billed interface {
 	Deliveries(account, profileID string, status event.Status, n int)
 	Confirmed(account, profileID string)
@@ -163,12 +165,12 @@ type DispatcherOptions struct {
 	Slot func(partition int) model.Assignment
 	// Catalogue returns the current event types, for test events. nil: the built-in ones.
 	Catalogue func() *model.Catalogue
-	// NoticeSample returns the payload of a test notice for a profile whose notices have another form than
-	// the catalogue's; else nil. It may be nil itself.
+	// NoticeSample returns the payload of a test notice for a profile whose notices differ from the catalogue's
+	// samples, and nil for other profiles. The function may be nil.
 	NoticeSample func(account, profileID, name string) []byte
 
-	// BeforeClaim may delay the start of a partition that this node was given, until ctx
-	// ends at most. It is called once for each event group. nil: no delay.
+	// BeforeClaim may block to delay the start of a partition that this node was given, but must return when ctx
+	// ends. It is called once for each event group. nil: no delay.
 	BeforeClaim func(ctx context.Context, partition int)
 
 	// OnGone is called when a receiver answered 410, to disable the profile. It
@@ -180,19 +182,20 @@ type DispatcherOptions struct {
 	OnProfileGone func(account, profileID string, createdIndex uint64)
 	// OnWebhookGone is OnProfileGone with the URL that answered, which the profile may have left since.
 	OnWebhookGone func(account, profileID string, createdIndex uint64, url string)
-	// OnAbandoned is like OnGone for a profile that has been failing for the DisableAfterDays of the defaults.
+	// OnAbandoned is called to disable a profile that has been failing for the DisableAfterDays of the platform's
+	// defaults. It is called in the same way as OnGone.
 	OnAbandoned func(account string, p model.Abandoned)
 	// CheckProxy returns an error while the egress proxy is unavailable. It must not block. nil: there is none.
 	CheckProxy func(context.Context) error
 	// OnNotice receives notices for accounts. It must not block. nil: there are
-	// none. From feature level five on, those of failing and recovered webhooks are in the outbox instead.
+	// none. From feature level five on, notices of failing and recovered webhooks are queued in the outbox instead.
 	OnNotice func(n report.Notice)
 
 	// Processors are shared by the transforms of all accounts; nil: they take no turns.
 	Processors *expr.Processors
 
 	Figures Figures // nil: none
-	Billed  Billed  // nil: Figures counts these too
+	Billed  Billed  // nil: Figures also counts the billed deliveries
 	Tracer  Tracer  // nil: none
 	Tail    Tail    // nil: none
 
@@ -205,7 +208,8 @@ type DispatcherOptions struct {
 	MaxIdleBytes int
 	// SettleSpacing is the least time between commands with outcomes that no request waits for; 0: none.
 	SettleSpacing time.Duration
-	// ReuseRequests says that neither Sender nor Tracer keeps anything of a request whose result is Released.
+	// ReuseRequests lets the dispatcher reuse the memory of a request whose result is Released. Set it only if
+	// neither Sender nor Tracer keeps a reference to such a request.
 	ReuseRequests bool
 
 	// Now is the cluster's time, for everything that is stored or compared with
@@ -343,7 +347,7 @@ func (d *Dispatcher) wakeUp() {
 // Lookup returns what this node knows of an event: pending and dead deliveries
 // from the replicated state, and attempts from the attempt log.
 func (d *Dispatcher) Lookup(account, eventID string) (event.Record, bool) {
-	// In this order, one of them has each delivery.
+	// The outbox is read before the history, so a delivery that finishes meanwhile is found in one of them.
 	pending, err := d.opts.Groups.Event(account, eventID)
 	if err != nil {
 		d.log.Error("outbox lookup failed", "error", err)

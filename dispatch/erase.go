@@ -12,13 +12,14 @@ import (
 // reasonErased is why a pending delivery was dropped, as shown to users.
 const reasonErased = event.ReasonErased
 
-// hidden reports whether a running erasure is known to select the event of a delivery.
+// hidden reports whether this node knows of a running erasure that selects the event of delivery o.
 func (d *Dispatcher) hidden(o *outbox.Delivery) bool {
 	hidden, err := d.opts.Groups.Hidden(&o.Event, o.AcceptedAt)
 	return hidden && err == nil
 }
 
-// erasedSince reports whether the erasure of one of ds has begun while their request was under way.
+// erasedSince reports whether the erasure of one of ds began while their request was in flight. before is the
+// result of Set.Erasures from before the request.
 func (d *Dispatcher) erasedSince(before outbox.Erasures, ds []outbox.Delivery) bool {
 	for i := range ds {
 		if d.hidden(&ds[i]) {
@@ -28,8 +29,9 @@ func (d *Dispatcher) erasedSince(before outbox.Erasures, ds []outbox.Delivery) b
 	return d.opts.Groups.Erasures() != before && d.opts.Groups.Erased(ds)
 }
 
-// Erase drops pending deliveries of an event group and removes dead letters, whoever owns them, and
-// records that without their content. There are at most outbox.MaxErase.
+// Erase drops the pending deliveries and removes the dead letters in ds, whichever node owns them, and writes
+// history records without their content. ds must belong to the given event group, and have at most
+// outbox.MaxErase entries.
 func (d *Dispatcher) Erase(ctx context.Context, group int, ds []outbox.Delivery) error {
 	c := &outbox.Erase{}
 	for i := range ds {

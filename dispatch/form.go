@@ -10,6 +10,7 @@ import (
 	"example.com/belfry/fsm/model/scheme"
 )
 
+// formID returns the webhook-id under which delivery id is sent as a form in the given style.
 func formID(id, style string) string {
 	if style == "" || style == scheme.FormBrackets {
 		return id + event.MarkForm
@@ -17,16 +18,18 @@ func formID(id, style string) string {
 	return id + "_" + strings.ToLower(style) + event.MarkForm
 }
 
-// markUnbuilt follows the id on record of a form that no attempt could build, so it has no style yet.
+// markUnbuilt is the suffix of the stored webhook-id of a form that no attempt could build, and that therefore
+// has no style yet. An id without a suffix would mean the bracket style, from before feature level 4.
 const markUnbuilt = "_unbuilt" + event.MarkForm
 
-// triedAsForm reports whether the webhook-id that o has on record is that of a form.
+// triedAsForm reports whether the stored webhook-id of o has the suffix of a form.
 func triedAsForm(o *outbox.Delivery) bool {
 	marks, own := strings.CutPrefix(o.WebhookID, o.ID)
 	return own && strings.Contains(marks, event.MarkForm)
 }
 
-// formStyle is the style in which o goes to dest.
+// formStyle returns the form style in which delivery o is sent to dest. A retry has the style that gives its
+// stored webhook-id again.
 //
 // INV dispatch-form-keeps-style: the retries of a form have its style, until the delivery is
 // replayed or another transform gives it another body anyway.
@@ -39,13 +42,13 @@ func formStyle(o *outbox.Delivery, dest *webhook.Destination) string {
 			return style
 		}
 	}
-	if dest.OldForms && o.WebhookID == o.ID { // tried below level four, which records no marks
+	if dest.OldForms && o.WebhookID == o.ID { // tried below level four, which stores no suffix
 		return scheme.FormBrackets
 	}
 	return dest.FormStyle
 }
 
-// withFormStyle returns dest with the style of forms that o has.
+// withFormStyle returns dest or, if dest takes forms, a copy of it with the form style of delivery o.
 func withFormStyle(o *outbox.Delivery, dest *webhook.Destination) *webhook.Destination {
 	if !model.IsForm(dest.ContentType) {
 		return dest
@@ -55,8 +58,8 @@ func withFormStyle(o *outbox.Delivery, dest *webhook.Destination) *webhook.Desti
 	return &other
 }
 
-// recordedID is the webhook-id that an attempt leaves on record. Only a form that will be
-// retried has its marks there.
+// recordedID returns the webhook-id that the outbox stores after an attempt. It has a suffix only for a form
+// that will be retried, so that the retry finds its style.
 func (d *Dispatcher) recordedID(q *request, status event.Status) string {
 	first := &q.deliveries[0]
 	marks, retry := q.out.formID != "" && d.opts.Groups.Store(first.Group).Level() >= model.LevelFour, first.Attempt > first.Base

@@ -35,19 +35,19 @@ type health struct {
 	d         *Dispatcher
 	failing   cache.LRU[outbox.LaneKey, incident]
 	settle    *settlers
-	owned     map[int]*ownedPartition // the scheduler's
-	stopwatch outage.Stopwatch
+	owned     map[int]*ownedPartition // the scheduler's map of partitions
+	stopwatch outage.Stopwatch        // measures the time in which this node can send
 }
 
-// incident is a run of failed attempts at one URL, as far as this node has made them.
+// incident is the consecutive failed attempts that this node has made at one URL.
 type incident struct {
 	event.Incident
 	failed  int
 	created uint64 // config index at which the profile was created
-	notices bool   // nothing else has failed
+	notices bool   // only deliveries of notices have failed
 }
 
-// of reports whether the incident is that of a profile as it is now.
+// of reports whether the incident belongs to the profile with this URL and creation index.
 func (o *incident) of(url string, created uint64) bool {
 	return o.failed > 0 && (o.URL == "" || o.URL == url && o.created == created)
 }
@@ -97,11 +97,11 @@ func (h *health) answered(a *attempt, opened, closed bool) {
 	}
 }
 
-// redact removes what may repeat a payload.
+// redact removes the response and the quoted parts of the error, which may repeat a payload.
 func (o *incident) redact() { o.Response, o.Error = "", event.Unquoted(o.Error) }
 
-// outlived reports whether the account's payload retention has ended for the last attempt. With the
-// retention "until delivered" a response stays for an hour, as in the history.
+// outlived reports whether the response of the last attempt is older than the account's payload retention
+// allows. With the retention "until delivered" a response stays for an hour, as in the history.
 func (o *incident) outlived(a *model.Account, now time.Time) bool {
 	keep := a.PayloadRetention
 	return !o.At.After(a.PayloadsGoneBy) || keep != nil && now.Sub(o.At) >= cmp.Or(time.Duration(*keep)*time.Second, time.Hour)

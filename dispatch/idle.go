@@ -40,18 +40,19 @@ func (l *lane) idleBytes() int {
 	return n
 }
 
-// keep remembers a lane that was forgotten, if it has learned anything of use.
+// keep caches a lane that the scheduler has removed, if its destination has responded recently, its breaker is
+// closed and its profile is active.
 func (x *idleLanes) keep(l *lane, now time.Time) {
 	if now.Sub(l.answered) >= idleMemory || l.receiver.breaker.Open || l.settings.state != profileActive {
 		return
 	}
-	// What else still refers to l can only give it a turn in vain when it returns.
+	// l itself is reused unless a queue still holds it. Any other stale reference costs one needless turn at most.
 	kept := l
 	if l.ticket.Queued() || l.trial.waits || l.recovery.recorded < l.recovery.postponed {
 		kept = new(lane)
 	}
 	*kept = lane{key: l.key, settings: l.settings, receiver: l.receiver, limiter: l.limiter, answered: l.answered, batches: l.batches}
-	kept.receiver.refusals = refusals{accepted: kept.receiver.refusals.accepted} // the rest is about what was pending
+	kept.receiver.refusals = refusals{accepted: kept.receiver.refusals.accepted} // the other fields describe deliveries that are gone
 	x.lanes.Add(l.key, kept)
 	x.bytes += kept.idleBytes()
 	for {
@@ -63,7 +64,7 @@ func (x *idleLanes) keep(l *lane, now time.Time) {
 	}
 }
 
-// restore returns a lane with what is remembered of its destination, without epoch and account.
+// restore returns the cached lane of a destination, or a new one. The caller sets its epoch and account.
 func (x *idleLanes) restore(k outbox.LaneKey, now func() time.Time) *lane {
 	if l, ok := x.lanes.Peek(k); ok && x.lanes.Remove(k) && now().Sub(l.answered) < idleMemory {
 		return l

@@ -30,10 +30,11 @@ func (d *Dispatcher) Busy(ctx context.Context) (n int, err error) {
 	return n, err
 }
 
-// Holding returns what this node has not finished, also while Run is not running. The requests
-// of a partition count until patience after the latest began.
+// Holding reports the partitions in which this node has requests in flight or uncommitted outcomes. It also
+// works while Run is not running. The requests of a partition stop counting once the latest has run for
+// patience.
 func (d *Dispatcher) Holding(patience time.Duration) partition.Holding {
-	// In this order, a request that is not counted yet will see this table or a later one.
+	// The table is read first, so a request that is not counted yet will see this table or a later one.
 	h := partition.Holding{Version: d.opts.Ownership.Table().Version}
 	h.Sending, h.Settling = d.activity.Open(patience)
 	return h
@@ -81,8 +82,8 @@ func (d *Dispatcher) Destinations(ctx context.Context, account string, profileID
 	return out, err
 }
 
-// EndIncident forgets that a profile's webhook was failing, and the owner of its partition ends the run of
-// failures in the outbox. The error is that of Busy.
+// EndIncident forgets that a profile's webhook was failing. If this node owns the profile's partition, it also
+// ends the run of failures in the outbox. It returns the same errors as Busy.
 func (d *Dispatcher) EndIncident(ctx context.Context, account, profileID string) error {
 	to := outbox.Target{ProfileID: profileID}.Destination()
 	k := outbox.LaneKey{Partition: partition.Of(account, to), Account: account, Destination: to}

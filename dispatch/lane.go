@@ -44,8 +44,9 @@ type lane struct {
 	sifted   *sifted       // nil: it has not been read for obsolete deliveries
 	recovery recovery      // of scheduled retries
 	previous previousOwner // of the partition
-	// sound: the outbox had no run of failures of it at its last success. unsound: a failure came last,
-	// which the outbox may not have yet.
+	// knownHealthy means that the outbox had no run of failures for this webhook at its last success, so further
+	// successes need no observation. lastFailed means that the last request failed, which the outbox may not know
+	// yet.
 	knownHealthy, lastFailed bool
 	// written has the ids of deliveries whose request was cut off by the egress proxy.
 	written map[string]bool

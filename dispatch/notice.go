@@ -26,8 +26,8 @@ func (d *Dispatcher) tellDead(o *outbox.Delivery, s *outbox.Settlement) {
 	d.tell(o.Event.Channel, report.Dead(o, s.Attempt, s.Failure))
 }
 
-// tellState reports that a breaker opened or closed, while older nodes keep the outbox from
-// queueing notices to accounts.
+// tellState notifies the account that a circuit breaker opened or closed. From feature level 5 it does
+// nothing, because the outbox then queues the notices about failing webhooks.
 func (d *Dispatcher) tellState(a *attempt, name string, res webhook.Result) {
 	first := &a.request.deliveries[0]
 	if d.opts.Groups.Store(first.Group).Level() >= model.LevelFive {

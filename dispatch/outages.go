@@ -13,21 +13,23 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// One failure is a blip only if the next request follows soon: within maxBriefPause if the webhook
-// holds back all requests, and within maxBriefRetry by the retry policy.
+// A single failure counts as a brief glitch only if the next request follows soon: within maxBriefPause if the
+// webhook has asked to pause all requests, and within maxBriefRetry by the retry policy.
 const (
 	maxBriefPause = time.Minute
 	maxBriefRetry = 2 * time.Minute
 )
 
-// notice reports whether an attempt is that of a notice, which shows nothing of its webhook.
+// isNotice reports whether the attempt delivers a notice. Its result does not count for the health of the
+// webhook.
 //
 // INV dispatch-notices-end: a notice leads to no other, whether it is delivered or not.
 func (a *attempt) isNotice() bool {
 	return a.request.deliveries[0].Event.Channel == event.ChannelOperator
 }
 
-// observationOf is what an attempt shows of its webhook.
+// observationOf classifies the result of an attempt for the tracker of failing webhooks. The caller adds the
+// Subject.
 func observationOf(a *attempt) outage.Observation {
 	res, first := &a.result, &a.request.deliveries[0]
 	s := outage.Observation{Kind: outage.First, At: res.Started, Failure: outage.Failure{Outcome: string(res.Class), StatusCode: res.StatusCode, ErrorClass: string(res.ErrorClass)}}
@@ -37,7 +39,7 @@ func observationOf(a *attempt) outage.Observation {
 	switch {
 	case res.Class == webhook.ClassOK:
 		s.Kind, s.At = outage.Success, res.Started.Add(res.Duration)
-	case a.pause.gone && first.Target.ProfileID != "": // it has a notice of its own
+	case a.pause.gone && first.Target.ProfileID != "": // a disabled profile has a notice of its own
 		s.Kind = outage.Quiet
 	case a.settlements[0].Status == event.StatusDead, !a.pause.until.IsZero() && max(res.RetryAfter, res.Pause) > maxBriefPause:
 		s.Kind = outage.Final
@@ -49,10 +51,11 @@ func observationOf(a *attempt) outage.Observation {
 	return s
 }
 
-// observe has the outbox record a sign of a lane's webhook, with the outcomes that are about to be settled in a
-// group. If the run of failures began in another group, the sign goes there alone.
+// observe adds observation s of a lane's webhook to out, the outcomes that are about to be settled in group.
+// If the webhook's run of failures is stored in another event group, s is sent there by itself. A success of a
+// webhook that is known to be healthy is not recorded.
 func (h *health) observe(l *lane, group int, out *outcomeSet, s outage.Observation) {
-	groups, profileID := h.d.opts.Groups, profileOf(l.key) // without one, the run is shared with other lanes
+	groups, profileID := h.d.opts.Groups, profileOf(l.key) // without a profile, the run is shared with other lanes
 	if s.Kind == outage.Success && l.knownHealthy && profileID != "" {
 		return
 	}
@@ -63,7 +66,7 @@ func (h *health) observe(l *lane, group int, out *outcomeSet, s outage.Observati
 	s.Subject = outage.Subject{Key: outage.Key{Account: l.key.Account, ProfileID: profileID}, Created: l.settings.created}
 	run, where, recorded := outbox.OutageOf(groups, s.Key)
 	switch {
-	case level < model.LevelFive: // older nodes must store the same
+	case level < model.LevelFive: // older nodes must store the same bytes
 		if s.Delivery = (outage.DeliveryRef{}); s.Kind == outage.Success {
 			s.Failure = outage.Failure{}
 		}
@@ -87,7 +90,8 @@ func (h *health) observe(l *lane, group int, out *outcomeSet, s outage.Observati
 	}
 }
 
-// reading reads the stopwatch for a lane.
+// readStopwatch returns for how long this node has been able to send since it took the lane's partition, with
+// a hash of the profile's URL and time of resumption.
 func (h *health) readStopwatch(l *lane) outage.Reading {
 	setup := fnv.New64a()
 	_, _ = fmt.Fprint(setup, l.settings.url, " ", l.settings.profile.ResumedAt.UnixMilli()) // a hash takes everything
@@ -98,12 +102,14 @@ func (h *health) readStopwatch(l *lane) outage.Reading {
 	return r
 }
 
-// canSend reports whether the time counts against failing webhooks.
+// canSend reports whether this node has its lease and a working proxy. Only such time counts towards disabling
+// a failing webhook.
 func (h *health) canSend(ctx context.Context) bool {
 	return h.d.leased() && (h.d.opts.CheckProxy == nil || h.d.opts.CheckProxy(ctx) == nil)
 }
 
-// abandon has a profile disabled if it has been failing for as long as the platform allows.
+// disableIfAbandoned calls OnAbandoned if the lane's profile has been failing for as long as the platform
+// allows. lasted is how long it has been failing.
 func (h *health) disableIfAbandoned(l *lane, lasted time.Duration) {
 	days, profileID := int(lasted/(24*time.Hour)), profileOf(l.key)
 	if days == 0 || profileID == "" || l.settings.state != profileActive || h.d.opts.OnAbandoned == nil {

@@ -10,13 +10,14 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// outcomes is what is proposed for some deliveries.
+// outcomeSet is the results of some deliveries, to be proposed in one Settle command.
 type outcomeSet struct {
 	settlements  []outbox.Settlement
-	ends         []outcomes.End       // of those with a final status
-	observations []outage.Observation // what they show of their webhooks
+	ends         []outcomes.End       // history records of the deliveries with a final status
+	observations []outage.Observation // for the outbox's tracker of failing webhooks
 }
 
+// add appends more to o, and adjusts the settlement positions that its observations refer to.
 func (o *outcomeSet) add(more outcomeSet) {
 	for _, s := range more.observations {
 		if s.Settlement > 0 {
@@ -41,7 +42,8 @@ func (d *Dispatcher) expire(ds []outbox.Delivery, epoch uint64, why string) outc
 	return out
 }
 
-// ended ends deliveries without another attempt. They must not change afterwards.
+// ended returns the outcomes that finish ds with the status of s, without another attempt. The result points
+// into ds, so the caller must not change ds afterwards.
 func (d *Dispatcher) ended(ds []outbox.Delivery, epoch uint64, s outbox.Settlement, why string) outcomeSet {
 	out := outcomeSet{settlements: settlements(ds, epoch, s, 0), ends: make([]outcomes.End, len(ds))}
 	reason := why
@@ -63,7 +65,8 @@ func (d *Dispatcher) ended(ds []outbox.Delivery, epoch uint64, s outbox.Settleme
 	return out
 }
 
-// tellEnd reports an end that the outbox has applied.
+// tellEnd counts a finished delivery in the metrics, logs it if it was not delivered, and notifies the account
+// of a dead letter. It is called once the outbox has applied the outcome.
 func (d *Dispatcher) tellEnd(end *outcomes.End) {
 	status := end.Entry.Status
 	d.metrics.deliveries.WithLabelValues(string(status)).Inc()
@@ -76,6 +79,7 @@ func (d *Dispatcher) tellEnd(end *outcomes.End) {
 	}
 }
 
-// AwaitRecords returns when the attempt log has the deliveries of an event that this node has ended, though
-// it may not have learned of that yet; for "", those of all events. Call it before reading the log.
+// AwaitRecords waits until the attempt log has the records of an event's deliveries whose outcomes this node
+// is proposing; another replica may have applied those already. An empty eventID stands for all events of the
+// account. Call it before reading the log.
 func (d *Dispatcher) AwaitRecords(account, eventID string) { d.recorder.Await(account, eventID) }

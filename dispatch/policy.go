@@ -77,7 +77,7 @@ type failure struct {
 	attempt    int // its number, from 1
 	at         time.Time
 	acceptedAt time.Time
-	wokenAt    time.Time     // by a job, which restarts maxAge; zero: it was not
+	wokenAt    time.Time     // when a replay job made the delivery due, which restarts maxAge; zero: never
 	retryAfter time.Duration // 0: none
 	jitter     float64       // from -1 to 1
 	// rateLimited: the answer was 429 with retryAfter.

@@ -93,7 +93,7 @@ func (t *turn) sweep(group int) (next time.Time, _ error) {
 	}
 	front, err = store.Peek(l.key, outbox.Position{}, maxPendingReview, MaxBatchBytes)
 	var ends outcomeSet
-	missed := false // an event that the receiver could have had
+	missed := false // an event has expired that the receiver could have polled
 	for i := range front {
 		o := &front[i].Delivery
 		if waits(o) || t.have[o.ID] != nil {

@@ -102,7 +102,7 @@ func (c *concluding) propose(s *scheduler, group int, ds []outbox.Delivery) {
 		return
 	}
 	var out outcomeSet
-	var confirmed, failed bool // of events that are no notices
+	var confirmed, failed bool // notices count for neither
 	for i := range ds {
 		switch why := s.orphaned(l, &ds[i]); {
 		case s.have[ds[i].ID] != nil, ds[i].ConfigIndex > l.settings.index: // left to a later step
@@ -127,7 +127,8 @@ func (c *concluding) propose(s *scheduler, group int, ds []outbox.Delivery) {
 	s.settleUntaken(l, group, out)
 }
 
-// outcome describes the end of one delivery as that of an attempt.
+// outcome returns the outcome of the single delivery in one: delivered if it is confirmed, or a dead letter if
+// its transform failed. The history shows it as an attempt without a request.
 func (c *concluding) outcome(d *Dispatcher, one []outbox.Delivery, epoch uint64) outcomeSet {
 	o, res, status := &one[0], webhook.Result{Class: webhook.ClassOK}, event.StatusDelivered
 	if why, failed := c.Failed[o.ID]; failed {

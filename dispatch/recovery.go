@@ -40,7 +40,7 @@ const (
 // now, once its webhook works again or has another URL.
 type recovery struct {
 	probe bool      // somebody asked for the next attempt: if it succeeds, release
-	urged bool      // somebody asked for attempts: they get new connections until one has ended
+	urged bool      // a user asked for a retry: requests use new connections until one has finished
 	last  time.Time // of a release that nobody asked for
 
 	// postponed counts the retries that were scheduled, and recorded those that the

@@ -122,7 +122,8 @@ func (a *attempt) partsInstead(res webhook.Result, again bool) bool {
 // splitting reports whether an attempt has failed in the search for a bad event. That says
 // nothing about the receiver until it counts as down.
 //
-// INV dispatch-splitting-opens-no-breaker.
+// INV dispatch-splitting-opens-no-breaker: a failure of a batch that is then split, or the first failure of
+// one of its parts, does not count for the circuit breaker unless maxFailedRow requests have failed in a row.
 func (r *refusals) splitting(a *attempt) bool {
 	return a.parted || r.parts.has(a.request.webhookID) && !a.down && mayFailByContent(a.result)
 }

@@ -5,14 +5,14 @@ import (
 	"example.com/belfry/dispatch/webhook"
 )
 
-// room is the memory in which a request is put together.
+// requestBuffer is the reusable memory in which one webhook request is built.
 type requestBuffer struct {
 	call    webhook.Request
 	headers map[string]string
 	body    []byte
 }
 
-// emptied returns it for another request.
+// emptied returns an empty buffer that reuses the header map and the body of r.
 func (r *requestBuffer) emptied() requestBuffer {
 	clear(r.headers)
 	return requestBuffer{headers: r.headers, body: bufpool.Emptied(r.body)}

@@ -104,7 +104,8 @@ type ownedPartition struct {
 	claimed outbox.GroupMask
 	halted  bool                 // claims that succeed from now on do not count
 	cancel  []context.CancelFunc // of the claims, by event group
-	// tenure differs each time that it is taken, and takenAt is what health.stopwatch showed then.
+	// tenure is a random number that changes each time this node takes the partition. takenAt is the reading of
+	// health.stopwatch at that time.
 	tenure  uint64
 	takenAt time.Duration
 }

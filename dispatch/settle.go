@@ -28,8 +28,8 @@ const (
 	// delivered within it is sent again if the node dies: maxLingering at most.
 	SettleSpacing = 20 * time.Millisecond
 	maxLingering  = 64
-	// Where responses take long, far more is in flight and would be sent again anyway. So the
-	// spacing grows to 1/spacingShare of their time, up to maxSpacing.
+	// With slow webhooks, far more deliveries are in flight and would be sent again after a crash anyway.
+	// So the spacing grows to 1/spacingShare of the response time, up to maxSpacing.
 	spacingShare = 4
 	maxSpacing   = 100 * time.Millisecond
 
@@ -49,7 +49,7 @@ type finding struct {
 	bundle  *attempt
 	patient bool          // no request waits for its commit
 	chained bool          // it is of an ordered lane, whose rate is one request for each commit
-	took    time.Duration // of its request
+	took    time.Duration // the response time of its request
 }
 
 func (f finding) size() int {
@@ -66,7 +66,7 @@ type group struct {
 	bundles  []outbox.Bundle // of attempts
 	size     int             // deliveries
 	urgent   bool            // a finding is not patient
-	spacings time.Duration   // the sum of what its deliveries would allow
+	spacings time.Duration   // the sum of the settle spacings that its deliveries allow
 }
 
 func (g *group) add(f finding) {

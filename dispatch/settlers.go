@@ -9,7 +9,8 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// maxLoneObservations bounds the findings without deliveries that wait for a settler.
+// maxLoneObservations is the length of a settler's queue from which observations that come without settlements
+// are dropped.
 const maxLoneObservations = 4096
 
 // settlers runs one settler for each event group, from the first finding for it on. Only
@@ -30,8 +31,9 @@ func (s *settlers) send(group int, f finding) {
 	s.of[group].send(f)
 }
 
-// sendObservation passes on a sign without its outcomes, unless the group has maxLoneObservations findings waiting. The
-// webhook's next request then shows the same.
+// sendObservation queues an observation without settlements for an event group, unless maxLoneObservations
+// findings are waiting there. Dropping it is harmless, because the webhook's next request repeats the
+// observation.
 func (s *settlers) sendObservation(group int, o outage.Observation) {
 	if st := s.of[group]; st == nil || len(st.in) < maxLoneObservations {
 		s.send(group, finding{outcomeSet: outcomeSet{observations: []outage.Observation{o}}, patient: true})

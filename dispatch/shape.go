@@ -22,7 +22,7 @@ type outgoing struct {
 	request  *request          // nil if it failed
 	id       string            // the webhook-id
 	computed map[string]string // headers
-	formID   string            // of a form: id without the revision, which says nothing of the style
+	formID   string            // for a form, id without the transform's revision, which does not depend on the style
 	failure  error
 }
 

@@ -31,8 +31,8 @@ const (
 	// replayLag is how long a job waits for this node to apply its start in earlier
 	// event groups.
 	replayLag = 5 * time.Second
-	// advanceRounds is in how many looks retries are advanced when the cluster's time has gone back.
-	// One would miss those whose settlement was under way.
+	// advanceRounds is how many times in a row advanceRetries acts after the cluster's time has gone back. A
+	// single round would miss the retries whose settlement was in flight.
 	advanceRounds = 3
 )
 
@@ -52,7 +52,8 @@ type UpkeepOptions struct {
 	Disabled func(account string) bool
 	// Deleted returns those accounts that are certainly deleted. nil: none is.
 	Deleted func(ctx context.Context, accounts []string) ([]string, error)
-	// Orphaned is Dispatcher.Orphaned. Replay jobs leave out such dead letters. nil: there are none.
+	// Orphaned says why a dead letter can no longer be sent, like Dispatcher.Orphaned. Replay jobs skip such dead
+	// letters. nil: all can be sent.
 	Orphaned func(context.Context, *outbox.Delivery) (string, error)
 	Now      func() time.Time // the cluster's time; nil: time.Now
 	Logger   hclog.Logger     // nil: none
@@ -73,7 +74,7 @@ type Upkeep struct {
 	asked    outbox.Retention         // at that check
 	purged   time.Time                // when deleted accounts last had nothing left
 	failed   model.Code
-	advanced int // looks since the time went back
+	advanced int // rounds of advanceRetries since the time went back
 }
 
 // NewUpkeep checks the options. Nothing runs before Run.
@@ -246,8 +247,9 @@ func (u *Upkeep) replay(ctx context.Context, job *event.ReplayJob, l *rate.Limit
 	return nil
 }
 
-// splitOrphaned returns the dead letters that a job sends and those that it drops. Orphaned ones stay
-// for a recovery, unless the job was started for a deleted profile, which has no other purpose.
+// splitOrphaned splits dead letters into those that a job sends and those that it drops. Orphaned dead letters
+// are in neither list and stay for a recovery, unless the job was started for a deleted profile: such a job
+// has no other purpose than to drop them.
 func (u *Upkeep) splitOrphaned(ctx context.Context, job *event.ReplayJob, ids []string) (send, drop []string, _ error) {
 	if u.opts.Orphaned == nil {
 		return ids, nil, nil

@@ -23,8 +23,8 @@ type ProxyManner struct {
 	Close       bool   // CONNECT is answered by closing the connection
 	To          string // where all tunnels lead; empty: to their target, which must be on loopback
 	Only        string // the target that Reply, Hang and Close are for; empty: all
-	// Clients is how many connections it serves at a time; 0: any number. Others wait, or get the
-	// response WhenFull.
+	// Clients is how many connections the proxy serves at a time; 0: any number. Further clients wait or, if
+	// WhenFull is set, get that status line.
 	Clients  int
 	WhenFull string
 }
@@ -107,7 +107,8 @@ func (p *Proxy) Targets() []string {
 	return slices.Clone(p.targets)
 }
 
-// enter reports whether a client has got a place.
+// enter admits a client within the limit m.Clients, and reports whether it did. If the proxy is full, it waits
+// for a client to leave, unless m.WhenFull is set.
 func (p *Proxy) enter(life context.Context, m ProxyManner) bool {
 	for life.Err() == nil {
 		p.mu.Lock()

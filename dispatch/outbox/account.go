@@ -17,9 +17,9 @@ type accountState struct {
 	kept   ageList[*row]
 	missed map[string]*ageList[*row]
 
-	dated timeline.Dates // those of events that were resent, caught up on, made up for or backdated
+	dated timeline.Dates // the dates of events that were resent, caught up on, made up for or backdated
 
-	deadByDestination map[string]*ageList[*row] // dead, by destination
+	deadByDestination map[string]*ageList[*row] // the rows of dead, grouped by destination
 	deadBytes         int64
 	cutAt             int64         // like deadLetters.cutAt, of this account
 	places            [rankings]int // in deadLetters.ranks, from 1; 0: no dead letters

@@ -7,11 +7,12 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// proposerTime is the time of the command by its proposer's clock. Log time would stay in the future after
-// a clock was ahead.
+// proposerTime returns the time of the current command by its proposer's clock. Unlike log time, it does not
+// stay in the future after a clock was ahead.
 func (st *state) proposerTime() int64 { return cmp.Or(st.parts.stamp, st.lastAt) }
 
-// clocksWentBack reports whether the clocks have gone back, by the command that is being applied.
+// clocksWentBack reports whether log time is more than timeline.MaxLead ahead of the current command's
+// timestamp.
 //
 // INV outbox-dates-follow-clocks: from feature level 5, the dates of new events and the due times of
 // replays then follow the clocks instead of log time.

@@ -16,7 +16,7 @@ const (
 	flagDeclared   = 16
 	flagBatched    = 32
 	flagRevisedXML = 64  // likewise from level 4 of the config group on
-	flagIndex      = 128 // the config index follows, behind the id of a CloudEvent; from feature level 4 on
+	flagIndex      = 128 // the config index follows, after the id of a CloudEvent; from feature level 4 on
 )
 
 // AppendEvent appends the binary form of an event, payload included.

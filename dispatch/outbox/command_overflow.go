@@ -20,7 +20,7 @@ func (c *Accept) keeps() bool {
 	return slices.ContainsFunc(c.Events, func(e AcceptedEvent) bool { return len(e.Kept) > 0 })
 }
 
-// dated returns the events of c if any has a FirstAt.
+// dated returns all events of c if any of them has a FirstAt, and nil otherwise.
 func (c *Accept) dated() []AcceptedEvent {
 	if slices.ContainsFunc(c.Events, func(e AcceptedEvent) bool { return !e.FirstAt.IsZero() }) {
 		return c.Events
@@ -62,7 +62,8 @@ func appendOverflow(b []byte, c *Accept) []byte {
 	return b
 }
 
-// completeAccept reads what follows the plain form. It refuses a part with nothing in it.
+// completeAccept reads the fields that the given tag adds after a plain Accept. It rejects an extension that
+// is empty.
 func completeAccept(r *codec.Reader, c *Accept, tag byte) *Accept {
 	if c.MakeUp = tag == tagMakeUp; c.MakeUp && r.More() {
 		for i := range c.Events {

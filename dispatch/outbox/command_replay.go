@@ -51,23 +51,26 @@ func readRevive(r *codec.Reader) *Revive {
 // append only. The first is that of a job that has not started.
 var replayStates = []event.ReplayState{"", event.ReplayRunning, event.ReplayDone, event.ReplayCancelled}
 
-// levelThree reports whether a job has members that need feature level 3, or more.
+// levelThree reports whether a job has fields that need feature level 3 or higher.
 func levelThree(j *event.ReplayJob) bool {
 	return j.Filter.CatchesUp() || j.Gaps != nil || levelFour(j)
 }
 
-// levelFour reports whether a job has members that need feature level 4.
+// levelFour reports whether a job has fields that need feature level 4 or higher.
 func levelFour(j *event.ReplayJob) bool {
 	return j.Skipped != event.Skipped{} || j.MayRepeat || j.WaitReason != "" || j.Tally != event.TallyNone || j.Filter.Recover
 }
 
-// A job with the members of feature level 3 or 4 has a mark where others have their status. On disk
-// more may follow a job, so its length tells nothing. A recovery is of level 4, and has its figures first.
-// Before all these comes Skipped.Deleted, of level 5.
+// These markers introduce the optional parts of an encoded job, in the place where a job of feature level 2
+// has its status. On disk other data may follow a job, so its length cannot tell which parts it has. The order
+// is: markDeleted with Skipped.Deleted (level 5), markRecovery with the counts of a recovery (level 4), and
+// then markFour or markThree.
 const markThree, markFour, markRecovery, markDeleted = "", "4", "r", "d"
 
+// skippedCounts returns pointers to the level 4 counts of s, in their encoded order.
 func skippedCounts(s *event.Skipped) [3]*int { return [...]*int{&s.Retention, &s.Erased, &s.NotKept} }
 
+// recoveredCounts returns pointers to the counts of r, in their encoded order.
 func recoveredCounts(r *event.Recovery) [3]*int {
 	return [...]*int{&r.Failed, &r.Waiting, &r.NeverSent}
 }

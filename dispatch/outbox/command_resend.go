@@ -57,12 +57,12 @@ func answerVerdicts(vs []Verdict, err *model.Error) any {
 	return EncodeVerdicts(vs)
 }
 
-// extended reports whether c has members that need feature level 3, or more.
+// extended reports whether c has fields that need feature level 3 or higher.
 func (c *Resend) extended() bool {
 	return c.CatchUp > 0 || c.Step.Stop != "" || len(c.Step.Gaps) > 0 || c.Erasures > 0 || c.Step.levelFour()
 }
 
-// levelFour reports whether s has members that need feature level 4.
+// levelFour reports whether s has fields that need feature level 4 or higher.
 func (s *Step) levelFour() bool {
 	return s.Skipped != event.Skipped{} || s.MayRepeat || s.Wait != "" || !s.Recovery.isZero()
 }
@@ -138,7 +138,8 @@ func readResend(r *codec.Reader, tag byte) *Resend {
 	return c
 }
 
-// readStepCounts reads what feature levels 4 and 5 add to a step. The last part is never empty.
+// readStepCounts reads the optional parts that feature levels 4 and 5 add to a step. It rejects a step whose
+// last part is empty.
 func readStepCounts(r *codec.Reader, s *Step) {
 	if r.More() {
 		readCounts(r, skippedCounts(&s.Skipped))

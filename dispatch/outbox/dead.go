@@ -101,7 +101,7 @@ func (st *state) addDead(r *row, now int64, joined bool) {
 	}
 	r.when = diedAt(st.dead.last)
 	if ends := st.journal.Ends; len(ends) > 0 {
-		ends[len(ends)-1].At = fromNano(st.dead.last) // which its row remembers
+		ends[len(ends)-1].At = fromNano(st.dead.last) // the same time as in the row
 	}
 	r.flags |= deadFlags(r.hot.failure.Outcome)
 	st.dead.rank(st.listDead(r))

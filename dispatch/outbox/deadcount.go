@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// DeadByDestination counts the dead letters that an account has now. It reads nothing from disk.
+// DeadByDestination counts an account's dead letters for each destination. It reads nothing from disk.
 func (set *Set) DeadByDestination(account string) map[string]int {
 	held := map[string]int{}
 	for _, s := range set.Of(account) {
@@ -37,8 +37,8 @@ func (set *Set) DeadByAccount() map[string]int {
 	return held
 }
 
-// DeadOfNamesakes counts the dead letters under a profile's id that are for earlier profiles with that
-// id. They died before its own, so a binary search finds the last.
+// DeadOfNamesakes counts the dead letters of deleted profiles that had the same id as the profile created at
+// createdIndex. They are older than the current profile's dead letters, so a binary search finds the last one.
 func DeadOfNamesakes(set *Set, account, profileID string, createdIndex uint64) (n int, err error) {
 	to := Target{ProfileID: profileID}.Destination()
 	for _, s := range set.Of(account) {
@@ -64,7 +64,7 @@ func DeadOfNamesakes(set *Set, account, profileID string, createdIndex uint64) (
 	return n, err
 }
 
-// copyFirstLive copies the first of rows that is not forgotten, if there is one.
+// copyFirstLive returns a copy of the first of rows that is still in the store, or nil if there is none.
 func (s *Store) copyFirstLive(rows []*row) []rowCopy {
 	s.mu.Lock()
 	defer s.mu.Unlock()

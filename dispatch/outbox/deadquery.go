@@ -187,7 +187,8 @@ func (s *Store) CountDead(account string, f event.DeadFilter) (int, error) {
 	return CountDeadIf(s, account, f, nil)
 }
 
-// CountDeadIf is Store.CountDead for the dead letters that counts accepts; nil: all.
+// CountDeadIf is like Store.CountDead, but counts only the dead letters for which counts returns true. A nil
+// counts accepts all.
 func CountDeadIf(s *Store, account string, f event.DeadFilter, counts func(*event.DeadLetter) bool) (int, error) {
 	x := rangeOf(account, &f)
 	byTime := counts == nil && f == event.DeadFilter{From: f.From, To: f.To, Status: f.Status}

@@ -7,11 +7,12 @@ import (
 	"example.com/belfry/dispatch/internal/bufpool"
 )
 
-// decoder has the memory of the frequent commands, which are valid until its reset.
+// decoder decodes commands, and reuses the memory of the frequent ones, Accept and Settle. A decoded command
+// is valid until reset is called.
 type decoder struct {
 	accept Accept
 	settle Settle
-	// shared are the proposer's payloads, by event; see Following.Share.
+	// shared has the proposer's payloads, by the index of their event; see Following.Share.
 	shared [][]byte
 }
 
@@ -19,8 +20,9 @@ func (d *decoder) reset() {
 	*d = decoder{accept: Accept{Events: bufpool.Emptied(d.accept.Events)}, settle: Settle{Settlements: bufpool.Emptied(d.settle.Settlements)}}
 }
 
-// payload returns that of event i in memory of its own. The log alone decides what it says, and
-// spare capacity would not count towards the memory budget.
+// payload returns the payload of event i without referring to the log entry. It uses the shared payload only
+// if that equals the logged one, because the log alone decides the content, and has no spare capacity, which
+// the memory budget would not count. Otherwise it makes a copy.
 func (d *decoder) payload(i int, logged []byte) []byte {
 	switch {
 	case len(logged) == 0:

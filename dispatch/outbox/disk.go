@@ -56,10 +56,10 @@ var (
 	metaCutUntil = []byte("cutUntil") // see idParts, Unix ns
 
 	metaErasures = []byte("erasures") // how many have begun; absent: 0
-	metaErased   = []byte("erased")   // for which accounts, from feature level 4 on; absent: all
+	metaErased   = []byte("erased")   // the last erasure of each account, from feature level 4 on; absent: each erasure counts for all
 
 	// From feature level 4 on, the bucket ends with the rows of the usage.
-	metaSenders = []byte("senders") // of Tally commands
+	metaSenders = []byte("senders") // the last Tally of each process
 
 	// What Fence set; absent: there was none.
 	metaGroup  = []byte("group")

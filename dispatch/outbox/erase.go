@@ -24,7 +24,8 @@ const MaxErase = 1000
 type Erase struct {
 	At  time.Time // the proposer's clock; Apply forces it monotonic
 	IDs []string  // of deliveries
-	// Accounts are those whose erasures begin, at most MaxErase; none: all. They need feature level 4.
+	// Accounts names the accounts whose erasures begin, at most MaxErase; empty: all accounts. It needs feature
+	// level 4.
 	Accounts []string
 }
 
@@ -92,7 +93,7 @@ func (set *Set) Erasures() (n Erasures) {
 	return n
 }
 
-// ErasuresOf is like Erasures, but does not change when another account begins one.
+// ErasuresOf is like Erasures, but its result does not change when another account begins an erasure.
 func (set *Set) ErasuresOf(account string) (n Erasures) {
 	for g, s := range set.list() {
 		s.mu.Lock()
@@ -102,13 +103,14 @@ func (set *Set) ErasuresOf(account string) (n Erasures) {
 	return n
 }
 
-// erasing is what a Set has for erasures.
+// erasureState is the state that a Set keeps for running erasures.
 type erasureState struct {
 	running atomic.Pointer[Running]
-	turns   *model.Turns // one step of Covered at a time, by account
+	turns   *model.Turns // lets accounts take turns, one step of Covered at a time
 }
 
-// Held is an event.Held. What cannot be read counts as gone.
+// Held returns the event of a pending delivery or a dead letter. A delivery that cannot be read counts as
+// gone. The method is an event.Held.
 func (set *Set) Held(account, deliveryID string) (event.Event, bool) {
 	d, ok, err := set.Delivery(account, deliveryID)
 	return d.Event, ok && err == nil
@@ -125,7 +127,7 @@ func (set *Set) LogTime() time.Time {
 	return fromNano(at)
 }
 
-// Begin proposes the Erase that begins erasures of an account in a group.
+// Begin proposes the empty Erase command that marks the start of an account's erasure in an event group.
 func (set *Set) Begin(ctx context.Context, group int, account string, at time.Time) error {
 	level, err := set.Levels.Raise(ctx, group)
 	if err != nil {
@@ -139,10 +141,10 @@ func (set *Set) Begin(ctx context.Context, group int, account string, at time.Ti
 	return err
 }
 
-// Reach moves the log time of all groups to the end of an erasure. So no event that is accepted
-// later gets a time that it covers, whatever the clock of its node says.
+// Reach advances the log time of all event groups to before, the cutoff of an erasure. So no event that is
+// accepted later gets a time that the erasure covers, whatever the clock of its node says.
 func (set *Set) Reach(ctx context.Context, account string, before time.Time) error {
-	for g := 0; g < len(set.list()); g++ { // also one that was added meanwhile, and has inherited an earlier time
+	for g := 0; g < len(set.list()); g++ { // includes a group that was added meanwhile, and has inherited an earlier time
 		s := set.Store(g)
 		s.mu.Lock()
 		behind := s.st.lastAt < unixNano(before)

@@ -6,14 +6,16 @@ import (
 	"example.com/belfry/dispatch/event"
 )
 
-// Running reports whether a running erasure selects an event. An error says that this node
-// cannot tell yet. It is called for every delivery.
+// Running reports whether a running erasure selects an event. It returns an error if this node cannot tell
+// yet. It is called for every delivery.
 type Running func(e *event.Event, acceptedAt time.Time) (bool, error)
 
-// Hide makes known the erasures whose events have yet to be removed.
+// Hide registers the function that recognises the events of running erasures, so that they are hidden before
+// they are removed.
 func (set *Set) Hide(r Running) { set.erasing.running.Store(&r) }
 
-// Hidden asks what Hide was given. Such an event must be neither shown nor sent.
+// Hidden reports whether a running erasure selects an event, by calling the function registered with Hide.
+// Such an event must be neither shown nor sent.
 func (set *Set) Hidden(e *event.Event, acceptedAt time.Time) (bool, error) {
 	//mutant:erased-only-when-dropped
 	if r := set.erasing.running.Load(); r != nil {
@@ -22,10 +24,10 @@ func (set *Set) Hidden(e *event.Event, acceptedAt time.Time) (bool, error) {
 	return false, nil
 }
 
-// Erased reports whether one of ds, which are of one Take, has been erased since, or may be
-// Hidden. It takes no lock before the first erasure.
+// Erased reports whether one of ds, which come from one Take, has been erased since, or may be selected by a
+// running erasure. It takes no lock before the first erasure.
 func (set *Set) Erased(ds []Delivery) bool {
-	for i := range ds { // first: when they are no longer hidden, they are gone
+	for i := range ds { // checked first: an event stops being hidden only after its removal
 		if hidden, err := set.Hidden(&ds[i].Event, ds[i].AcceptedAt); hidden || err != nil {
 			return true
 		}

@@ -25,8 +25,9 @@ type CoveredEvent struct {
 	Deliveries []Delivery // pending and dead ones; at least one
 }
 
-// Covered calls found with the events that erasures select, a step at a time. It looks at all that
-// this replica has when it is called. Accounts take turns, in half of one processor's time at most.
+// Covered scans an event group for the events that the erasures xs select, and calls found with those of each
+// step. It looks at all events that this replica has when it is called. Accounts take turns, and use half of
+// one processor's time at most.
 func (set *Set) Covered(ctx context.Context, group int, xs []*event.Erasure, found func([]CoveredEvent) error) error {
 	c := covering{s: set.Store(group), selection: event.NewSelection(xs, set.Held), turns: set.erasing.turns}
 	c.s.mu.Lock()
@@ -57,7 +58,7 @@ func (c *covering) account(ctx context.Context, name string, found func([]Covere
 	if c.next = 0; len(c.page(name)) == 0 {
 		return nil
 	}
-	if err := c.s.Flush(); err != nil { // so the file has them all
+	if err := c.s.Flush(); err != nil { // so that the file has all events
 		return err
 	}
 	for seqs := c.page(name); len(seqs) > 0; seqs = c.page(name) {
@@ -72,7 +73,7 @@ func (c *covering) account(ctx context.Context, name string, found func([]Covere
 	return nil
 }
 
-// paced works, and then pauses for as long as that took.
+// paced calls work, and then sleeps for as long as work took.
 func paced(ctx context.Context, work func() error) error {
 	began := time.Now()
 	if err := work(); err != nil {
@@ -86,7 +87,7 @@ func paced(ctx context.Context, work func() error) error {
 	}
 }
 
-// step returns those that are selected of the first of some events.
+// step reads the events seqs, up to coveredBytes, and returns those that the erasures select.
 func (c *covering) step(ctx context.Context, account string, seqs []uint64) (events []CoveredEvent, _ error) {
 	if c.turns.Take(ctx, account) != nil {
 		return nil, context.Cause(ctx)
@@ -110,11 +111,11 @@ func (c *covering) step(ctx context.Context, account string, seqs []uint64) (eve
 	return events, err
 }
 
-// scannedEvent is an event that a step has read.
+// scannedEvent is an event that a step has read from the file.
 type scannedEvent struct {
 	seq uint64
 	hot *eventHot
-	by  []int
+	by  []int // see CoveredEvent.By
 }
 
 // page returns the next events of an account.
@@ -138,6 +139,7 @@ func (c *covering) page(name string) (seqs []uint64) {
 	return seqs
 }
 
+// read reads the events seqs from the file, up to coveredBytes, and advances c.next past them.
 func (c *covering) read(seqs []uint64) (read []scannedEvent, err error) {
 	err = c.s.view(func(tx *bolt.Tx) error {
 		for size := 0; len(seqs) > 0 && size < coveredBytes; seqs = seqs[1:] {
@@ -160,7 +162,7 @@ func (c *covering) read(seqs []uint64) (read []scannedEvent, err error) {
 	return read, err
 }
 
-// complete adds their deliveries to events, and leaves out those that have none any more.
+// complete looks up the deliveries of the selected events, and leaves out the events that no longer have any.
 func (c *covering) complete(selected []scannedEvent) (events []CoveredEvent, err error) {
 	err = c.s.view(func(tx *bolt.Tx) error {
 		for _, w := range selected {

@@ -6,10 +6,11 @@ import (
 	"sync"
 )
 
-// maxFollowed is how many encodings of a command are notified from other commands: the last ones.
+// maxFollowed is how many proposals of one command a Following recognises: the latest ones.
 const maxFollowed = 64
 
-// followed are the commands that this process is proposing, known by a hash of their bytes.
+// followedCommands lists the commands that this process is proposing. They are recognised by a hash of their
+// bytes.
 type followedCommands struct {
 	seed maphash.Seed
 
@@ -17,7 +18,7 @@ type followedCommands struct {
 	list []*Following
 }
 
-// tell reports whether somebody follows a command.
+// notify passes t to the Following of the command with this hash, and reports whether one was waiting for it.
 func (all *followedCommands) notify(hash uint64, t Transitions) bool {
 	all.mu.Lock()
 	defer all.mu.Unlock()
@@ -31,7 +32,7 @@ func (all *followedCommands) notify(hash uint64, t Transitions) bool {
 	return false
 }
 
-// shared returns the payloads that the proposer of a command shares.
+// sharedPayloads returns the payloads that were passed to Following.Share for the command with this hash.
 func (all *followedCommands) sharedPayloads(hash uint64) [][]byte {
 	all.mu.Lock()
 	defer all.mu.Unlock()
@@ -43,7 +44,7 @@ func (all *followedCommands) sharedPayloads(hash uint64) [][]byte {
 	return nil
 }
 
-// book books the commands that were applied, and whose proposers have not come to that yet.
+// runCallbacks runs the callbacks of the commands that have been applied, unless their proposers already have.
 func (all *followedCommands) runCallbacks() {
 	all.mu.Lock()
 	notified := slices.DeleteFunc(slices.Clone(all.list), func(f *Following) bool { return !f.notified })
@@ -53,30 +54,30 @@ func (all *followedCommands) runCallbacks() {
 	}
 }
 
-// Following learns the transitions of a command when this replica applies it, whatever becomes of the
-// answer. A command that is proposed several times is followed until it is first applied.
+// Following receives the transitions of a command when this replica applies it, even if the proposal's answer
+// is lost. A command that is proposed several times is followed until it is first applied.
 type Following struct {
 	all      *followedCommands
 	applied  chan struct{}
 	callback func()
 	payloads [][]byte
 
-	// all.mu guards these, until notified or Stop.
+	// all.mu guards these fields, until notified is set or Stop is called.
 	hashes      []uint64
 	transitions Transitions
 	notified    bool
 }
 
-// Follow returns a Following for one command. book is called once: by Stop, or before a flush makes the
-// transitions durable, after which a restart would not apply them again. It must not flush.
+// Follow returns a Following for one command. done is called once with the command's transitions: by Stop, or
+// before a flush makes them durable, after which a restart would not apply them again. done must not flush.
 func (set *Set) Follow(done func(Transitions)) *Following {
 	f := &Following{all: &set.followed, applied: make(chan struct{})}
 	f.callback = sync.OnceFunc(func() { done(f.transitions) })
 	return f
 }
 
-// Share lets this replica keep the payloads of c instead of copies, so their bytes must never change.
-// Call it before Encode; nil takes the offer back, so that they can be collected.
+// Share lets this replica keep the payloads of c instead of copies, so their bytes must never change. Call it
+// before Encode. Share(nil) drops the references, so that the payloads can be collected.
 func (f *Following) Share(c *Accept) {
 	var payloads [][]byte
 	if c != nil {
@@ -90,7 +91,8 @@ func (f *Following) Share(c *Accept) {
 	f.payloads = payloads
 }
 
-// Encode encodes the command for one proposal.
+// Encode encodes c for one proposal, and remembers the hash of the bytes to recognise them when they are
+// applied.
 func (f *Following) Encode(c Command) []byte {
 	cmd := Encode(c)
 	hash := maphash.Bytes(f.all.seed, cmd)
@@ -103,11 +105,12 @@ func (f *Following) Encode(c Command) []byte {
 	return cmd
 }
 
-// Applied is closed when the command is applied, before a proposal returns its answer. That does not
-// happen if the replica receives the command's effect in a snapshot.
+// Applied returns a channel that is closed when the command is applied, before a proposal returns its answer.
+// It stays open if the replica receives the command's effect in a snapshot.
 func (f *Following) Applied() <-chan struct{} { return f.applied }
 
-// Stop books the command. If it has not been applied, it has no transitions, and is left to the Witness.
+// Stop stops following the command, and runs the callback unless a flush has. If the command has not been
+// applied, the callback gets no transitions, and a later application is reported to the Witness.
 func (f *Following) Stop() {
 	f.all.mu.Lock()
 	f.hashes = nil // it stays in the list, so that a flush waits for the callback

@@ -6,9 +6,9 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// Inherit is the command that gives an event group the log time of those whose accounts are about to
-// move to it, or the cutoff of an erasure. That time may be ahead of every clock, so it is no Stamp.
-// It needs feature level 4.
+// Inherit is the command that advances an event group's log time: to that of the groups whose accounts are
+// about to move to it, or to the cutoff of an erasure. That time may be ahead of every clock, so Stamp does
+// not report it as the command's timestamp. It needs feature level 4.
 type Inherit struct{ LogTime time.Time }
 
 func (*Inherit) command() {}

@@ -17,16 +17,18 @@ import (
 const (
 	// OutcomeDisabled is the outcome of a delivery that is kept because belfry has disabled its profile.
 	OutcomeDisabled = "disabled"
-	// keptError is the reason that Apply stores in its dead letter, so another text needs a feature level.
-	// Readers get keptReason.
+	// keptError is the error text that Apply stores in the dead letter of a kept delivery, so changing it needs a
+	// feature level. Readers get keptReason instead.
 	keptError = "it was not sent, because belfry had disabled the profile after its webhook answered 410 Gone"
-	// keptReason suits customers too, who do not know the product's name. The profile says why.
+	// keptReason is the error text that readers get. It also suits customers, who do not know the product's name.
+	// The profile says why it was disabled.
 	keptReason = "the endpoint had been disabled automatically"
 	// outcomeGone is that of a delivery that was answered with 410.
 	outcomeGone = "gone"
 )
 
-// readable returns a stored failure as its readers get it: that of a kept delivery is worded by its outcome.
+// displayFailure returns a stored failure as it is shown to users: that of a kept delivery gets the text
+// keptReason.
 func displayFailure(f event.Failure) event.Failure {
 	if f.Outcome == OutcomeDisabled {
 		f.Error = keptReason

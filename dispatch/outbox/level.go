@@ -45,14 +45,16 @@ func (s *Store) Level() uint64 {
 
 // Levels keeps the replicas of a Set at the feature level of the configuration.
 type Levels struct {
-	// Config reads that level. Set it before the Set is used; nil: the replicas' own levels count.
+	// Config returns the feature level of the configuration. Set it before the Set is used; nil: the replicas' own
+	// levels count.
 	Config func() (uint64, error)
 
 	stores   *shared
 	proposer func(group int) Proposer
 }
 
-// of returns the level of this node's replica of a group, and the level that it is due to have.
+// of returns the level of this node's replica of a group, and the level that it should have by the
+// configuration.
 func (l *Levels) of(group int) (has, due uint64, err error) {
 	if has = l.stores.list()[group].Level(); has < model.FeatureLevel && l.Config != nil {
 		due, err = l.Config()
@@ -60,15 +62,17 @@ func (l *Levels) of(group int) (has, due uint64, err error) {
 	return has, max(has, due), err
 }
 
-// Due returns the feature level that requests meet. It does not wait for a replica.
+// Due returns the feature level that applies to requests: the configuration's, or the first replica's if that
+// is higher. It does not wait for a replica to catch up.
 func (l *Levels) Due() uint64 {
 	_, due, _ := l.of(0) // an unreadable configuration leaves the replica's level
 	return due
 }
 
-// Raise returns the feature level of this node's replica of a group once that is the configuration's, or
-// fails with CodeUnavailable. A replica has less after a start, until it has applied the log that its file
-// lacks, and for a moment after an upgrade or a restore. Applying the command covers all of these.
+// Raise brings this node's replica of a group to the configuration's feature level and returns its level, or
+// fails with CodeUnavailable. A replica has a lower level after a start, until it has applied the log that its
+// file lacks, and for a moment after an upgrade or a restore. Proposing a Raise command and waiting until it
+// is applied covers all these cases.
 //
 // INV outbox-level-of-config: a node judges no request by a level below its configuration's.
 func (l *Levels) Raise(ctx context.Context, group int) (uint64, error) {

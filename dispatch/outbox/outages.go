@@ -11,11 +11,11 @@ import (
 
 // The types of an event group's record of failing webhooks.
 type (
-	// OutageLedger is the record.
+	// OutageLedger holds the runs of failures and the queued notices of an event group.
 	OutageLedger = outage.Tracker
-	// OutageQueue is its notices to the platform, or those to the accounts.
+	// OutageQueue holds the unpublished notices for the platform, or for the accounts.
 	OutageQueue = outage.Queue
-	// OutageChange changes it.
+	// OutageChange is the part of a Settle that changes the OutageLedger.
 	OutageChange = outage.Change
 	// OutageSubject is the webhook that a run of failures is about.
 	OutageSubject = outage.Subject
@@ -26,13 +26,13 @@ type (
 // MaxOutageStep is how many subjects one OutageChange may forget.
 const MaxOutageStep = outage.MaxStep
 
-// Outage returns the run of failures of a profile, and the event group that has it. That is where it
-// began, also if the account has moved on. false: there is none.
+// Outage returns a profile's run of failures and the event group that stores it. A run stays in the group
+// where it began, even if the account has moved. ok is false if the profile has no run.
 func (set *Set) Outage(account, profileID string) (run outage.Run, group int, ok bool) {
 	return OutageOf(set, outage.Key{Account: account, ProfileID: profileID})
 }
 
-// OutageOf is Outage for any webhook.
+// OutageOf is like Set.Outage for any key, also for URLs that were given with events.
 func OutageOf(set *Set, k outage.Key) (run outage.Run, group int, ok bool) {
 	for g := range set.Of(k.Account) {
 		if set.Outages(g, func(l *outage.Tracker) { run, ok = l.Run(k) }); ok {
@@ -42,8 +42,8 @@ func OutageOf(set *Set, k outage.Key) (run outage.Run, group int, ok bool) {
 	return run, 0, false
 }
 
-// Outages calls read with the record of failing webhooks of an event group. The group applies nothing
-// meanwhile. read must not change or keep it.
+// Outages calls read with an event group's record of failing webhooks. The group applies no command meanwhile.
+// read must not change the record or keep a reference to it.
 func (set *Set) Outages(group int, read func(*OutageLedger)) {
 	s := set.Store(group)
 	s.mu.Lock()
@@ -51,7 +51,7 @@ func (set *Set) Outages(group int, read func(*OutageLedger)) {
 	read(s.st.outages)
 }
 
-// readOutages reads a Settle with Outages, which may end with bundles.
+// readOutages reads the Outages of c, and the bundles that may follow them.
 func readOutages(r *codec.Reader, c *Settle) *Settle {
 	if c.Outages = outage.ReadChange(r, len(c.Settlements)); r.More() {
 		c.Bundles = readBundles(r)

@@ -31,7 +31,7 @@ type Revive struct {
 // returns the job as it is by then, and so does a recovery within doubleClick.
 type StartReplay struct {
 	At  time.Time       // the proposer's clock; Apply forces it monotonic
-	Job event.ReplayJob // ID, Account, Filter, Rate, CreatedBy, Total, Recovered.Waiting, ConfigIndex, and what it is known to lack
+	Job event.ReplayJob // ID, Account, Filter, Rate, CreatedBy, Total, Recovered.Waiting, ConfigIndex, and the known gaps and skip counts
 }
 
 // CancelReplay is the command that ends a replay job. Its answer is the job; a
@@ -124,7 +124,7 @@ func (st *state) cancelReplay(c *CancelReplay) (event.ReplayJob, *model.Error) {
 	return j.job, nil
 }
 
-// end makes a job final.
+// end gives the job its final state.
 func (j *replay) end(state event.ReplayState, now int64) {
 	j.job.State, j.job.FinishedAt, j.job.WaitReason, j.job.Tally = state, fromNano(now), "", event.TallyNone
 }

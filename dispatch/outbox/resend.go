@@ -21,7 +21,7 @@ type Resend struct {
 	// CatchUp above zero: the copies are new deliveries. Their ids are remembered for so long, at
 	// most MaxIdempotencyWindow, and are Superseded meanwhile. It needs feature level 3.
 	CatchUp time.Duration
-	// Erasures is what Set.ErasuresOf said of this group before the events were read.
+	// Erasures is this group's entry in the result of Set.ErasuresOf, from before the events were read.
 	Erasures uint64
 }
 
@@ -43,7 +43,7 @@ type Copy struct {
 }
 
 // Step moves a replay job that walks the list of events, see event.DeadFilter.Walks. For a job
-// of dead letters whose tally is due, it replaces what the job lacks, and has no position.
+// of dead letters with event.TallyDue, it replaces the job's skip counts and gaps, and has no position.
 // CodeConflict: the job has ended, or is not at From.
 type Step struct {
 	JobID      string
@@ -57,16 +57,16 @@ type Step struct {
 	// Gaps are why it is Incomplete. They need feature level 3.
 	Gaps []event.Gap
 
-	// The members that follow need feature level 4.
+	// The fields that follow need feature level 4.
 
 	Skipped   event.Skipped // in this step; Deleted needs level 5
 	MayRepeat bool
-	// Wait is why the job does not advance until its next step. A step with it changes nothing else.
+	// Wait is the reason why the job cannot advance until its next step. A step with Wait changes nothing else.
 	Wait     string
 	Recovery Recovering
 }
 
-// countsLevel is the feature level from which a job keeps these counts.
+// countsLevel returns the feature level that a job needs to store the skip counts s.
 func countsLevel(s event.Skipped) uint64 {
 	if s.Deleted > 0 {
 		return model.LevelFive
@@ -196,6 +196,7 @@ func (j *replay) step(now int64, s *Step, replayed int) {
 	}
 }
 
+// capCounts limits each count to maxNumber, the largest that can be decoded.
 func capCounts(counts [3]*int) {
 	for _, n := range counts {
 		*n = min(*n, maxNumber)

@@ -42,8 +42,8 @@ func (s *Store) Scan(account string, f *event.Filter, after event.Ref, limit int
 	})
 }
 
-// ScanResent is Store.Scan over all groups, for only the events that are dated before they were
-// stored, such as resent ones. Store.Scan returns those too.
+// ScanResent is like Store.Scan over all event groups, but returns only the events whose date is earlier than
+// the time at which they were stored, such as resent events. Store.Scan returns those too.
 func (set *Set) ScanResent(account string, f *event.Filter, after event.Ref) (event.Scan, error) {
 	var scans []event.Scan
 	for _, s := range set.Of(account) {
@@ -126,13 +126,13 @@ type scanning struct {
 	after     event.Ref
 	events    []uint64          // see eventList; read under the lock
 	unwritten map[uint64][]*row // by event
-	most      int               // events to look at
+	most      int               // how many events to look at
 	dated     *timeline.Dates   // read under the lock
 	datedList timeline.Dated
 	byDate    bool // events has only the dated ones, in the order of their dates
 }
 
-// instant returns the time by which events is sorted.
+// instant returns the time of event h by which c.events is sorted in the current pass.
 func (c *scanning) instant(h *eventHot) int64 {
 	if c.byDate {
 		return h.firstAt
@@ -152,7 +152,7 @@ func (c *scanning) get(i int) (h *eventHot, err error) {
 		return h, nil
 	}
 	v, err := getRow(c.tx.Bucket(bucketEvents), seqKey(seq))
-	if v == nil && err == nil && len(c.datedList) > 0 { // a copy of the list does not learn what has gone
+	if v == nil && err == nil && len(c.datedList) > 0 { // a copy of the list may still have removed events
 		return nil, nil
 	}
 	if err == nil {
@@ -184,7 +184,7 @@ func (c *scanning) older(at int64) (int, error) {
 	return n, err
 }
 
-// latest returns the last instant that the scan can return.
+// latest returns the latest time, in Unix nanoseconds, that an event in the result may have.
 func (c *scanning) latest() int64 {
 	latest := int64(math.MaxInt64)
 	for _, t := range [...]time.Time{c.after.AcceptedAt, c.f.To} {
@@ -195,7 +195,8 @@ func (c *scanning) latest() int64 {
 	return latest
 }
 
-// runByDate is the second pass, over the dated events.
+// runByDate is the second pass of a scan. It covers the events in accountState.dated, in the order of their
+// dates.
 //
 // INV outbox-scan-complete: Scan lists every event with a pending or dead delivery, at its date.
 func (c *scanning) runByDate(limit int) (event.Scan, error) {
@@ -203,7 +204,8 @@ func (c *scanning) runByDate(limit int) (event.Scan, error) {
 	return c.run(limit)
 }
 
-// inPass reports whether the i-th event belongs to this pass. A dated one that has gone does not.
+// inPass reports whether c.events[i] belongs to the current pass. A dated event that has been removed does not
+// belong to the second.
 func (c *scanning) inPass(i int) bool {
 	c.s.mu.Lock()
 	defer c.s.mu.Unlock()

@@ -23,5 +23,6 @@ func Stamp(cmd []byte) (at time.Time, ok bool) {
 	return at, !r.Failed() && !at.IsZero()
 }
 
-// CanWait reports whether an encoded command gives other nodes than its proposer nothing to do.
+// CanWait reports whether only its proposer needs to apply an encoded command at once, because it gives other
+// nodes nothing to do.
 func CanWait(cmd []byte) bool { return len(cmd) >= 2 && cmd[0] == format && cmd[1] == tagSettle }

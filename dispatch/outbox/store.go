@@ -124,7 +124,7 @@ type Store struct {
 	*shared
 
 	wantFlush chan struct{}
-	ticks     atomic.Int64 // of Run since the last flush, whoever asked for it
+	ticks     atomic.Int64 // ticks of Run since the last flush, whoever asked for that flush
 	decoders  bufpool.Pool[decoder]
 
 	spillMu    sync.Mutex // serialises moves of event ids; taken before flushMu and mu

@@ -68,7 +68,7 @@ func (t *taking) from(st *state, k LaneKey) (b Batch) {
 	return b
 }
 
-// copies appends those of its rows to room.
+// copies appends a copy of each taken row to dst.
 func (t *taking) copies(dst []rowCopy) []rowCopy {
 	dst = slices.Grow(dst, len(t.rows))
 	for _, r := range t.rows {

@@ -12,22 +12,22 @@ import (
 // MaxTally is how many entries one Tally has. It is part of the replicated rules.
 const MaxTally = 10_000
 
-// Tally is the command that counts accepted events without deliveries, which no Accept carries. It
-// needs feature level 4. One without entries says that a process has begun.
+// Tally is the command that adds accepted events without deliveries to the usage, since no Accept carries
+// them. It needs feature level 4. A Tally without entries announces that a process has started.
 type Tally struct {
 	At     time.Time // the proposer's clock; Apply forces it monotonic
 	NodeID string
-	// Sender is a random number for the process. Number rises with each of its commands, of
-	// which one is under way at a time. So a command can be repeated.
+	// Sender is a random number that identifies the proposing process. Number rises with each of its commands, of
+	// which one is in flight at a time. So a repeated command is recognised and ignored.
 	Sender, Number uint64
 	Entries        []Tallied
 }
 
-// Tallied is an account's events of one day. Negative numbers take events back.
+// Tallied counts the events of one account and day in a Tally. Negative numbers correct an earlier count.
 type Tallied struct {
 	Acceptance
-	At   time.Time // of the first
-	Last string    // the id of the last one that the history is to keep, if any
+	At   time.Time // when the first event was accepted
+	Last string    // the id of the last event that the history is to keep, if any
 }
 
 func (*Tally) command() {}

@@ -8,12 +8,13 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// Transitions are what one command has done to events and deliveries. All records and counts of
-// acceptances and ends derive from them: a proposal or its answer may be lost, refused or repeated.
+// Transitions lists the events that one command has accepted and the deliveries that it has finished. All
+// history records and counts of these derive from it, because a proposal or its answer may be lost, rejected
+// or repeated.
 type Transitions struct {
 	Accepted []Acceptance
 	Ends     []Ended // in the order of the command
-	// Billed: they are in Set.Usage.
+	// Billed reports whether the transitions are counted in Set.Usage.
 	Billed bool
 }
 
@@ -24,7 +25,7 @@ type Acceptance struct {
 	System  int // how many of them are of event.ChannelOperator
 }
 
-// Count adds an event to a list, in which neighbours of one account share an entry.
+// Count counts event e in list and returns the list. Consecutive events of one account share an entry.
 func Count(list []Acceptance, e *event.Event) []Acceptance {
 	if len(list) == 0 || list[len(list)-1].Account != e.Account {
 		list = append(list, Acceptance{Account: e.Account})
@@ -39,11 +40,12 @@ func Count(list []Acceptance, e *event.Event) []Acceptance {
 // Ended is a delivery that was delivered, dropped or became a dead letter.
 type Ended struct {
 	ID, Account string
-	// At is in log time; a dead letter's DeadAt. It is the same on every node, and orders the ends of a resent delivery.
+	// At is when the delivery ended, in log time; for a dead letter it is its DeadAt. It is the same on every
+	// node, and orders the ends of a delivery that was resent.
 	At        time.Time
 	Status    event.Status
 	Delivered bool // Status is event.StatusDelivered
-	// Earlier: it is a dead letter that ended At, and was erased now.
+	// Earlier means that the delivery became a dead letter at At, and that this command has erased it.
 	Earlier bool
 
 	erased        bool
@@ -65,8 +67,8 @@ func (e *Ended) Size() int {
 // Shed lets go of the event and the target.
 func (e *Ended) Shed() { e.row, e.event = nil, nil }
 
-// Delivery returns it with its final status, and At as NextAt. If its parts were not in memory and s has
-// removed them from the file, ok is false, and it has only its id and account besides.
+// Delivery returns the delivery with its final status, and with At as NextAt. If its event and target were not
+// in memory and s has removed them from the file, ok is false, and only its id, account and outcome are set.
 func (e *Ended) Delivery(s *Store) (d Delivery, ok bool) {
 	ds, _ := s.fill([]rowCopy{{seq: e.seq, eventSeq: e.eventSeq, row: e.row, event: e.event, traceKnown: true}}) // unreadable is as good as removed
 	if ok = len(ds) == 1 && ds[0].ID == e.ID; ok {
@@ -85,13 +87,14 @@ func (e *Ended) Delivery(s *Store) (d Delivery, ok bool) {
 // journal collects the transitions of the command that is being applied.
 type journal struct {
 	Transitions
-	owner string // of the partition of the last end
+	owner string // the node that owns the partition of the last finished delivery
 }
 
-// usageIndexes are by the number of a final status.
+// usageIndexes maps the number of a final status to its index in usage.Counts.
 var usageIndexes = [...]int{deliveredNo: usage.Delivered, deadNo: usage.Dead, droppedNo: usage.Dropped}
 
-// noteEnd is called for every row that gets a final status, while it has its heavy parts.
+// noteEnd counts a row that has just got a final status in the usage, and adds it to the journal. Call it
+// before the row's event and target are released.
 //
 // INV outbox-ends-in-order: from feature level 4, each end of a delivery has a later time than the one before.
 func (st *state) noteEnd(r *row, id string) {
@@ -107,6 +110,7 @@ func (st *state) noteEnd(r *row, id string) {
 	st.journalEnd(r, id, at)
 }
 
+// journalEnd adds the end of row r, at the log time at, to the journal.
 func (st *state) journalEnd(r *row, id string, at int64) {
 	j := &st.journal
 	e := Ended{
@@ -121,8 +125,8 @@ func (st *state) journalEnd(r *row, id string, at int64) {
 	j.Ends, j.owner = append(j.Ends, e), st.claims[r.lane.key.Partition].Owner
 }
 
-// applyAndNotify applies a command, and passes its transitions to the one who follows it, or else
-// to the Witness. sum is that of its bytes. The caller holds mu.
+// applyAndNotify applies a command, and passes its transitions to the Following that waits for it, or else to
+// the Witness. sum is the hash of the encoded command. The caller holds mu.
 //
 // INV outbox-transitions-told-once: a process hears of a transition that it applies at most once.
 func (s *Store) applyAndNotify(c Command, sum uint64) any {

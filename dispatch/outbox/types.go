@@ -42,7 +42,7 @@ type AcceptedEvent struct {
 	// Kept lists in the same way other deliveries, which are dead letters from the start because
 	// belfry has disabled their profile. It needs feature level 3.
 	Kept []int
-	// FirstAt is when an event with MakeUp was accepted, which stays its time; zero: now. It needs
+	// FirstAt is the original acceptance time of an event in a MakeUp, which the event keeps; zero: now. It needs
 	// feature level 4.
 	FirstAt time.Time
 }
@@ -56,10 +56,11 @@ type Target struct {
 	URL             string // webhook.url of the event; empty with ProfileID
 	ContentType     string // given with the event, with URL only
 	SubscriptionIDs []string
-	// Outranked are the other subscriptions of the profile that matched, and lost in their groups. It
-	// needs feature level 5.
+	// Outranked are the profile's other subscriptions that matched the event, but lost in their subscription
+	// groups. It needs feature level 5.
 	Outranked []string
-	// Groups are those that its subscriptions won; "" is the default group. It needs feature level 5.
+	// Groups are the subscription groups that SubscriptionIDs won; "" is the default group. It needs feature level
+	// 5.
 	Groups []string
 }
 
@@ -130,7 +131,7 @@ type Delivery struct {
 // too long for a destination that is down, without a last attempt.
 const OutcomeExpired = "expired"
 
-// Reason returns why a dead letter became one without an attempt; empty: it did not.
+// Reason returns why d became a dead letter, if no failed attempt was the cause. Otherwise it returns "".
 func (d *Delivery) Reason() string {
 	if f := &d.Failure; d.Attempt == 0 || f.Outcome == OutcomeExpired || f.Outcome == OutcomeOverflow || f.Outcome == OutcomeDisabled {
 		return f.Error
@@ -186,8 +187,8 @@ type Settle struct {
 	At          time.Time // the proposer's clock; Apply forces it monotonic
 	Settlements []Settlement
 	Bundles     []Bundle // applied after the settlements
-	// Outages is what the outcomes show of their webhooks, or what the platform has been told.
-	// It needs feature level 4.
+	// Outages updates the record of failing webhooks: it has the observations of these requests, or says which
+	// notices have been published. It needs feature level 4.
 	Outages OutageChange
 }
 

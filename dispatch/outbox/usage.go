@@ -15,7 +15,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// addUsage adds to the usage of an account.
+// addUsage adds n to an account's usage on the day of at, a time in Unix nanoseconds.
 //
 // INV outbox-usage-exact: from feature level 4, the usage counts each acceptance and each end that was
 // applied, once.
@@ -65,6 +65,7 @@ func daysOf(meta *bolt.Bucket) (days []usage.Day) {
 	}
 }
 
+// readUsage returns the counts stored under key k, or zero counts if there is no such row.
 func readUsage(meta *bolt.Bucket, k []byte) (usage.Counts, error) {
 	v, err := getRow(meta, k)
 	if err != nil {
@@ -73,7 +74,7 @@ func readUsage(meta *bolt.Bucket, k []byte) (usage.Counts, error) {
 	return usage.Read(v)
 }
 
-// usageRows yields the rows of some days, as they are stored.
+// usageRows yields the keys and stored values of the usage from day first to day last.
 func usageRows(meta *bolt.Bucket, first, last usage.Day) iter.Seq2[usage.Key, []byte] {
 	return func(yield func(usage.Key, []byte) bool) {
 		c := meta.Cursor()
@@ -85,7 +86,8 @@ func usageRows(meta *bolt.Bucket, first, last usage.Day) iter.Seq2[usage.Key, []
 	}
 }
 
-// loadUsage also verifies the rows, because a flush cannot add to a damaged one.
+// loadUsage reads the senders of Tally commands. It also verifies the checksums of the usage rows, because a
+// flush cannot add to a damaged row.
 func loadUsage(meta *bolt.Bucket, senders *usage.Senders) error {
 	v, err := getRow(meta, metaSenders)
 	if err == nil {
@@ -102,7 +104,8 @@ func loadUsage(meta *bolt.Bucket, senders *usage.Senders) error {
 	return nil
 }
 
-// viewUsage calls read for each group with its rows, and then change with what they lack.
+// viewUsage reads the usage of every event group. It calls read with the bucket of stored rows, and then
+// change with each set of changes that is not yet in the file.
 func (set *Set) viewUsage(read func(meta *bolt.Bucket) error, change func(usage.Changes)) error {
 	return set.each(func(s *Store) error {
 		s.flushMu.Lock() // or changes could be on their way into the file
@@ -142,7 +145,8 @@ func (set *Set) Billed(first, last time.Time) ([]string, error) {
 	return slices.Sorted(maps.Keys(names)), nil
 }
 
-// span returns the day of first, and how many to read from it up to that of last: usage.MaxDays at most.
+// dayRange returns the day of first, and the number of days from it up to and including the day of last, at
+// most usage.MaxDays.
 func dayRange(first, last time.Time) (usage.Day, int) {
 	day := usage.DayAt(unixNano(first))
 	return day, max(0, min(int(last.Sub(day.Start())/(24*time.Hour))+1, usage.MaxDays))

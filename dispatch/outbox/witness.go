@@ -2,10 +2,12 @@ package outbox
 
 import "example.com/belfry/fsm/model"
 
-// Witness is told of the ends that nobody in this process follows, so that it can make up for records that
-// died with their node. It changes nothing in the store, and is told nothing below feature level 3.
+// Witness is notified of finished deliveries whose command no proposer in this process follows (see
+// Set.Follow), so that it can rebuild the history records that were lost with a killed node. It changes
+// nothing in the store, and is not called below feature level 3.
 type Witness interface {
-	// Ended is for those of one command, which owner has proposed; "" for an Erase. It must not block.
+	// Ended receives the deliveries that one command has finished. owner is the node that proposed it, or "" for
+	// an Erase. It must not block.
 	Ended(s *Store, owner string, ends []Ended)
 	// Claimed says that a partition of owner was taken over, perhaps by its next process. It must not block.
 	Claimed(s *Store, owner string)
@@ -13,4 +15,5 @@ type Witness interface {
 	Flushing()
 }
 
+// hasWitness reports whether there is a Witness to notify. The caller holds mu.
 func (s *Store) hasWitness() bool { return s.opts.Witness != nil && s.st.level >= model.LevelThree }

@@ -7,8 +7,9 @@ import (
 	"example.com/belfry/dispatch/event"
 )
 
-// Woken returns when a recovery or another replay job last made a pending delivery due; zero: none
-// that is remembered has. A job that runs while the profile is resumed does so at that time.
+// Woken returns when a recovery or another replay job last made the pending delivery d due, or the zero time
+// if no remembered job did. resumed is when the profile was last resumed: a job that was running then counts
+// as having made d due at that time.
 func Woken(set *Set, d *Delivery, resumed time.Time) (last time.Time) {
 	for _, s := range set.Of(d.Event.Account) {
 		s.mu.Lock()
@@ -27,7 +28,7 @@ func Woken(set *Set, d *Delivery, resumed time.Time) (last time.Time) {
 	return last
 }
 
-// wakes reports whether a job with this filter is for a pending delivery.
+// selectsPending reports whether a job with filter f applies to the pending delivery d.
 func selectsPending(f *event.DeadFilter, d *Delivery) bool {
 	if f.Recover {
 		return f.ProfileID == d.Target.ProfileID

@@ -9,13 +9,13 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// Counts may be used by any goroutine, so a busy or stopped scheduler delays no handover.
-// The zero value is ready to use.
+// Counts has the requests in flight and the uncommitted outcomes of each partition. It is safe for concurrent
+// use, so a busy or stopped scheduler delays no handover. The zero value is ready to use.
 type Counts struct {
 	mu         sync.Mutex
 	partitions [model.Partitions]struct {
 		requests, outcomes int
-		started            time.Time // the latest request
+		started            time.Time // when the latest request began
 	}
 }
 
@@ -28,22 +28,22 @@ func (c *Counts) Start(p int) {
 	c.partitions[p].started = now
 }
 
-// Finish ends a request. Its outcomes must be counted first.
+// Finish stops counting a request of partition p. Call Outcomes for its results first.
 func (c *Counts) Finish(p int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.partitions[p].requests--
 }
 
-// Outcomes adds n, which may be negative, to the outcomes that are not committed.
+// Outcomes adds n, which may be negative, to the uncommitted outcomes of partition p.
 func (c *Counts) Outcomes(p, n int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.partitions[p].outcomes += n
 }
 
-// Open returns a bit for each partition with requests, unless all began patience ago or
-// earlier, and one for each with outcomes.
+// Open returns two bit sets of partitions. sending has those with requests in flight, unless the latest
+// request has run for patience or longer. settling has those with uncommitted outcomes.
 func (c *Counts) Open(patience time.Duration) (sending, settling uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -1,5 +1,5 @@
-// Package bufpool keeps memory that every event would otherwise allocate anew. What is put back must
-// not be referred to any more; when in doubt, such as after an error, leave it to the collector.
+// Package bufpool pools the buffers and structs that every event would otherwise allocate. Nothing may refer
+// to a value after it is put back; when in doubt, such as after an error, leave it to the garbage collector.
 package bufpool
 
 import "sync"
@@ -7,13 +7,13 @@ import "sync"
 // MaxItems is the largest capacity of a slice that is used again.
 const MaxItems = 4096
 
-// maxExcess is how many times the room that was asked for a slice of Lists may have.
+// maxExcess is the largest factor by which the capacity of a slice from Lists.Get exceeds the requested one.
 const maxExcess = 4
 
 // Pool is a sync.Pool of one type. The zero value is ready.
 type Pool[T any] struct{ pool sync.Pool }
 
-// Get returns a value as it was put back, or a new one.
+// Get returns a pooled value, which is not reset, or a new one.
 func (p *Pool[T]) Get() *T {
 	if v, ok := p.pool.Get().(*T); ok {
 		return v
@@ -21,10 +21,11 @@ func (p *Pool[T]) Get() *T {
 	return new(T)
 }
 
-// Put takes a value back.
+// Put returns v to the pool.
 func (p *Pool[T]) Put(v *T) { p.pool.Put(v) }
 
-// Emptied returns s without its items, so that they can be collected, or nil if it is too large to keep.
+// Emptied zeroes the items of s, so that what they point to can be collected, and returns s with length 0. It
+// returns nil if the capacity exceeds MaxItems.
 func Emptied[S ~[]T, T any](s S) S {
 	if cap(s) > MaxItems {
 		return nil
@@ -36,8 +37,8 @@ func Emptied[S ~[]T, T any](s S) S {
 // Lists is a pool of slices. The zero value is ready.
 type Lists[T any] struct{ pool Pool[[]T] }
 
-// Get returns an empty slice with room for n items. It is never far larger, or many small
-// users could each hold what a large one has left.
+// Get returns an empty slice with a capacity of at least n. The capacity is never far larger, or many small
+// requests could each hold a large slice.
 func (l *Lists[T]) Get(n int) []T {
 	if s := *l.pool.Get(); n <= cap(s) && cap(s) <= maxExcess*n {
 		return s
@@ -45,5 +46,5 @@ func (l *Lists[T]) Get(n int) []T {
 	return make([]T, 0, n)
 }
 
-// Put takes a slice back.
+// Put empties s and returns it to the pool.
 func (l *Lists[T]) Put(s []T) { l.pool.Put(new(Emptied(s))) }

@@ -17,11 +17,11 @@ const Prefix = 0xfe
 const (
 	rowBegan = 'b'
 	rowRun   = 'r'
-	// These have a byte for each audience.
+	// These strings have one row type for each audience.
 	rowsCounts = "cd"
 	rowsNotice = "no"
 
-	// extended marks the Kind of a sign that has the members of feature level five.
+	// extended marks the Kind of an observation that has the fields of feature level five.
 	extended = 0x80
 	// hostMark is followed by the Host of a Key, in the place of its ProfileID.
 	hostMark = "\x00"
@@ -99,7 +99,7 @@ func (c *Change) Append(b []byte) []byte {
 	return codec.AppendUint(append(b, flagIf(c.Report, flagReport)|flagIf(c.ToAccounts, flagToAccounts)), c.Told)
 }
 
-// ReadChange is the inverse of Append, for a command with so many settlements. It refuses a zero Change.
+// ReadChange is the inverse of Append, for a command with the given number of settlements. It rejects a zero Change.
 func ReadChange(r *codec.Reader, settlements int) (c Change) {
 	for n := r.Count(); n > 0 && !r.Failed(); n-- {
 		s := Observation{Subject: readSubject(r), Kind: Kind(r.Byte()), At: r.Time(), Failure: readFailure(r), Settlement: r.Int(settlements)}
@@ -201,7 +201,7 @@ func (t *Tracker) Load(key, value []byte) error {
 	return r.Done()
 }
 
-// load reads a row, and reports whether it is the next of q.
+// load reads a row into q if it has q's counters or its next notice, and reports whether it did.
 func (q *Queue) load(key []byte, r *codec.Reader) bool {
 	switch {
 	case len(key) == 2 && key[1] == rowsCounts[q.to]:

@@ -1,6 +1,7 @@
-// Package outage decides which webhooks are failing. It keeps their runs of failed requests, and the notices
-// that are owed about them. A [Tracker] is replicated state of an event group: the outcomes of requests change it
-// in the command that settles them, so no restart or takeover comes between a failure and its notice.
+// Package outage decides which webhooks are failing. It keeps each webhook's run of consecutive failed
+// requests, and queues the notices about them. A [Tracker] is replicated state of an event group: the outcomes
+// of requests change it in the command that settles them, so no restart or takeover comes between a failure
+// and its notice.
 //
 // INV outage-told-in-pairs: each Queue reports a run at most once, and its end exactly if it was reported.
 package outage
@@ -21,12 +22,12 @@ import (
 const (
 	// Grace is how long a run lasts before it is reported. A busy webhook has successes within it.
 	Grace = 5 * time.Second
-	// A blip is up to blipFailures first attempts that fail in less than blipLength.
+	// A blip, which is not reported, is up to blipFailures first attempts that fail in less than blipLength.
 	blipFailures = 4
 	blipLength   = 3 * time.Second
 	// Below feature level five, minFailures first attempts confirm a run, the last one at least Grace after the first.
 	minFailures = 3
-	// MaxRuns is how many runs a ledger has. Further ones are recorded at a failure that finds room.
+	// MaxRuns is how many runs a Tracker holds. While it is full, the failures of other webhooks are ignored.
 	MaxRuns = 1_000_000
 	// MaxNotices is how many notices wait in a Queue. Beyond it the oldest is dropped, and counted.
 	MaxNotices = 200_000
@@ -34,15 +35,17 @@ const (
 	MaxStep = 10_000
 )
 
-// Key names a profile or, without a ProfileID, the URLs of one host that came with the account's events.
+// Key identifies a webhook: a profile or, without a ProfileID, all URLs of one host that were given with the
+// account's events.
 type Key struct {
-	Account   string // its EventName
+	Account   string // the account's EventName
 	ProfileID string
-	// Host is a hash, which quotes no event. Below feature level five all hosts share a Key without it.
+	// Host is a hash of the host name, so it holds no data of an event. Below feature level five it is empty, and
+	// all hosts share one Key.
 	Host string
 }
 
-// HostOf returns the Host of a URL's Key.
+// HostOf returns the value of Key.Host for a URL.
 func HostOf(address string) string {
 	_, host, _ := strings.Cut(address, "//")
 	if end := strings.IndexAny(host, "/?#"); end >= 0 {
@@ -62,7 +65,8 @@ type Subject struct {
 	Created uint64
 }
 
-// Failure describes a failed request in words from closed sets, so it quotes nothing.
+// Failure describes a failed request. Its fields have values from closed sets, so it holds no data of an event
+// or a response.
 type Failure struct {
 	Outcome    string
 	StatusCode int
@@ -72,13 +76,14 @@ type Failure struct {
 // outcomeThrottled is the Outcome of a request whose webhook has asked for a delay.
 const outcomeThrottled = "throttled"
 
-// Delivery is a delivery to an event's own URL. The history has that URL for as long as it may.
+// DeliveryRef identifies a delivery to a URL that was given with its event. A notice looks the URL up in the
+// history, so the URL is kept no longer than the history may keep it.
 type DeliveryRef struct{ EventID, DeliveryID string }
 
-// Kind says what a request shows of its webhook.
+// Kind classifies the result of a request.
 type Kind uint8
 
-// The kinds. Logs rely on the numbers: add at the end.
+// The kinds of observations. Raft logs store the numbers, so add new ones at the end.
 const (
 	Success Kind = iota // ends a run
 	Quiet               // a failure that begins a run, but never leads to a notice
@@ -88,17 +93,18 @@ const (
 	kinds
 )
 
-// Observation is what one request shows.
+// Observation is the result of one request, as far as it concerns the health of its webhook.
 type Observation struct {
 	Subject
 	Kind Kind
 	At   time.Time
 	Failure
-	// Settlement is the place, from 1, of the request's first settlement in the command. The sign counts
-	// only if that is applied, so once, and only from the owner. 0: it counts in any case.
+	// Settlement is the position, from 1, of the request's first settlement in the command. The observation counts
+	// only if that settlement is applied: so only once, and only from the partition's owner. 0: it counts in any
+	// case.
 	Settlement int
 
-	// These need feature level five.
+	// Delivery and Reading need feature level five.
 	Delivery DeliveryRef
 	Reading  Reading
 }
@@ -106,23 +112,23 @@ type Observation struct {
 // Sign is the name of Observation in Change.Signs, whose type is released through outbox.OutageChange.
 type Sign = Observation
 
-// Run is the failures of a webhook since its last success.
+// Run is the consecutive failures of a webhook since its last success.
 type Run struct {
 	Subject
-	Since time.Time // of the first
-	// At and Failure are of the last one before the run was confirmed, or of the one that confirmed it.
+	Since time.Time // when the first failure happened
+	// At and Failure describe the failure that confirmed the run or, until then, the latest one.
 	At time.Time
 	Failure
 
-	// From feature level five on, Delivery belongs to At, and Last is within a Tick of the latest failure.
+	// From feature level five on, Delivery is the delivery that failed at At, and Last is within a Tick of the latest failure.
 	Delivery DeliveryRef
 	Last     time.Time
 
-	failures  int  // that are not Quiet, until it is confirmed
+	failures  int  // counts failures that are not Quiet, until the run is confirmed
 	confirmed bool // it is more than a blip
 	reported  [audiences]bool
-	reading   Reading       // at Last
-	counted   time.Duration // up to then: see Lasted
+	reading   Reading       // the stopwatch at Last
+	counted   time.Duration // the failing time up to Last: see Lasted
 }
 
 // Failing reports whether the webhook is failing. Notices, health and statistics have no other rule.
@@ -130,22 +136,22 @@ func (r *Run) Failing(now time.Time) bool {
 	return r.confirmed && now.Sub(r.Since) >= Grace || r.reported[toAccounts]
 }
 
-// Notice is owed to the platform, or to the account.
+// Notice tells the platform or the account that a webhook is failing or has recovered.
 type Notice struct {
 	Number uint64 // rises from 1
-	// Recovered: it is about the end of the Run, whose At and Delivery are then those of the success.
+	// Recovered means that the Run has ended. Its At and Delivery then describe the successful request.
 	Recovered bool
 	Run
 }
 
-// Change is a part of a command. Its members apply in their order.
+// Change is the part of a Settle command that changes a Tracker. Its fields are applied in their order.
 type Change struct {
 	Signs []Sign
 	// Forget ends the runs of deleted profiles and accounts without a notice.
 	Forget []Subject
-	// Report makes notices of the runs that are due.
+	// Report queues a notice for each run that is failing and not yet reported.
 	Report bool
-	// Told removes the notices up to this Number.
+	// Told removes the notices up to this Number, because they have been published.
 	Told uint64
 	// ToAccounts says that Report and Told are for the Queue of the accounts. It needs feature level five.
 	ToAccounts bool
@@ -154,19 +160,20 @@ type Change struct {
 // IsZero reports whether c changes nothing.
 func (c *Change) IsZero() bool { return len(c.Signs)+len(c.Forget) == 0 && !c.Report && c.Told == 0 }
 
-// Tracker is the runs and notices of an event group. It is not safe for concurrent use.
+// Tracker holds the runs of failures and the queued notices of an event group. It is not safe for concurrent
+// use.
 type Tracker struct {
 	// Queue has the notices to the platform, and Accounts those to the owners of the webhooks.
 	Queue
 	Accounts Queue
-	// Level is the feature level by which Apply goes. It is not stored.
+	// Level is the feature level whose rules Apply follows. It is not stored.
 	Level uint64
 
 	runs      map[Key]*Run
 	confirmed map[string]map[Key]*Run // by account
-	began     time.Time               // when its first run did
+	began     time.Time               // when the first run began
 
-	// What the file lacks.
+	// The changes since the last Capture.
 	dirty      map[Key]struct{}
 	dirtyBegan bool
 
@@ -183,7 +190,8 @@ func New() *Tracker {
 
 func (t *Tracker) queues() [audiences]*Queue { return [...]*Queue{&t.Queue, &t.Accounts} }
 
-// Apply makes a change at the time of its command. applied reports whether the settlement at an index was.
+// Apply applies c. now is the time of its command, and applied reports whether the command's settlement at an
+// index was applied.
 func (t *Tracker) Apply(c *Change, now time.Time, applied func(settlement int) bool) {
 	for i := range c.Signs {
 		if s := &c.Signs[i]; s.Settlement == 0 || applied(s.Settlement-1) {
@@ -211,6 +219,7 @@ func (t *Tracker) Apply(c *Change, now time.Time, applied func(settlement int) b
 	q.remove(c.Told)
 }
 
+// observe starts, extends or ends the run of the webhook that s is about.
 func (t *Tracker) observe(s *Observation) {
 	r := t.runs[s.Key]
 	if r != nil && r.Created != s.Created {
@@ -262,7 +271,7 @@ func (t *Tracker) fail(r *Run, s *Observation) {
 	t.index(r)
 }
 
-// index lists a run if it is confirmed.
+// index adds a confirmed run to the index by account, and to the queues that have not reported it.
 func (t *Tracker) index(r *Run) {
 	if !r.confirmed {
 		return
@@ -278,6 +287,7 @@ func (t *Tracker) index(r *Run) {
 	}
 }
 
+// end removes a run after a success. If the webhook was failing, it queues the notices of its recovery.
 func (t *Tracker) end(r *Run, success *Observation) {
 	over := Run{Subject: r.Subject, Since: r.Since, At: success.At, Failure: success.Failure, Delivery: success.Delivery}
 	failing := r.Failing(success.At) || r.reported[toPlatform]
@@ -285,7 +295,7 @@ func (t *Tracker) end(r *Run, success *Observation) {
 		if !failing || q.to == toAccounts && t.Level < model.LevelFive {
 			continue
 		}
-		if !r.reported[q.to] { // nobody has asked in time
+		if !r.reported[q.to] { // no Change.Report came in time
 			t.report(q, r)
 		}
 		q.add(Notice{Recovered: true, Run: over}, t.maxNotices)
@@ -334,10 +344,11 @@ func (t *Tracker) Run(k Key) (Run, bool) {
 	return Run{}, false
 }
 
-// Began is when the first run began; zero: there was none. Of earlier failures the Tracker knows nothing.
+// Began returns when the first run began, or the zero time if there was none. The Tracker knows nothing of
+// earlier failures.
 func (t *Tracker) Began() time.Time { return t.began }
 
-// Subjects returns those of all runs, in no order.
+// Subjects returns the webhooks that have a run, in no order.
 func (t *Tracker) Subjects() []Subject {
 	all := make([]Subject, 0, len(t.runs))
 	for r := range maps.Values(t.runs) {

@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// audience is who gets the notices of a Queue. Each has its own, so that neither waits for the other.
+// audience is the recipient of a Queue's notices. Each audience has its own Queue, so that neither waits for
+// the other.
 type audience int
 
 const (
@@ -15,15 +16,15 @@ const (
 	audiences
 )
 
-// Queue is the notices that are owed to the platform, or to the accounts.
+// Queue holds the unpublished notices for the platform, or for the accounts.
 type Queue struct {
 	to      audience
 	waiting map[Key]*Run // confirmed and not reported
 	notices []Notice     // their numbers have no gaps
-	last    uint64       // number of a notice
+	last    uint64       // the number of the newest notice
 	dropped uint64
 
-	storedFirst, storedLast uint64 // the file has the notices after the one up to the other
+	storedFirst, storedLast uint64 // the file has the notices after storedFirst, up to storedLast
 }
 
 func newQueue(to audience) Queue { return Queue{to: to, waiting: map[Key]*Run{}} }
@@ -47,7 +48,7 @@ func (q *Queue) remove(told uint64) {
 	}
 }
 
-// Due reports whether Change.Report would make a notice at that time.
+// Due reports whether Change.Report would queue a notice at the given time.
 func (q *Queue) Due(now time.Time) bool {
 	for r := range maps.Values(q.waiting) {
 		if r.Failing(now) {
@@ -59,18 +60,19 @@ func (q *Queue) Due(now time.Time) bool {
 
 // Backlog describes the notices of a Queue.
 type Backlog struct {
-	// Those after Told up to Last wait.
+	// Told is the number of the last removed notice, and Last that of the newest. The notices after Told are
+	// waiting.
 	Told, Last uint64
-	// Dropped counts those that were lost to MaxNotices.
+	// Dropped counts the notices that were lost because the queue exceeded MaxNotices.
 	Dropped uint64
 }
 
-// Backlog returns the current one.
+// Backlog returns the range of waiting notices and the number of dropped ones.
 func (q *Queue) Backlog() Backlog {
 	return Backlog{Told: q.last - uint64(len(q.notices)), Last: q.last, Dropped: q.dropped}
 }
 
-// Notices returns the first n waiting notices after a number.
+// Notices returns a copy of the first n waiting notices whose numbers are above after.
 func (q *Queue) Notices(after uint64, n int) []Notice {
 	rest := q.after(after)
 	return slices.Clone(rest[:min(n, len(rest))])

@@ -9,7 +9,8 @@ import (
 const (
 	// Tick is the step of a Stopwatch.
 	Tick = time.Minute
-	// maxSilence is for how long after a failure a failed first attempt shows that nothing was repaired.
+	// maxSilence is the longest gap since the previous failure at which a failed first attempt still proves that
+	// the webhook was not repaired in between.
 	maxSilence = time.Hour
 )
 
@@ -33,10 +34,10 @@ func (w *Stopwatch) Run(ctx context.Context, canSend func() bool) {
 	}
 }
 
-// Elapsed returns the time that it has counted.
+// Elapsed returns the time that the stopwatch has counted.
 func (w *Stopwatch) Elapsed() time.Duration { return time.Duration(w.ticks.Load()) * Tick }
 
-// Reading is what the Stopwatch of a webhook's node shows at a failure.
+// Reading is the state of the sending node's Stopwatch at a failure.
 type Reading struct {
 	// Setup changes when the profile gets another URL, or is enabled or resumed.
 	Setup uint64
@@ -45,8 +46,8 @@ type Reading struct {
 	Elapsed time.Duration
 }
 
-// countedAt adds the time from the run's last failure to another. What an earlier owner has
-// measured after its last failure is not known, and left out.
+// countedAt returns the run's failing time up to a further failure, whose reading is next. The time that an
+// earlier owner measured after its last failure is unknown, and left out.
 func (r *Run) countedAt(next Reading) time.Duration {
 	switch {
 	case !r.confirmed, next.Setup != r.reading.Setup:
@@ -57,8 +58,9 @@ func (r *Run) countedAt(next Reading) time.Duration {
 	return max(0, r.counted+next.Elapsed-r.reading.Elapsed)
 }
 
-// Lasted returns for how long a further failure shows the webhook to have been failing. A first attempt
-// after a silence shows nothing: it may be a blip of a webhook that was repaired long ago.
+// Lasted returns how long the webhook has been failing, given the further failure s. It returns 0 for a first
+// attempt more than maxSilence after the previous failure, which may be a blip of a webhook that was repaired
+// long ago.
 //
 // INV outage-counts-sending-time: only time counts in which the owner could send to the profile's present URL.
 func (r *Run) Lasted(s *Observation) time.Duration {

@@ -17,56 +17,60 @@ import (
 	"example.com/belfry/dispatch/report"
 )
 
-// MaxHold is how long the records of a command wait for it to be applied. Then they are written
-// without their ends, which follow if it is.
+// MaxHold is how long history records wait for their command to be applied. After that they are written with
+// the status pending, and again with their final status if the command is applied later.
 const MaxHold = time.Second
 
-// History takes records. It is attemptlog.Log.
+// History stores attempt records. It is implemented by attemptlog.Log.
 type History interface {
 	Record(ev *event.Event, e attemptlog.Entry)
 }
 
-// Figures counts deliveries. It is stats.Recorder.
+// Figures counts finished deliveries for the statistics. It is implemented by stats.Recorder.
 type Figures interface {
 	Deliveries(account, profileID string, status event.Status, n int)
 }
 
-// Tail is the live view of events. It is tail.Ring.
+// Tail is the live view of events. It is implemented by tail.Ring.
 type Tail interface {
 	Wanted(account string) bool
 	Append(account string, e event.TailEntry)
 }
 
-// End is how a delivery ends if the outbox agrees.
+// End is the proposed final outcome of a delivery. It is recorded if the outbox applies it.
 type End struct {
+	// Of is the delivery.
 	Of *outbox.Delivery
-	// Entry has the final status, and the attempt or the reason. The Recorder adds what Of says.
+	// Entry has the final status, and the attempt or the reason. The Recorder fills in the delivery's ids and
+	// target.
 	Entry attemptlog.Entry
-	// Why is for the node's log. Failure and Attempts describe a dead letter.
+	// Why is the reason for the node's log. Failure and Attempts describe a dead letter.
 	Why      string
 	Failure  event.Failure
 	Attempts int
-	// Replaced: the id of its profile is another's by now, in whose figures it must not count.
+	// Replaced means that the profile was deleted and a new one has its id. The delivery must not count in the new
+	// profile's statistics.
 	Replaced bool
 }
 
-// Recorder keeps the books of a node. Set its fields before the first call; any may be nil.
+// Recorder writes the outcomes of a node's deliveries to the history, the statistics and the live tail. Set
+// its fields before the first call; any may be nil.
 type Recorder struct {
 	NodeID  string
 	Groups  *outbox.Set // for Hold and Tail
 	History History
-	// Billed takes the place of Figures for what the outbox has in its usage.
+	// Billed is used instead of Figures for deliveries that the outbox has already counted in its usage.
 	Figures, Billed Figures
 	Tail            Tail
 	Now             func() time.Time // for Tail
-	// Ended is called for each end, to tell people. It must not block.
+	// Ended is called for each finished delivery, for logs and notices. It must not block.
 	Ended func(*End)
 
 	mu   sync.Mutex
 	held []*Held
 }
 
-// RecordEntry records an entry that ends nothing.
+// RecordEntry writes an entry of delivery o to the history and the live tail at once. It counts nothing.
 func (r *Recorder) RecordEntry(o *outbox.Delivery, e attemptlog.Entry) {
 	r.writeHistory(o, e)
 	r.writeTail(o, &e)
@@ -94,8 +98,9 @@ func (r *Recorder) writeTail(o *outbox.Delivery, e *attemptlog.Entry) {
 	r.Tail.Append(o.Event.Account, entry)
 }
 
-// RecordEnds enters the transitions of a command. ends are those that it proposed, in its order. Of those
-// that it did not bring about, the attempts are recorded.
+// RecordEnds records and counts the deliveries that a command has finished. ends are the outcomes that the
+// command proposed, in its order, and t is what the outbox applied. For an outcome that the outbox rejected,
+// only the attempt is recorded.
 func (r *Recorder) RecordEnds(ends []End, t outbox.Transitions) {
 	c := counter{to: r.Figures}
 	if t.Billed && r.Billed != nil {
@@ -112,7 +117,7 @@ func (r *Recorder) RecordEnds(ends []End, t outbox.Transitions) {
 		}
 		applied := &t.Ends[0]
 		t.Ends, e.NextAt = t.Ends[1:], applied.At
-		if applied.Earlier { // the history may know nothing else of it
+		if applied.Earlier { // an erased dead letter: this may be its only record
 			e.Status, e.Reason = applied.Status, strings.TrimPrefix(end.Of.Reason()+"; "+event.ReasonErased, "; ")
 			r.writeHistory(end.Of, e)
 			continue
@@ -132,7 +137,7 @@ type counterKey struct {
 	status             event.Status
 }
 
-// counter counts neighbours of one kind together.
+// counter adds up consecutive deliveries with the same key, so that they take one call of Figures.
 type counter struct {
 	to  Figures
 	key counterKey
@@ -153,15 +158,16 @@ func (c *counter) flush() {
 	c.n = 0
 }
 
-// Held is the ends of a command that is being proposed.
+// Held is the outcomes of a command that is being proposed. Their records are not written yet.
 type Held struct {
 	r         *Recorder
 	ends      []End
 	following *outbox.Following
-	recorded  chan struct{} // closed when the history has the events, with or without the ends
+	recorded  chan struct{} // closed when the history has the records, with or without a final status
 }
 
-// Hold keeps the ends of a command back until Release. Without ends it returns nil, whose methods work.
+// Hold delays the records of ends until their command is applied and released, or MaxHold has passed. Without
+// ends it returns a nil *Held, whose methods may be called.
 func (r *Recorder) Hold(ends []End) *Held {
 	if len(ends) == 0 {
 		return nil
@@ -189,7 +195,7 @@ func (r *Recorder) Hold(ends []End) *Held {
 	return h
 }
 
-// Encode encodes the command for one proposal.
+// Encode encodes command c for one proposal, so that the outbox recognises it when it is applied.
 func (h *Held) Encode(c outbox.Command) []byte {
 	if h == nil {
 		return outbox.Encode(c)
@@ -197,8 +203,8 @@ func (h *Held) Encode(c outbox.Command) []byte {
 	return h.following.Encode(c)
 }
 
-// Release books what the command has done. Call it once, when the command is answered or given up.
-// After that, the Recorder no longer reads the ends.
+// Release records the outcomes that the outbox has applied. Call it once, when the command is answered or
+// given up. After that, the Recorder no longer reads the slice that was passed to Hold.
 func (h *Held) Release() {
 	if h == nil {
 		return
@@ -209,8 +215,8 @@ func (h *Held) Release() {
 	h.r.held = slices.DeleteFunc(h.r.held, func(x *Held) bool { return x == h })
 }
 
-// Await returns when the history has what the commands under way say of an event; for "", of any event of
-// the account, which may be event.AnyAccount. That takes MaxHold at most.
+// Await waits until the held records of an event are in the history, which takes MaxHold at most. An empty
+// eventID stands for all events of the account, and account may be event.AnyAccount.
 //
 // INV books-never-in-between: a delivery that has left any node's outbox is in the history of its
 // proposer for a reader who calls Await there.

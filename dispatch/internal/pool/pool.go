@@ -40,7 +40,7 @@ type Ticket struct {
 	queued [kinds]bool
 }
 
-// Queued reports whether it waits in any pool.
+// Queued reports whether the ticket waits in any pool.
 func (t *Ticket) Queued() bool { return t.queued != [kinds]bool{} }
 
 type waiter[T any] struct {

@@ -1,5 +1,5 @@
-// Package searchterm makes the term of a search. Keyboards write é as one character, and some
-// programs as e and an accent, so the term finds both. Package event cannot do that itself,
+// Package searchterm builds search terms that ignore Unicode normalization. Keyboards write é as one
+// character, and some programs as e and an accent, so a term finds both. Package event cannot do that itself,
 // because it imports only the standard library.
 package searchterm
 
@@ -9,7 +9,7 @@ import (
 	"example.com/belfry/dispatch/event"
 )
 
-// New returns the term for what was typed, in both of Unicode's canonical forms.
+// New returns a term that matches the typed text as it is, and in its NFC and NFD forms.
 func New(typed string) event.Term {
 	term := event.NewTerm(typed)
 	for _, form := range []norm.Form{norm.NFC, norm.NFD} {

@@ -1,5 +1,5 @@
-// Package timeline orders events by their dates. Those are log time, which never goes back,
-// unless the clocks have: then events are backdated to the time of the clocks.
+// Package timeline orders events by their dates. An event's date is normally its log time, which never goes
+// back. After the clocks have gone back, new events are backdated to the time of the clocks.
 package timeline
 
 import (
@@ -11,13 +11,15 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// MaxLead is how far log time can be ahead of the cluster's time unless that has gone back.
+// MaxLead is how far log time can be ahead of the cluster's time in normal operation. A larger lead means that
+// the clocks have gone back.
 const MaxLead = model.MaxClockLead
 
-// Leads reports whether a logged time is more than MaxLead ahead of now, which is not zero.
+// Leads reports whether logged is more than MaxLead ahead of now. It returns false if now is zero.
 func Leads(logged, now time.Time) bool { return !now.IsZero() && logged.Sub(now) > MaxLead }
 
-// Dates has the events whose dates are out of the order of their sequence numbers.
+// Dates is the set of events whose dates do not follow the order of their sequence numbers, such as resent
+// events. The zero value is empty.
 type Dates struct {
 	live map[uint64]struct{}
 	list Dated
@@ -31,7 +33,7 @@ type dated struct {
 	date int64 // Unix ns
 }
 
-// Add notes the date of an event.
+// Add adds the event with sequence number seq and its date in Unix nanoseconds.
 func (d *Dates) Add(seq uint64, date int64) {
 	if d.live == nil {
 		d.live = map[uint64]struct{}{}
@@ -56,8 +58,8 @@ func (d *Dates) Remove(seq uint64) {
 	}
 }
 
-// List returns the events, and at most as many removed ones. Later changes leave it as it is, so it
-// can be read without the lock that guards d.
+// List returns the events in the set, mixed with at most as many removed ones. Later changes do not modify the
+// result, so it can be read without the lock that guards d.
 func (d *Dates) List() Dated { return d.list }
 
 // Between returns the sequence numbers of the events from one date to another, inclusive, oldest first.
@@ -76,8 +78,9 @@ func (d Dated) Between(from, to int64) []uint64 {
 	return seqs
 }
 
-// Merge puts what the sources found into one list and cuts it where one
-// of them has not looked any more. INV query-pages-complete.
+// Merge merges scans into one list of at most limit events, newest first. The list stops where the first
+// unfinished scan stopped, because events beyond it could be missing. next is the position at which to
+// continue; it is zero if nothing is left. INV query-pages-complete.
 func Merge(scans []event.Scan, limit int) (refs []event.Ref, next event.Ref) {
 	for _, s := range scans {
 		refs = append(refs, s.Refs...)

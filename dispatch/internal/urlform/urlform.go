@@ -61,6 +61,7 @@ func below(name []byte, key string) []byte {
 	return append(append(append(name, "%5B"...), url.QueryEscape(key)...), "%5D"...)
 }
 
+// members writes the fields of the top-level object in the given style.
 func (f *form) members(object gjson.Result, style string) (err error) {
 	for member, value := range object.ForEach {
 		if name := append(f.name[:0], url.QueryEscape(member.Str)...); style == scheme.FormRepeated {

@@ -3,22 +3,22 @@ package window
 import "time"
 
 const (
-	// MinSilence is how long a destination may always take to respond.
+	// MinSilence is the shortest time without a response after which a destination counts as silent.
 	MinSilence = time.Second
-	// SilenceFactor times its usual response time is how long a slow one may take.
+	// SilenceFactor times the usual response time replaces MinSilence for a slow destination.
 	SilenceFactor = 3
 )
 
-// Silence tells that a destination has stopped responding, long before its first timeout does.
+// Silence detects that a destination has stopped responding, long before its first request times out.
 type Silence struct {
 	since time.Time     // of the last response, or of the first request after a pause
 	usual time.Duration // a moving average of the response times
 }
 
-// Begin records a request while no other is in flight.
+// Begin records the start of a request while no other is in flight.
 func (s *Silence) Begin(now time.Time) { s.since = now }
 
-// End records a response.
+// End records a response and its response time.
 func (s *Silence) End(now time.Time, took time.Duration) {
 	if s.since = now; s.usual == 0 {
 		s.usual = took

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// MaxAccounts is how many accounts are told apart. Earlier erasures count for every account.
+	// MaxAccounts is how many accounts have their own erasure number. Earlier erasures count for every account.
 	// It is part of the replicated rules.
 	MaxAccounts = 1024
 	maxName     = 64 << 10
@@ -24,14 +24,14 @@ type lastErasure struct {
 // Counter numbers the erasures of an event group. The zero value has seen none.
 type Counter struct {
 	count    uint64
-	all      uint64        // the last one that counts for every account
-	accounts []lastErasure // the last one of each account since, oldest first
+	all      uint64        // the number of the last erasure that counts for every account
+	accounts []lastErasure // the later erasures, one for each account, oldest first
 }
 
 // OfAll returns the state after count erasures that named no account.
 func OfAll(count uint64) Counter { return Counter{count: count, all: count} }
 
-// Count is how many have begun.
+// Count returns how many erasures have begun.
 func (c *Counter) Count() uint64 { return c.count }
 
 // Begin records an erasure of some accounts or, without any, of all.
@@ -58,7 +58,7 @@ func (c *Counter) Last(account string) uint64 {
 	return c.all
 }
 
-// Append appends all but the count.
+// Append encodes c without its count, which is stored separately.
 func (c *Counter) Append(b []byte) []byte {
 	b = codec.AppendCount(codec.AppendUint(b, c.all), len(c.accounts))
 	for _, m := range c.accounts {

@@ -11,7 +11,7 @@ import (
 	"example.com/belfry/dispatch/event"
 )
 
-// The places of Counts. Files rely on them: add at the end.
+// The indexes of Counts. Files store the counts in this order, so add new ones at the end.
 const (
 	Accepted = iota
 	System   // among Accepted
@@ -24,7 +24,7 @@ const (
 // Counts is the usage of an account in one day, or a change of it.
 type Counts [numCounts]int64
 
-// Add adds o.
+// Add adds each count of o to c.
 func (c *Counts) Add(o Counts) {
 	for i, n := range o {
 		c[i] += n
@@ -39,7 +39,7 @@ func (c *Counts) Append(b []byte) []byte {
 	return b
 }
 
-// Read is the inverse of Append. No bytes are no counts.
+// Read is the inverse of Append. Empty input gives zero counts.
 func Read(b []byte) (c Counts, err error) {
 	r := codec.NewReader(b)
 	for i := 0; i < numCounts && r.More(); i++ {
@@ -63,22 +63,22 @@ func DayAt(ns int64) Day { return Day(max(0, ns) / int64(24*time.Hour)) } //noli
 // Start is when the day begins.
 func (d Day) Start() time.Time { return time.Unix(0, 0).UTC().AddDate(0, 0, int(d)) }
 
-// MaxDays is how many days with usage are kept: the latest. They are counted, not timed, so a clock
-// that leaps ahead removes nothing; a week is spare for the days that it adds. It is part of the
-// replicated rules.
+// MaxDays is how many of the latest days with usage are kept. Days expire by their number, not by their age,
+// so a clock that leaps ahead removes nothing; the extra week is for the days that such a clock adds. It is
+// part of the replicated rules.
 const MaxDays = event.UsageDays + 1 + 7
 
-// Key names a row.
+// Key identifies the stored counts of one account and day.
 type Key struct {
 	Day     Day
 	Account string
 }
 
-// prefix begins the keys of rows, which so come last in a bucket of names. The day follows: the rows
-// that change share pages, and those that expire come first.
+// prefix is the first byte of every key, so usage rows sort after the named keys of their bucket. The day
+// comes next: the rows that change share pages, and the rows that expire come first.
 const prefix = 0xff
 
-// Bytes is the key in a file.
+// Bytes encodes k as a database key.
 func (k Key) Bytes() []byte {
 	return append(binary.BigEndian.AppendUint32([]byte{prefix}, uint32(k.Day)), k.Account...)
 }
@@ -95,7 +95,7 @@ func KeyOf(b []byte) (_ Key, ok bool) {
 // Changes are counts that the rows of a file do not include yet.
 type Changes map[Key]*Counts
 
-// Of returns the counts of a row, to add to.
+// Of returns the counts for k, which it creates if necessary. The caller adds to them.
 func (c Changes) Of(k Key) *Counts {
 	counts := c[k]
 	if counts == nil {
@@ -113,7 +113,7 @@ type sender struct{ id, number uint64 }
 // Senders has the number of the last command of each process that has sent counts, oldest first.
 type Senders []sender
 
-// Advance reports whether a command is new, and remembers it.
+// Advance reports whether the command with this number is new for the process id, and remembers the number.
 func (s *Senders) Advance(id, number uint64) bool {
 	if i := slices.IndexFunc(*s, func(x sender) bool { return x.id == id }); i >= 0 {
 		if (*s)[i].number >= number {
