@@ -23,7 +23,8 @@ const (
 // isNotice reports whether the attempt delivers a notice. Its result does not count for the health of the
 // webhook.
 //
-// INV dispatch-notices-end: a notice leads to no other, whether it is delivered or not.
+// INV dispatch-notices-end: a notice leads to no other, whether it is delivered or not, except one
+// profile.disabled for a 410.
 func (a *attempt) isNotice() bool {
 	return a.request.deliveries[0].Event.Channel == event.ChannelOperator
 }

@@ -144,7 +144,7 @@ func (d *Dispatcher) releaseLane(ctx context.Context, c outbox.Hasten) {
 // is tried once more; false: it was not ahead, or maxAttempts or maxAge forbids it.
 //
 // INV dispatch-early-attempts-cost-no-time: trying early never makes a delivery a dead
-// letter before its schedule would have, unless it reaches maxAttempts.
+// letter before its schedule would have, apart from jitter and minReprieve, unless it reaches maxAttempts.
 func reprieve(r model.Retry, f failure) (time.Time, bool) {
 	if f.acceptedAt.After(f.at) || r.MaxAttempts > 0 && f.attempt >= r.MaxAttempts {
 		return time.Time{}, false

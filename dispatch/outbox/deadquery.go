@@ -16,7 +16,7 @@ const (
 	// MaxDeadLook is how many dead letters one call of DeadLetters or
 	// ReplayBatch looks at.
 	MaxDeadLook = 1000
-	// MaxDeadCount is how many dead letters one CountDead looks at.
+	// MaxDeadCount is how many dead letters one CountDead looks at: enough for a progress bar.
 	MaxDeadCount = 100_000
 
 	// deadStep is the page size of such a look: so many are in memory at a

@@ -24,7 +24,7 @@ const (
 //
 // INV dispatch-breaker-single-probe: from the opening of a breaker to the first
 // success, requests to the destination start one at a time, and none before the
-// breaker's time.
+// breaker's time, unless a user asks for a retry.
 type Breaker struct {
 	// Failures and Unanswered count the consecutive attempts that failed, and
 	// that got no response.
