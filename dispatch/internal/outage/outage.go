@@ -109,7 +109,8 @@ type Observation struct {
 	Reading  Reading
 }
 
-// Sign is the name of Observation in Change.Signs, whose type is released through outbox.OutageChange.
+// Sign is another name for Observation. It stays because outbox.OutageChange was released with a field of
+// this type.
 type Sign = Observation
 
 // Run is the consecutive failures of a webhook since its last success.

@@ -36,7 +36,7 @@ func (l *Tracker) owed() string {
 	return strings.Join(all, ", ")
 }
 
-func TestTracker_rule(t *testing.T) {
+func TestLedger_rule(t *testing.T) {
 	t.Parallel()
 	type step struct {
 		kind Kind
@@ -80,7 +80,7 @@ func TestTracker_rule(t *testing.T) {
 	}
 }
 
-func TestTracker_anotherProfileWithTheID(t *testing.T) {
+func TestLedger_anotherProfileWithTheID(t *testing.T) {
 	t.Parallel()
 	l, old, next := New(), observation("p", Final, 0), observation("p", First, time.Minute)
 	next.Created++
@@ -97,7 +97,7 @@ func TestTracker_anotherProfileWithTheID(t *testing.T) {
 	}
 }
 
-func TestTracker_limits(t *testing.T) {
+func TestLedger_limits(t *testing.T) {
 	t.Parallel()
 	l := New()
 	l.maxRuns, l.maxNotices = MaxStep+1, MaxStep
@@ -115,7 +115,7 @@ func TestTracker_limits(t *testing.T) {
 }
 
 // INV outage-told-in-pairs, through commands and rows.
-func TestTracker_model(t *testing.T) {
+func TestLedger_model(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(20) {
 		r, l, rows := rand.New(rand.NewPCG(seed, 0)), New(), map[string][]byte{}
@@ -185,7 +185,7 @@ func reopen(t *testing.T, l *Tracker, rows map[string][]byte) *Tracker {
 	return next
 }
 
-func TestTracker_missingRow(t *testing.T) {
+func TestLedger_missingRow(t *testing.T) {
 	t.Parallel()
 	l, next := New(), New()
 	l.observeAll(observation("p", Final, 0), observation("p", Success, Grace))
@@ -200,7 +200,7 @@ func TestTracker_missingRow(t *testing.T) {
 }
 
 // From level five on, both queues and health say the same.
-func TestTracker_oneRule(t *testing.T) {
+func TestLedger_oneRule(t *testing.T) {
 	t.Parallel()
 	first, limited := observation("p", First, 0), observation("p", First, 0)
 	limited.Outcome = outcomeThrottled
@@ -233,7 +233,7 @@ func TestTracker_oneRule(t *testing.T) {
 }
 
 // Level four stores what older nodes store. Afterwards, accounts hear of what is still failing.
-func TestTracker_upgrade(t *testing.T) {
+func TestLedger_upgrade(t *testing.T) {
 	t.Parallel()
 	l, rows := New(), map[string][]byte{}
 	l.Level = model.LevelFour
