@@ -81,7 +81,7 @@ func (p realProxy) tinyproxy(t *testing.T, allow string, oldNew ...string) {
 	t.Helper()
 	_, write := publicFiles(t)
 	conf := manual(t, "tinyproxy", append(oldNew, "8888", strconv.Itoa(p.port), "10.0.0.0/8", allow, "PASSWORD", "s3cret")...)
-	// The upstream keeps it from asking the machine's DNS server for the control.
+	// The upstream keeps it from asking the machine's DNS server for the canary.
 	conf += fmt.Sprintf("Listen 127.0.0.1\nLogLevel Warning\nUpstream http 127.0.0.1:%d \".invalid\"\n", p.denied)
 	p.start(t, "tinyproxy", "-d", "-c", write("conf", conf))
 }

@@ -82,8 +82,8 @@ func (s *Sender) WatchProxy(ctx context.Context) error {
 	return s.dialer.proxy.Run(ctx)
 }
 
-// MakeWay answers ProxyOptions.AskPeers of another node. It closes idle tunnels if the proxy has no
-// room for this node either, and reports whether that may be why the other gets no tunnel.
+// MakeWay answers ProxyOptions.AskPeers of another node. It closes idle tunnels if the proxy is full for
+// this node too, and reports whether a full proxy may be why the other node gets no tunnel.
 func (s *Sender) MakeWay(ctx context.Context, refused bool) bool {
 	return s.dialer.proxy != nil && s.dialer.proxy.MakeWay(ctx, refused)
 }
@@ -148,7 +148,7 @@ func tunnelTo(u user, host string, to netip.AddrPort) egress.Destination {
 	return egress.Destination{Account: model.AccountOf(u.account), Profile: u.id, Host: host, Port: to.Port()}
 }
 
-// permitsTunnel asks the guard again about what tunnelTo has named.
+// permitsTunnel reports whether the guard still permits a destination that tunnelTo has returned.
 func (d *dialer) permitsTunnel(to egress.Destination) bool {
 	if a, err := netip.ParseAddr(to.Host); err == nil {
 		return d.guard.permits(netip.AddrPortFrom(a, to.Port))
@@ -193,7 +193,7 @@ func refusalOutcome(k egress.Kind) string {
 	return tunnelFailed
 }
 
-// describeRefusal turns what a proxy says about a destination into words.
+// describeRefusal returns the failure that a customer sees for the proxy's refusal.
 func describeRefusal(r *egress.RefusalError, port uint16) *failure {
 	const httpsPort = 443
 	said := " (the outgoing proxy returned " + r.Code + ")"

@@ -297,12 +297,12 @@ func TestProxy_refusesOneHost(t *testing.T) {
 		t.Errorf("%+v", res)
 	}
 	if err := s.CheckProxy(t.Context()); err != nil || len(good.Arrivals()) != 1 {
-		t.Errorf("check: %v; the witness has got %d requests", err, len(good.Arrivals()))
+		t.Errorf("check: %v; the known-good host has got %d requests", err, len(good.Arrivals()))
 	}
 }
 
-// INV webhook-guarded-address: a witness is not asked for after its profile or its permission has gone.
-func TestProxy_witnessGoes(t *testing.T) {
+// INV webhook-guarded-address: a known-good host is not asked for after its profile or its permission has gone.
+func TestProxy_goodHostGoes(t *testing.T) {
 	t.Parallel()
 	for name, tunnels := range map[string]int{"kept": 3, "deleted": 1, "now a node": 1} {
 		t.Run(name, func(t *testing.T) {

@@ -18,8 +18,9 @@ type user struct {
 	id      string
 }
 
-// Retain lets go of the tokens of settings, and of the connections, client certificates and
-// witnesses for the proxy of profiles, that do not exist. It also drops the TLS sessions that are too old.
+// Retain drops what belongs to objects for which exists returns false: the tokens of authentication
+// settings, and the connections, client certificates and the proxy's known-good hosts of profiles. It also
+// drops the TLS sessions that are too old.
 func (s *Sender) Retain(exists func(account string, kind model.Entity, id string) bool) {
 	gone := map[user]bool{}
 	for _, u := range slices.Concat(s.pool.Users(transportKey.private), s.tokens.users()) {

@@ -18,7 +18,7 @@ import (
 const (
 	// maxHead bounds the status line and the headers of a proxy's response.
 	maxHead = 16 << 10
-	// maxInterim is how many responses with 1xx may come before it.
+	// maxInterim is how many 1xx responses may precede the final response.
 	maxInterim = 100
 )
 
@@ -45,7 +45,7 @@ func (p connect) greet(c net.Conn, credentials model.Secret) (string, error) {
 	return resp.name(), nil
 }
 
-// response is what counts of a proxy's response.
+// response is the status and the headers of a proxy's response.
 type response struct {
 	code   int
 	status string // with the reason phrase
@@ -54,7 +54,8 @@ type response struct {
 
 func (r response) name() string { return "HTTP " + strconv.Itoa(r.code) }
 
-// ask completes a request and returns the final response (RFC 9110, section 15.2).
+// ask adds the credentials to a request head, sends it, and returns the final response (RFC 9110, section
+// 15.2).
 func ask(c net.Conn, request string, credentials model.Secret) (response, error) {
 	if !credentials.IsZero() {
 		request += "Proxy-Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte(credentials.Reveal())) + "\r\n"
@@ -70,7 +71,8 @@ func ask(c net.Conn, request string, credentials model.Secret) (response, error)
 	return response{}, invalid()
 }
 
-// readHead reads byte by byte, because what follows belongs to the destination.
+// readHead reads the status line and headers byte by byte, because the bytes after them belong to the
+// destination.
 func readHead(c net.Conn) (response, error) {
 	var head []byte
 	for b := make([]byte, 1); !bytes.HasSuffix(head, []byte("\n\r\n")) && !bytes.HasSuffix(head, []byte("\n\n")); {
@@ -89,7 +91,7 @@ func readHead(c net.Conn) (response, error) {
 	return response{resp.StatusCode, resp.Status, resp.Header}, nil
 }
 
-// verdict is nil for an open tunnel.
+// verdict returns nil if the response opens the tunnel, and otherwise a *RefusalError.
 func (r response) verdict(credentials model.Secret) error {
 	if r.code/100 == 2 {
 		return nil
@@ -121,7 +123,8 @@ func (r response) verdict(credentials model.Secret) error {
 	return e
 }
 
-// retryAfter reads seconds or a date. What is neither still says that the proxy is overloaded.
+// retryAfter parses a Retry-After header, in seconds or as a date. given is true for an invalid value too,
+// which still means that the proxy is overloaded.
 func retryAfter(value string) (wait time.Duration, given bool) {
 	if seconds, err := strconv.ParseUint(value, 10, 31); err == nil {
 		wait = time.Duration(seconds) * time.Second

@@ -13,33 +13,34 @@ import (
 )
 
 const (
-	// minDials is how many dials an account may have under way before the proxy is sounded, and how
-	// many may go to one address beside one for each tunnel to it.
+	// minDials is an account's initial allowance: how many dials it may have in progress before a capacity
+	// probe. It is also how many dials may go to one address, plus one for each open tunnel to it.
 	minDials = 4
-	// An allowance of maxDials is lifted: the proxy is not a small one.
+	// maxDials is the allowance from which dials are no longer limited by account, because the proxy is
+	// evidently large.
 	maxDials = 256
-	// connectLife is for how long the response to a dial that was given up is awaited. squid sends
-	// it after 60 s, and tinyproxy when its kernel gives up.
+	// connectLife is how long an abandoned dial still waits for the proxy's response. squid responds after
+	// 60 s, and tinyproxy when its kernel gives up.
 	connectLife = 135 * time.Second
-	// soundRest is the time after a sounding that has found no room.
-	soundRest = time.Minute
+	// capacityBackoff is the pause after a capacity probe that has failed.
+	capacityBackoff = time.Minute
 )
 
-// errAllowance is the ErrBusy of an account that has used up its allowance.
+// errAllowance is the ErrBusy of an account that has used up its allowance of dials.
 var errAllowance = fmt.Errorf("%w for this account", ErrBusy)
 
-// dials are the places that wait for the proxy's response. One to a host that never answers cannot
-// yield as a tunnel does: squid and tinyproxy go on with it when their client has left. The room's
-// lock guards them.
+// dials counts the tunnel requests that wait for the proxy's response. They need a limit of their own,
+// because a dial to a host that never answers cannot yield as a tunnel does: squid and tinyproxy keep
+// dialing after their client has left. The limiter's lock guards the fields.
 //
-// INV egress-dials-leave-room: an account has no more dials than the proxy has had room for, with a
+// INV egress-dials-leave-room: an account has no more dials than the proxy has had capacity for, with a
 // quarter to spare, or minDials.
 type dials struct {
-	allowance int             // of each account
-	of        map[string]int  // by account, also those that were given up
-	to        map[address]int // those that somebody waits for
-	// silent are the addresses whose last dial was given up. They get half of the allowance, so
-	// that the account's other hosts have the rest.
+	allowance int             // how many dials each account may have
+	of        map[string]int  // dials by account, including abandoned ones
+	to        map[address]int // dials by address, without abandoned ones
+	// silent holds the addresses whose last dial timed out. They get half of the allowance, so that the
+	// account's other hosts have the rest.
 	silent cache.LRU[address, struct{}]
 }
 
@@ -47,7 +48,7 @@ func newDials() dials {
 	return dials{allowance: minDials, of: map[string]int{}, to: map[address]int{}, silent: cache.New[address, struct{}](maxRefused, nil)}
 }
 
-// A stage is how far a Tunnel has come.
+// stage is the progress of a Tunnel's dial.
 type stage int
 
 const (
@@ -58,7 +59,7 @@ const (
 )
 
 // advance moves a tunnel to a later stage. The lock is held.
-func (r *room) advance(t *Tunnel, to stage) {
+func (r *limiter) advance(t *Tunnel, to stage) {
 	d, at := &r.dials, t.to.address()
 	switch {
 	case to <= t.stage:
@@ -77,19 +78,21 @@ func (r *room) advance(t *Tunnel, to stage) {
 	}
 }
 
-// stall takes a dial out of the room's limit, which is what the proxy takes beside such dials.
+// stall stops counting a slow dial against the limit, which is the number of connections that the proxy
+// takes in addition to such dials.
 func (t *Tunnel) stall() {
-	t.room.update(func() {
+	t.limiter.update(func() {
 		if t.stage != answered {
 			t.stalled = true
-			t.room.stalled++
+			t.limiter.stalled++
 		}
 	})
 }
 
-// abandon notes that nobody waits for a dial any more, and reports whether it should go on.
+// abandon records that the caller no longer waits for the dial. It reports whether the dial should
+// continue, so that it stays counted until the proxy responds.
 func (t *Tunnel) abandon(timedOut bool) (goOn bool) {
-	r := t.room
+	r := t.limiter
 	r.update(func() {
 		if r.advance(t, abandoned); timedOut {
 			r.dials.silent.Add(t.to.address(), struct{}{})
@@ -99,11 +102,11 @@ func (t *Tunnel) abandon(timedOut bool) (goOn bool) {
 	return goOn
 }
 
-// behindOwn reports whether a dial has to wait for others to its address.
-func (r *room) behindOwn(to address) bool { return r.dials.to[to] >= minDials+r.openTo[to] }
+// addressAtLimit reports whether a new dial has to wait for other dials to its address.
+func (r *limiter) addressAtLimit(to address) bool { return r.dials.to[to] >= minDials+r.openTo[to] }
 
-// spent reports whether a dial has to wait for others of its account.
-func (r *room) spent(to Destination) bool {
+// accountAtLimit reports whether a new dial has to wait for other dials of its account.
+func (r *limiter) accountAtLimit(to Destination) bool {
 	n := max(r.dials.allowance, r.limit/4)
 	if r.dials.silent.Contains(to.address()) {
 		n /= 2
@@ -111,20 +114,23 @@ func (r *room) spent(to Destination) bool {
 	return r.dials.allowance < maxDials && r.dials.of[to.Account] >= n
 }
 
-func (r *room) mayDial(to Destination) bool { return !r.behindOwn(to.address()) && !r.spent(to) }
+func (r *limiter) mayDial(to Destination) bool {
+	return !r.addressAtLimit(to.address()) && !r.accountAtLimit(to)
+}
 
-// spares is how many more connections would make twice the allowance. wanted says that a dial waits for it.
-func (r *room) spares(account string) (n int, wanted bool) {
+// probeSize returns how many connections a capacity probe must add to the account's dials to reach twice
+// the allowance. wanted reports whether a dial of the account waits for a larger allowance.
+func (r *limiter) probeSize(account string) (n int, wanted bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, t := range r.queue {
-		wanted = wanted || t.to.Account == account && r.spent(t.to) && !r.behindOwn(t.to.address())
+		wanted = wanted || t.to.Account == account && r.accountAtLimit(t.to) && !r.addressAtLimit(t.to.address())
 	}
 	return 2*r.dials.allowance - r.dials.of[account], wanted
 }
 
-// await returns the result of connect, or the error of ctx. Then connect goes on, and t keeps its
-// place for as long as the proxy does.
+// await returns the result of connect, or the error of ctx if that ends first. In that case connect
+// continues in the background, and t holds its slot until the proxy responds.
 func (h *health) await(ctx context.Context, t *Tunnel, connect func(context.Context) (net.Conn, error)) (net.Conn, error) {
 	type result struct {
 		conn net.Conn
@@ -162,32 +168,33 @@ func (h *health) await(ctx context.Context, t *Tunnel, connect func(context.Cont
 	}
 }
 
-// sound raises the allowance by half, again and again, while an account needs that and the proxy
-// has room for twice as many.
-func (h *health) sound(account string) {
-	if !h.sounding.CompareAndSwap(false, true) {
+// probeCapacity raises the allowance by half, repeatedly, for as long as the account needs more dials and
+// the proxy can take twice the current allowance.
+func (h *health) probeCapacity(account string) {
+	if !h.probingCapacity.CompareAndSwap(false, true) {
 		return
 	}
-	defer h.sounding.Store(false)
-	h.turn <- struct{}{} // an examination would take the spares for a full proxy
-	defer func() { <-h.turn }()
-	if time.Since(h.sounded) < soundRest || h.room.census().limit > 0 || !h.hasRoom(0) {
+	defer h.probingCapacity.Store(false)
+	h.checkLock <- struct{}{} // a health check would mistake the spare connections for a full proxy
+	defer func() { <-h.checkLock }()
+	if time.Since(h.capacityFailed) < capacityBackoff || h.limiter.stats().limit > 0 || !h.hasCapacity(0) {
 		return
 	}
-	defer sleep.For(h.life, freePause) // for the proxy to notice that they have gone
-	spares, _ := h.room.spares(account)
-	for wanted := true; wanted; spares, wanted = h.room.spares(account) {
-		if !h.hasRoom(spares) {
-			h.sounded = time.Now()
+	defer sleep.For(h.life, freePause) // lets the proxy notice that the spare connections are closed
+	spares, _ := h.limiter.probeSize(account)
+	for wanted := true; wanted; spares, wanted = h.limiter.probeSize(account) {
+		if !h.hasCapacity(spares) {
+			h.capacityFailed = time.Now()
 			h.log.Warn("the egress proxy has no room for more tunnels that get no response, so those of one account wait; raise the proxy's limit of connections", "account", account)
 			return
 		}
-		h.room.update(func() { h.room.dials.allowance += h.room.dials.allowance / 2 })
+		h.limiter.update(func() { h.limiter.dials.allowance += h.limiter.dials.allowance / 2 })
 	}
 }
 
-// hasRoom reports whether the proxy serves a connection beside so many more, which say nothing.
-func (h *health) hasRoom(spares int) bool {
+// hasCapacity reports whether the proxy still serves a request while this node holds the given number of
+// spare connections, which send nothing.
+func (h *health) hasCapacity(spares int) bool {
 	ctx, cancel := context.WithTimeout(h.life, silentAfter)
 	defer cancel()
 	held, release := context.WithCancel(ctx)
@@ -200,15 +207,16 @@ func (h *health) hasRoom(spares int) bool {
 	if _, err := h.proxy.probe(ctx); err != nil || spares == 0 {
 		return err == nil
 	}
-	// A proxy may respond to probes and refuse tunnels. Its rules refuse them without the spares too.
-	with := h.askControl(stallAfter / 2)
-	if errors.Is(ctx.Err(), context.Canceled) { // a spare was turned away, and room came later
+	// A full proxy may respond to probes and refuse only tunnels. If the canary gets the same refusal
+	// without the spare connections, the cause is a rule instead.
+	with := h.tryCanary(stallAfter / 2)
+	if errors.Is(ctx.Err(), context.Canceled) { // the proxy rejected a spare connection, and had capacity only later
 		return false
 	}
 	if release(); with == nil || with.Kind.tried() {
 		return true
 	}
 	sleep.For(h.life, freePause)
-	without := h.askControl(stallAfter / 2)
+	without := h.tryCanary(stallAfter / 2)
 	return without != nil && without.Code == with.Code
 }

@@ -40,11 +40,14 @@ type Options struct {
 	ExceptDomains  []string
 	// OnChange is told when an outage begins and ends. It must not block.
 	OnChange func(down bool)
-	// Shed must call Yield on idle tunnels, the oldest first, until one stays.
+	// Shed must call Yield on the idle tunnels, oldest first, and close each that yields. It stops at the
+	// first that does not.
 	Shed func()
-	// Permits is asked before a tunnel to a witness, whose address was checked long ago.
+	// Permits reports whether a destination is still allowed. It is called before a test tunnel to a
+	// known-good host, whose address may have been checked long ago.
 	Permits func(Destination) bool
-	// AskPeers calls MakeWay on the other nodes, and reports whether one does; nil: there are none.
+	// AskPeers calls MakeWay on the other nodes and reports whether any returned true. It is nil if there
+	// are no other nodes.
 	AskPeers func(ctx context.Context, refused bool) bool
 	Logger   hclog.Logger
 }
@@ -54,7 +57,8 @@ type Options struct {
 type protocol interface {
 	// tunnel turns c into a connection to host and port, and reads nothing of that.
 	tunnel(c net.Conn, credentials model.Secret, host string, port uint16) error
-	// greet has the proxy respond without connecting anywhere, and returns the code of that, if it has one.
+	// greet makes the proxy respond without connecting anywhere. It returns the response's code, if the
+	// protocol has one.
 	greet(c net.Conn, credentials model.Secret) (string, error)
 }
 
@@ -106,7 +110,7 @@ func (p *Proxy) Excepts(a netip.Addr) bool {
 	return slices.ContainsFunc(p.opts.ExceptNetworks, func(n netip.Prefix) bool { return n.Contains(a) })
 }
 
-// Destination is where an account wants a tunnel to.
+// Destination is the host and port to which an account wants a tunnel.
 type Destination struct {
 	Account string
 	Profile string // empty: none
@@ -114,7 +118,7 @@ type Destination struct {
 	Port    uint16
 }
 
-// address is what the proxy sees of a Destination.
+// address is the part of a Destination that the proxy sees.
 type address struct {
 	host string
 	port uint16
@@ -123,18 +127,21 @@ type address struct {
 func (d Destination) address() address { return address{d.Host, d.Port} }
 
 var (
-	// ErrBusy is the error of a dial for which the proxy has no room.
+	// ErrBusy is returned by Dial when the proxy is full or overloaded.
 	ErrBusy = errors.New("the egress proxy is full or overloaded")
-	// ErrUnwanted is the error of a dial that nobody needed after it had waited for room.
+	// ErrUnwanted is returned by Dial when the tunnel is no longer needed after the wait for a slot.
 	ErrUnwanted = errors.New("the tunnel is no longer needed")
 )
 
-// Dial opens a tunnel. An *OutageError and ErrBusy are the proxy's fault. Judge tells whose a
-// *RefusalError is, and Verify does so for a timeout. wanted is asked after a wait; nil: it is.
+// Dial opens a tunnel. An *OutageError and ErrBusy are the proxy's fault. To find out who is at fault,
+// pass a *RefusalError to Judge, and call Verify after a timeout. If the dial had to wait for a slot,
+// wanted is called to ask whether the tunnel is still needed; nil means yes.
 func (p *Proxy) Dial(ctx context.Context, to Destination, wanted func() bool) (*Tunnel, error) {
 	return p.health.dial(ctx, to, wanted, func(ctx context.Context) (net.Conn, error) { return p.connect(ctx, to) })
 }
 
+// connect asks the proxy for a tunnel, bypassing the limiter. A connection that the proxy closes without a
+// response becomes a refusal of kind Closed.
 func (p *Proxy) connect(ctx context.Context, to Destination) (net.Conn, error) {
 	c, err := p.talk(ctx, func(c net.Conn, credentials model.Secret) error {
 		return p.protocol.tunnel(c, credentials, to.Host, to.Port)
@@ -147,6 +154,7 @@ func (p *Proxy) connect(ctx context.Context, to Destination) (net.Conn, error) {
 	return c, err
 }
 
+// try implements prober.
 func (p *Proxy) try(ctx context.Context, to Destination) error {
 	c, err := p.connect(ctx, to)
 	if err == nil {
@@ -155,6 +163,7 @@ func (p *Proxy) try(ctx context.Context, to Destination) error {
 	return err
 }
 
+// occupy implements prober.
 func (p *Proxy) occupy(ctx context.Context, lost func()) {
 	c, err := new(net.Dialer).DialContext(ctx, "tcp", p.address)
 	if err != nil {
@@ -169,6 +178,7 @@ func (p *Proxy) occupy(ctx context.Context, lost func()) {
 	}()
 }
 
+// probe implements prober.
 func (p *Proxy) probe(ctx context.Context) (code string, _ error) {
 	c, err := p.talk(ctx, func(c net.Conn, credentials model.Secret) (err error) {
 		code, err = p.protocol.greet(c, credentials)
@@ -231,7 +241,8 @@ func (c secured) SyscallConn() (syscall.RawConn, error) {
 	return c.NetConn().(syscall.Conn).SyscallConn()
 }
 
-// timedOut is needed beside the context's error, which comes a moment after its deadline.
+// timedOut reports whether err is a network timeout. Checking the context is not enough, because its error
+// is set a moment after its deadline.
 func timedOut(err error) bool {
 	e, ok := errors.AsType[net.Error](err)
 	return ok && e.Timeout()
@@ -252,7 +263,7 @@ type OutageError struct {
 	cause error // for the log; nil: Reason says it all
 	// responds: the proxy is there and rejects the request, so only a tunnel shows the end.
 	responds bool
-	code     string // of the refusals that are the outage
+	code     string // the RefusalError.Code that the proxy gives to every request, if any
 }
 
 // Error implements error.
@@ -275,23 +286,24 @@ func unauthorized(credentials model.Secret) string {
 	return reasonCredentials
 }
 
-// Kind is what a proxy says about a tunnel that it does not open. Whether that is so, Judge decides.
+// Kind is the reason that a proxy gives for refusing a tunnel. The reason may be misleading, so Judge
+// decides who is at fault.
 type Kind int
 
-// The kinds of a RefusalError. From one to the next they say less about the destination.
+// The kinds of a RefusalError, ordered from the most specific about the destination to the least.
 const (
 	Refused     Kind = iota // the destination refused the connection
 	TimedOut                // the destination did not respond
 	Unresolved              // the name has no address
-	Unreachable             // it could not connect, and does not say why
-	Denied                  // its rules forbid the destination
+	Unreachable             // the proxy could not connect, and does not say why
+	Denied                  // the proxy's rules forbid the destination
 	Rejected                // any other response
-	Closed                  // it closed the connection without one
-	Overloaded              // it asks to come back later
-	Unwelcome               // it does not serve this node, or not with tunnels
+	Closed                  // the proxy closed the connection without a response
+	Overloaded              // the proxy asks to retry later
+	Unwelcome               // the proxy does not serve this node, or does not support tunnels
 )
 
-// tried reports whether the proxy says that it has tried to connect.
+// tried reports whether the proxy says that it has tried to connect to the destination.
 func (k Kind) tried() bool { return k <= Unreachable }
 
 // RefusalError is the error of a proxy that has opened no tunnel to one destination.
@@ -301,23 +313,23 @@ type RefusalError struct {
 	Code string
 
 	about string        // the Reason of an outage, if it says more than Code
-	wait  time.Duration // of Overloaded
+	wait  time.Duration // the Retry-After of an Overloaded refusal
 
 	to   Destination
-	at   time.Time
-	took time.Duration
+	at   time.Time     // when the refusal arrived
+	took time.Duration // how long the proxy took to refuse
 }
 
 // Error implements error.
 func (r *RefusalError) Error() string { return "the egress proxy opened no tunnel: " + r.Code }
 
-// vague reports whether it says neither that rules forbid the destination nor that the proxy has
-// tried. A redirect may lead to a block page or to a login page.
+// vague reports whether the refusal says neither that a rule forbids the destination nor that the proxy
+// has tried to connect. A redirect is vague, because it may lead to a block page or to a login page.
 func (r *RefusalError) vague() bool {
 	return r.Kind == Unwelcome || r.Kind == Rejected || strings.HasPrefix(r.Code, "HTTP 3")
 }
 
-// reason is that of an outage which consists of such refusals.
+// reason returns the OutageError.Reason for a proxy that gives this refusal to every request.
 func (r *RefusalError) reason() string { return cmp.Or(r.about, "rejects CONNECT with "+r.Code) }
 
 const (
@@ -326,7 +338,7 @@ const (
 	codeUnavailable = "HTTP 503"
 )
 
-// invalid is the refusal of a proxy that leaves its protocol.
+// invalid returns the refusal for a response that violates the protocol.
 func invalid() *RefusalError {
 	return &RefusalError{Kind: Rejected, Code: codeInvalid, about: reasonProtocol}
 }

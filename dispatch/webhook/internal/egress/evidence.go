@@ -12,19 +12,24 @@ import (
 )
 
 const (
-	// A witness is a destination that has had a tunnel within witnessAge.
-	maxWitnesses        = 8
-	witnessesPerAccount = 2
-	witnessAge          = 24 * time.Hour
-	// proofAge is for how long an open tunnel shows that the proxy works.
+	// At most maxGoodHosts known-good hosts are remembered, goodHostsPerAccount of them for one account,
+	// each for goodHostAge after its last tunnel.
+	maxGoodHosts        = 8
+	goodHostsPerAccount = 2
+	goodHostAge         = 24 * time.Hour
+	// proofAge is for how long an observation, such as a tunnel that has opened, is taken to show the
+	// proxy's current state.
 	proofAge = 5 * time.Second
-	// slowRefusal is the time after which a proxy has tried to connect, and is not merely full.
+	// slowRefusal is the delay from which a refusal shows that the proxy has tried to connect, and is not
+	// merely full.
 	slowRefusal = 2 * time.Second
-	// verdictAge is for how long the same refusal of a destination is not examined again.
+	// verdictAge is for how long a destination that was found at fault needs no new check for the same
+	// refusal.
 	verdictAge = time.Minute
 	// maxRefused is how many destinations have their last refusal remembered.
 	maxRefused = 16_384
-	// maxRounds is how often a request asks again for a tunnel, each time after freePause and up to roundPause.
+	// maxRounds is how often one request asks again for a tunnel. Each time it first waits for freePause
+	// plus a random part of roundPause.
 	maxRounds  = maxStrikes
 	roundPause = 250 * time.Millisecond
 	// maxOverload bounds a Retry-After. A destination that is refused for longer while other
@@ -32,59 +37,63 @@ const (
 	maxOverload = time.Minute
 )
 
-// evidence is what tunnels have shown. The lock of health guards it.
+// evidence holds the results of recent tunnel requests, from which Judge decides. The lock of health
+// guards it.
 type evidence struct {
-	crowd
+	saturation
 
-	witnesses []witness // the latest first
-	refused   cache.LRU[address, refusal]
-	streaks   map[string]streak // by code, since the last tunnel opened
-	// worked is when the proxy last opened a tunnel or tried to, and lastOpened when it did.
-	worked, lastOpened time.Time
-	doubted            time.Time // when nothing last showed whose failure a refusal is
+	goodHosts   []goodHost // the most recent first
+	refused     cache.LRU[address, refusal]
+	streaks     map[string]streak // by code, since the last tunnel opened
+	worked      time.Time         // when the proxy last opened a tunnel or tried to connect
+	lastOpened  time.Time         // when it last opened a tunnel
+	undecidedAt time.Time         // when a refusal last could not be attributed to either side
 }
 
-type witness struct {
+// goodHost is a known-good host: a destination to which a tunnel has opened. After a refusal, a test
+// tunnel to it shows whether the proxy still works.
+type goodHost struct {
 	Destination
 
-	at time.Time
+	at time.Time // when a request last dialled it; test tunnels do not count
 }
 
-// refusal is what an address has got since its last tunnel.
+// refusal is the last refusal of an address since its last tunnel.
 type refusal struct {
 	code    string
-	since   time.Time // of that code
-	settled time.Time // when it was found to be the destination's
-	until   time.Time // of a Retry-After
+	since   time.Time // when the address first got this code
+	settled time.Time // when the destination was found at fault
+	until   time.Time // the end of a Retry-After
 	strikes strikes
 }
 
-// streak are the refusals with one code.
+// streak sums up the refusals with one code since the last tunnel opened.
 type streak struct {
-	first  Destination
-	shared bool // by another address of another account
-	worked bool // one of them was a witness
+	first  Destination // the first destination that got the code
+	shared bool        // another address of another account got it too
+	worked bool        // a known-good host got it
 }
 
 func (e *evidence) opened(to Destination, now time.Time) {
 	e.worked, e.lastOpened = now, now
 	last, _ := e.refused.Peek(to.address())
-	e.overturn(last.strikes, now)
+	e.noteOpened(last.strikes, now)
 	e.refused.Remove(to.address())
 	clear(e.streaks)
 }
 
-// attest makes a destination the first witness. No account can displace those of all others.
-func (e *evidence) attest(w witness) {
+// addGoodHost puts w first among the known-good hosts. It limits the hosts of w's account, so that no
+// account can displace those of all others.
+func (e *evidence) addGoodHost(w goodHost) {
 	own := 0
-	e.witnesses = slices.DeleteFunc(e.witnesses, func(o witness) bool {
+	e.goodHosts = slices.DeleteFunc(e.goodHosts, func(o goodHost) bool {
 		if o.Account == w.Account && o.address() != w.address() {
 			own++
-			return own >= witnessesPerAccount
+			return own >= goodHostsPerAccount
 		}
 		return o.address() == w.address()
 	})
-	e.witnesses = slices.Insert(e.witnesses[:min(len(e.witnesses), maxWitnesses-1)], 0, w)
+	e.goodHosts = slices.Insert(e.goodHosts[:min(len(e.goodHosts), maxGoodHosts-1)], 0, w)
 }
 
 func (e *evidence) refuse(to Destination, code string, now time.Time) {
@@ -96,44 +105,44 @@ func (e *evidence) refuse(to Destination, code string, now time.Time) {
 		s.first = to
 	}
 	s.shared = s.shared || to.Account != s.first.Account && to.address() != s.first.address()
-	s.worked = s.worked || slices.ContainsFunc(e.witnesses, func(w witness) bool { return w.address() == to.address() })
+	s.worked = s.worked || slices.ContainsFunc(e.goodHosts, func(w goodHost) bool { return w.address() == to.address() })
 	e.streaks[code] = s
 }
 
-// blames reports whether a refusal is an outage if no other tunnel opens.
+// isOutage reports whether the refusal means an outage of the proxy, given that no other tunnel opens.
 //
-// INV egress-one-account-no-outage: refusals begin an outage only if the proxy gives them for what
-// no account has chosen too.
-func (e *evidence) blames(r *RefusalError, f *finding) bool {
+// INV egress-one-account-no-outage: refusals begin an outage only if the proxy also gives them for a
+// request that no account has chosen: the canary or a probe.
+func (e *evidence) isOutage(r *RefusalError, f *checkResult) bool {
 	s := e.streaks[r.Code]
 	switch {
-	case r.Code == codeUnavailable: // a balancer that has no proxy left
-		return f.greeting == r.Code
-	case r.Kind.tried(), r.Kind == Closed, !f.general(r):
+	case r.Code == codeUnavailable: // a load balancer that has no proxy left
+		return f.probeCode == r.Code
+	case r.Kind.tried(), r.Kind == Closed, !f.appliesToAll(r):
 		return false
-	case !r.vague(): // a list of allowed hosts denies all others
+	case !r.vague(): // an allowlist denies all other hosts, the canary included
 		return s.shared && s.worked
 	}
-	return r.Kind == Unwelcome || s.shared || s.worked || f.greeting == r.Code && r.Code != codeBadRequest // which is usual for a probe
+	return r.Kind == Unwelcome || s.shared || s.worked || f.probeCode == r.Code && r.Code != codeBadRequest // 400 is a usual response to a probe
 }
 
-// Verdict says whose failure a refusal is.
+// Verdict says who is at fault for a refusal.
 type Verdict int
 
 // The verdicts.
 const (
-	OfDestination Verdict = iota // the attempt counts
-	OfProxy                      // it is down, full or overloaded
-	Again                        // another tunnel may open
+	OfDestination Verdict = iota // the destination is at fault, and the attempt counts
+	OfProxy                      // the proxy is down, full or overloaded
+	Again                        // undecided: the caller should dial again
 )
 
-// Judge examines a refusal. round is how often the request has got Again. It takes up to five
-// probes' time after the examination that is under way.
+// Judge decides who is at fault for a refusal. round is how often the request has already got Again. Judge
+// may wait for the running health check, and then for up to five times probeTimeout.
 func (p *Proxy) Judge(ctx context.Context, r *RefusalError, round int) Verdict {
 	h := p.health
-	v, known := h.known(r)
+	v, known := h.quickVerdict(r)
 	if !known {
-		f := h.look(r)
+		f := h.requestCheck(r)
 		select {
 		case <-f.done:
 		case <-ctx.Done():
@@ -141,7 +150,7 @@ func (p *Proxy) Judge(ctx context.Context, r *RefusalError, round int) Verdict {
 		}
 		v = h.conclude(r, f, round)
 	}
-	if v == Again { // the proxy may still count the witness, and those that were refused together ask one by one
+	if v == Again { // the proxy may still count the test tunnel, and requests that were refused together should retry one by one
 		sleep.For(ctx, freePause+rand.N(roundPause)) //nolint:gosec // spreads dials; no need for secure randomness
 	}
 	if v == OfDestination && r.Kind != Closed && !r.Kind.tried() && h.denialLines.Allow() {
@@ -150,8 +159,8 @@ func (p *Proxy) Judge(ctx context.Context, r *RefusalError, round int) Verdict {
 	return v
 }
 
-// known returns the verdict if it needs no examination.
-func (h *health) known(r *RefusalError) (_ Verdict, ok bool) {
+// quickVerdict returns the verdict if it needs no health check.
+func (h *health) quickVerdict(r *RefusalError) (_ Verdict, ok bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	last, _ := h.refused.Peek(r.to.address())
@@ -167,36 +176,37 @@ func (h *health) known(r *RefusalError) (_ Verdict, ok bool) {
 	return OfDestination, true
 }
 
-func (h *health) conclude(r *RefusalError, f *finding, round int) Verdict {
-	limited := h.room.census().limit > 0
+// conclude returns the verdict for a refusal from the result of the health check that followed it.
+func (h *health) conclude(r *RefusalError, f *checkResult, round int) Verdict {
+	limited := h.limiter.stats().limit > 0
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	now, others := time.Now(), h.worked.After(r.at) || r.vague() && !f.general(r)
+	now, others := time.Now(), h.worked.After(r.at) || r.vague() && !f.appliesToAll(r)
 	last, _ := h.refused.Peek(r.to.address())
 	out := false
-	if last.code == r.Code { // else it has got a tunnel or another refusal since
-		out = h.strike(&last, r, f.full || f.stuck && h.pressed())
+	if last.code == r.Code { // otherwise the address has got a tunnel or another refusal since
+		out = h.strike(&last, r, f.full || f.stuck && h.recentlyFull())
 		h.refused.Add(r.to.address(), last)
 	}
 	lasting := others && last.code == r.Code && now.Sub(last.since) >= maxOverload
 	switch {
 	case h.outage != nil && !h.outage.responds:
 		return OfProxy
-	case h.explains(r, f), f.freed && r.vague() && round < minStrikes: // other nodes may have got the places
+	case h.explains(r, f), f.freed && r.vague() && round < minStrikes: // other nodes may have taken the freed slots
 		if round >= maxRounds {
 			h.busy = now
 		}
 	case r.Kind == Overloaded && !lasting:
 		h.overloaded(r, last, others)
 		return OfProxy
-	case !others && h.blames(r, f):
+	case !others && h.isOutage(r, f):
 		h.set(&OutageError{Reason: r.reason(), responds: true, code: r.Code})
 		return OfProxy
-	case !others && r.vague(), f.stuck && h.pressed(),
-		!others && r.Kind == Denied && f.general(r) && (limited || now.Sub(h.lastOpened) < proofAge): // other clients may have filled it
+	case !others && r.vague(), f.stuck && h.recentlyFull(),
+		!others && r.Kind == Denied && f.appliesToAll(r) && (limited || now.Sub(h.lastOpened) < proofAge): // other clients may have filled it
 		h.undecided(r)
 		return OfProxy
-	case out, round >= maxRounds && (lasting || !h.small()):
+	case out, round >= maxRounds && (lasting || !h.mayFill()):
 		if others && last.code == r.Code {
 			last.settled = now
 			h.refused.Add(r.to.address(), last)
@@ -209,15 +219,16 @@ func (h *health) conclude(r *RefusalError, f *finding, round int) Verdict {
 	return OfProxy
 }
 
-// undecided neither uses an attempt nor reports an outage.
+// undecided records and logs a refusal that cannot be attributed to either side. It neither uses an
+// attempt nor begins an outage.
 func (h *health) undecided(r *RefusalError) {
-	if h.doubted = r.at; h.denialLines.Allow() {
+	if h.undecidedAt = r.at; h.denialLines.Allow() {
 		h.log.Warn("the egress proxy refuses all new tunnels; their deliveries stay pending and use no attempts until another opens", "port", r.to.Port, "response", r.Code)
 	}
 }
 
-// overloaded holds back one address, so that what is said about it delays no other. The proxy
-// counts as busy unless others get tunnels.
+// overloaded applies a Retry-After to the refused address only, so that it delays no other. The proxy
+// counts as busy unless others is true, which says that it serves other destinations.
 func (h *health) overloaded(r *RefusalError, last refusal, others bool) {
 	last.until = r.at.Add(min(r.wait, maxOverload))
 	if h.refused.Add(r.to.address(), last); !others {
@@ -228,25 +239,25 @@ func (h *health) overloaded(r *RefusalError, last refusal, others bool) {
 	}
 }
 
-// askWitnesses asks for a tunnel to one witness after the other, and closes the first that opens.
-// It returns the refusals that a full proxy might give.
-func (h *health) askWitnesses() (opened bool, doubtful map[address]*RefusalError) {
+// tryGoodHosts requests a test tunnel to one known-good host after the other, until one opens. If none
+// does, it returns the refusals that could come from a full proxy.
+func (h *health) tryGoodHosts() (opened bool, doubtful map[address]*RefusalError) {
 	h.mu.Lock()
-	h.witnesses = slices.DeleteFunc(h.witnesses, func(w witness) bool { return time.Since(w.at) >= witnessAge })
-	// One of each account comes first, so that none can use up the time.
-	var witnesses, second []witness
-	for _, w := range h.witnesses {
-		if slices.ContainsFunc(witnesses, func(o witness) bool { return o.Account == w.Account }) {
+	h.goodHosts = slices.DeleteFunc(h.goodHosts, func(w goodHost) bool { return time.Since(w.at) >= goodHostAge })
+	// One host of each account comes first, so that no account can use up the timeout.
+	var goodHosts, second []goodHost
+	for _, w := range h.goodHosts {
+		if slices.ContainsFunc(goodHosts, func(o goodHost) bool { return o.Account == w.Account }) {
 			second = append(second, w)
 		} else {
-			witnesses = append(witnesses, w)
+			goodHosts = append(goodHosts, w)
 		}
 	}
 	h.mu.Unlock()
 	ctx, cancel := context.WithTimeout(h.life, probeTimeout)
 	defer cancel()
 	doubtful = map[address]*RefusalError{}
-	for _, w := range append(witnesses, second...) {
+	for _, w := range append(goodHosts, second...) {
 		if !h.permits(w.Destination) {
 			continue
 		}
@@ -256,7 +267,7 @@ func (h *health) askWitnesses() (opened bool, doubtful map[address]*RefusalError
 		cancel()
 		r, refused := errors.AsType[*RefusalError](err)
 		if err == nil || refused {
-			h.learn(w, began, err)
+			h.record(w, began, err)
 		}
 		if err == nil {
 			return true, nil
@@ -268,22 +279,22 @@ func (h *health) askWitnesses() (opened bool, doubtful map[address]*RefusalError
 	return false, doubtful
 }
 
-// dismiss drops the witnesses that are refused and have no tunnel left, so that a webhook that
-// has gone is not asked again and again. The lock is held.
-func (h *health) dismiss() {
-	h.witnesses = slices.DeleteFunc(h.witnesses, func(w witness) bool {
-		return h.refused.Contains(w.address()) && !h.room.hasTunnel(w.address())
+// dropRefusedHosts forgets the known-good hosts that are refused and have no tunnel left, so that a
+// webhook that has gone is not tried again and again. The lock is held.
+func (h *health) dropRefusedHosts() {
+	h.goodHosts = slices.DeleteFunc(h.goodHosts, func(w goodHost) bool {
+		return h.refused.Contains(w.address()) && !h.limiter.hasTunnel(w.address())
 	})
 }
 
-// Retain drops the witnesses that are not to be kept.
+// Retain forgets the known-good hosts for which keep returns false.
 func (p *Proxy) Retain(keep func(Destination) bool) {
 	h := p.health
 	h.mu.Lock()
-	all := slices.Clone(h.witnesses)
+	all := slices.Clone(h.goodHosts)
 	h.mu.Unlock()
-	gone := slices.DeleteFunc(all, func(w witness) bool { return keep(w.Destination) })
+	gone := slices.DeleteFunc(all, func(w goodHost) bool { return keep(w.Destination) })
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.witnesses = slices.DeleteFunc(h.witnesses, func(w witness) bool { return slices.Contains(gone, w) })
+	h.goodHosts = slices.DeleteFunc(h.goodHosts, func(w goodHost) bool { return slices.Contains(gone, w) })
 }

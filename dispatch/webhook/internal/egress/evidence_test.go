@@ -38,14 +38,14 @@ func TestJudge_oneDestination(t *testing.T) {
 				w.want("a0", attempt, false)
 			}
 			if reply != "close" && w.tries != tries {
-				t.Errorf("%d more tunnels to a witness", w.tries-tries)
+				t.Errorf("%d more tunnels to a known-good host", w.tries-tries)
 			}
 		})
 	}
 }
 
-// INV egress-one-account-no-outage: an account's own witnesses do not hide those of others.
-func TestJudge_silentWitnesses(t *testing.T) {
+// INV egress-one-account-no-outage: an account's own known-good hosts do not hide those of others.
+func TestJudge_silentGoodHosts(t *testing.T) {
 	t.Parallel()
 	inWorld(t, "", func(t *testing.T, w *world) {
 		t.Helper()
@@ -71,27 +71,27 @@ func TestJudge_anotherProtocol(t *testing.T) {
 	})
 }
 
-// INV egress-one-account-no-outage: without a witness, the control shows that one host is meant.
+// INV egress-one-account-no-outage: without a known-good host, the canary shows that one host is meant.
 func TestJudge_firstTraffic(t *testing.T) {
 	t.Parallel()
 	for _, reply := range []string{blockPage, password, "401 No", "403 Access denied", "405 No", "501 No", "400 No", "429 No", "503 No", "nonsense", "close"} {
-		for _, control := range []string{unresolved, "500 Unable to connect", "hang", "close", ""} {
-			inWorld(t, reply+"/"+control, func(t *testing.T, w *world) {
+		for _, canary := range []string{unresolved, "500 Unable to connect", "hang", "close", ""} {
+			inWorld(t, reply+"/"+canary, func(t *testing.T, w *world) {
 				t.Helper()
 				w.reply("a", reply)
-				w.reply(controlHost, control)
+				w.reply(canaryHost, canary)
 				for range 20 {
 					w.want("a", attempt, false)
 				}
 				if w.tries > 2 || w.Busy() {
-					t.Errorf("the control was asked for %d times; busy: %t", w.tries, w.Busy())
+					t.Errorf("the canary was asked for %d times; busy: %t", w.tries, w.Busy())
 				}
 			})
 		}
 	}
 }
 
-// A list of allowed hosts refuses the control too, and so does a proxy that refuses everything.
+// A list of allowed hosts refuses the canary too, and so does a proxy that refuses everything.
 func TestJudge_undecided(t *testing.T) {
 	t.Parallel()
 	for reply, down := range map[string]bool{blockPage: false, "400 No": false, "429 No": false, "nonsense": false, password: true, "405 No": true} {
@@ -103,7 +103,7 @@ func TestJudge_undecided(t *testing.T) {
 				w.want(fmt.Sprint("a", i%2), pending, down)
 			}
 			if w.tries > 2*trialBurst || w.Busy() {
-				t.Errorf("the control was asked for %d times; busy: %t", w.tries, w.Busy())
+				t.Errorf("the canary was asked for %d times; busy: %t", w.tries, w.Busy())
 			}
 			began := time.Now()
 			if w.want("good", sent, false); time.Since(began) > time.Millisecond {
@@ -134,7 +134,7 @@ func TestJudge_deniedWithTunnels(t *testing.T) {
 		w.get("a")
 		w.get("b")
 		pass(proofAge)
-		w.with(func() { w.replies = map[string]string{"a": "403 No", "b": "403 No", controlHost: unresolved} })
+		w.with(func() { w.replies = map[string]string{"a": "403 No", "b": "403 No", canaryHost: unresolved} })
 		w.want("a", attempt, false)
 		if w.want("b", attempt, false); w.Limit() != 0 {
 			t.Errorf("limit %d", w.Limit())
@@ -145,7 +145,7 @@ func TestJudge_deniedWithTunnels(t *testing.T) {
 func TestJudge_everyDestination(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
-		name, reply, greeting, witnesses string
+		name, reply, greeting, goodHosts string
 		want                             []string // for the accounts a and b
 	}{
 		{"another password", password, "", "a1 a2", []string{pending, pending}},
@@ -160,7 +160,7 @@ func TestJudge_everyDestination(t *testing.T) {
 	} {
 		inWorld(t, tt.name, func(t *testing.T, w *world) {
 			t.Helper()
-			for host := range strings.FieldsSeq(tt.witnesses) {
+			for host := range strings.FieldsSeq(tt.goodHosts) {
 				w.want(host, sent, false)
 			}
 			pass(proofAge)
@@ -210,14 +210,14 @@ func TestJudge_overload(t *testing.T) {
 	})
 }
 
-func TestEvidence_witnesses(t *testing.T) {
+func TestEvidence_goodHosts(t *testing.T) {
 	t.Parallel()
 	var e evidence
 	hosts := func(more string) (all string) {
 		for host := range strings.FieldsSeq(more) {
-			e.attest(witness{Destination: Destination{Account: host[:1], Host: host}})
+			e.addGoodHost(goodHost{Destination: Destination{Account: host[:1], Host: host}})
 		}
-		for _, w := range e.witnesses {
+		for _, w := range e.goodHosts {
 			all += w.Host + " "
 		}
 		return all

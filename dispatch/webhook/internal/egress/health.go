@@ -21,13 +21,14 @@ const (
 	// probeSpacing is the least time between two probes, after a burst of probeBurst.
 	probeSpacing = 200 * time.Millisecond
 	probeBurst   = 4
-	// Run probes a proxy that is gone every downProbe, and any other after idleProbe
-	// without a response. While tunnels are open that is openProbe: other nodes may wait for their places.
+	// Run probes an unresponsive proxy every downProbe, and any other after idleProbe without a response.
+	// While tunnels are open it uses openProbe instead, because other nodes may be waiting for their
+	// slots.
 	downProbe = time.Second
 	openProbe = 10 * time.Second
 	idleProbe = 30 * time.Second
 	// During an outage one tunnel is tried every trialSpacing, after a burst of trialBurst.
-	// If the proxy responds, that holds only for the destinations that it has refused.
+	// If the proxy responds, this applies only to the destinations that it has refused.
 	trialSpacing = 500 * time.Millisecond
 	trialBurst   = 16
 	// logPause is the least time between two lines of one kind.
@@ -36,25 +37,25 @@ const (
 	busyAge = 30 * time.Second
 )
 
-// asker has conversations with the proxy that take no place in the room.
-type asker interface {
-	// probe asks for a sign of life, and returns the code of the response.
+// prober makes the test requests to the proxy, which hold no slot in the limiter.
+type prober interface {
+	// probe sends a request that names no destination, and returns the code of the response.
 	probe(ctx context.Context) (string, error)
-	// try asks for a tunnel, and closes it.
+	// try opens a tunnel and closes it at once.
 	try(ctx context.Context, to Destination) error
-	// occupy makes a connection that says nothing, and ends with ctx. lost is called if the proxy
-	// does not keep it until then.
+	// occupy opens a connection that sends nothing, and holds it until ctx ends. It calls lost if the
+	// connection fails or the proxy closes it earlier.
 	occupy(ctx context.Context, lost func())
 }
 
-// health is what is known about a proxy.
+// health tracks whether the proxy is up, down or full, and runs the checks that find out.
 //
 // INV egress-outage-needs-evidence: an outage begins with a failure that names no destination, or
 // when no tunnel opens; never with a refusal, a timeout or a closed connection alone.
 type health struct {
 	life     context.Context
-	proxy    asker
-	room     *room
+	proxy    prober
+	limiter  *limiter
 	onChange func(down bool)
 	permits  func(Destination) bool
 	peers    func(ctx context.Context, refused bool) bool
@@ -63,28 +64,28 @@ type health struct {
 	trials, probes                                 *rate.Limiter
 	outageLines, denialLines, fullLines, busyLines *rate.Limiter
 
-	turn     chan struct{} // filled by the examination that runs
-	freed    time.Time     // when one last closed tunnels in vain
-	sounded  time.Time     // when a sounding, which takes a turn too, last found no room
-	sounding atomic.Bool
+	checkLock       chan struct{} // held by the running health check or capacity probe; guards the two times below
+	freed           time.Time     // when a check last closed idle tunnels without effect
+	capacityFailed  time.Time     // when a capacity probe last failed
+	probingCapacity atomic.Bool
 
 	mu sync.Mutex
 	evidence
 	outage *OutageError // nil: none
-	logged bool         // its beginning
-	heard  time.Time
-	served time.Time // when the latest conversation began that got a response
-	busy   time.Time // when a request last had to wait for room; zero: a tunnel has opened since
+	logged bool         // the start of the outage was logged
+	heard  time.Time    // when the proxy last responded
+	served time.Time    // the start of the latest request that got a response
+	busy   time.Time    // when a full or overloaded proxy last held a request back; zero: a tunnel has opened since
 	// gone is the last outage in which the proxy did not respond, and back its end.
 	gone *OutageError
 	back time.Time
-	next *finding // of the examination that has not begun yet; nil: none is wanted
+	next *checkResult // the check that is requested and has not begun; nil: none
 }
 
-func newHealth(life context.Context, proxy asker, o Options) *health {
+func newHealth(life context.Context, proxy prober, o Options) *health {
 	every := func(d time.Duration, burst int) *rate.Limiter { return rate.NewLimiter(rate.Every(d), burst) }
 	return &health{
-		life: life, turn: make(chan struct{}, 1), proxy: proxy, room: newRoom(o.Shed), onChange: o.OnChange, permits: o.Permits, peers: o.AskPeers, log: o.Logger,
+		life: life, checkLock: make(chan struct{}, 1), proxy: proxy, limiter: newLimiter(o.Shed), onChange: o.OnChange, permits: o.Permits, peers: o.AskPeers, log: o.Logger,
 		trials: every(trialSpacing, trialBurst), probes: every(probeSpacing, probeBurst),
 		outageLines: every(logPause, 1), denialLines: every(logPause, 1), fullLines: every(logPause, 1), busyLines: every(logPause, 1),
 		evidence: evidence{refused: cache.New[address, refusal](maxRefused, nil), streaks: map[string]streak{}},
@@ -100,30 +101,31 @@ func (h *health) current() *OutageError {
 	return h.outage
 }
 
-// Busy reports whether requests have just been turned away by a full or overloaded proxy.
+// Busy reports whether a full or overloaded proxy has held a request back within the last busyAge.
 func (p *Proxy) Busy() bool {
 	p.health.mu.Lock()
 	defer p.health.mu.Unlock()
 	return time.Since(p.health.busy) < busyAge
 }
 
-// Limit returns how many tunnels are kept open at most, because the proxy was full; 0: any number.
-func (p *Proxy) Limit() int { return p.health.room.census().limit }
+// Limit returns the most tunnels that this node keeps open because the proxy was full, or 0 if there is no
+// limit.
+func (p *Proxy) Limit() int { return p.health.limiter.stats().limit }
 
 // Closed reports whether Dial would fail without asking the proxy.
 func (p *Proxy) Closed(to Destination) bool {
 	return p.health.admit(to, func() bool { return p.health.trials.Tokens() >= 1 }) != nil
 }
 
-// Verify reports whether the proxy explains a timeout or a closed connection of a request that
-// began at since; connecting says that it had no connection yet. It waits for an examination.
+// Verify reports whether the proxy is at fault for a timeout or a closed connection of a request that
+// began at since. connecting says that the request had no connection yet. Verify waits for a health check.
 func (p *Proxy) Verify(since time.Time, connecting bool) bool {
 	h, midway := p.health, since.Add(time.Since(since)/2)
 	if h.goneSince(since) {
 		return true
 	}
-	<-h.look(nil).done
-	return h.goneSince(since) || connecting && h.room.census().found.After(midway)
+	<-h.requestCheck(nil).done
+	return h.goneSince(since) || connecting && h.limiter.stats().found.After(midway)
 }
 
 // Run probes the proxy until ctx ends, so that its state is known without deliveries.
@@ -133,7 +135,7 @@ func (p *Proxy) Run(ctx context.Context) error {
 	for h := p.health; ; {
 		if h.due() {
 			select {
-			case <-h.look(nil).done:
+			case <-h.requestCheck(nil).done:
 			case <-ctx.Done():
 			}
 		}
@@ -147,7 +149,7 @@ func (p *Proxy) Run(ctx context.Context) error {
 
 func (h *health) due() bool {
 	pause := idleProbe
-	if h.room.census().open > 0 {
+	if h.limiter.stats().open > 0 {
 		pause = openProbe
 	}
 	h.mu.Lock()
@@ -161,13 +163,14 @@ func (h *health) goneSince(since time.Time) bool {
 	return h.gone != nil && (h.gone == h.outage || h.back.After(since))
 }
 
-// admit returns why the proxy is not asked for a tunnel, or nil. trial says whether it is time for one.
+// admit returns nil if a tunnel may be requested now, and otherwise the outage or ErrBusy. trial reports
+// whether a trial tunnel is due, which is let through although the proxy is failing.
 func (h *health) admit(to Destination, trial func() bool) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	last, refused := h.refused.Peek(to.address())
 	switch {
-	case time.Now().Before(last.until), h.outage == nil && refused && h.doubted.After(h.worked) && !trial():
+	case time.Now().Before(last.until), h.outage == nil && refused && h.undecidedAt.After(h.worked) && !trial():
 		return ErrBusy
 	case h.outage == nil, h.outage.responds && !refused, trial():
 		return nil
@@ -175,12 +178,12 @@ func (h *health) admit(to Destination, trial func() bool) error {
 	return h.outage
 }
 
-// dial opens a tunnel with connect, when there is room for it.
+// dial waits for a slot, opens a tunnel with connect, and records the result.
 func (h *health) dial(ctx context.Context, to Destination, wanted func() bool, connect func(context.Context) (net.Conn, error)) (*Tunnel, error) {
 	if err := h.admit(to, h.trials.Allow); err != nil {
 		return nil, err
 	}
-	t, waited, err := h.room.enter(ctx, to, h.sound)
+	t, waited, err := h.limiter.acquire(ctx, to, h.probeCapacity)
 	if waited && wanted != nil && !wanted() {
 		if err == nil {
 			t.release()
@@ -201,16 +204,16 @@ func (h *health) dial(ctx context.Context, to Destination, wanted func() bool, c
 	defer time.AfterFunc(stallAfter, func() { h.watch(ctx, began) }).Stop()
 	c, err := h.await(ctx, t, connect)
 	if err != nil {
-		h.learn(witness{to, began}, began, err)
+		h.record(goodHost{to, began}, began, err)
 		return nil, err
 	}
 	t.opened(c)
-	h.learn(witness{to, began}, began, nil)
+	h.record(goodHost{to, began}, began, nil)
 	return t, nil
 }
 
-// learn takes note of how a tunnel ended.
-func (h *health) learn(w witness, began time.Time, err error) {
+// record updates the proxy's state with the result of a tunnel request to w that started at began.
+func (h *health) record(w goodHost, began time.Time, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	now := time.Now()
@@ -223,20 +226,21 @@ func (h *health) learn(w witness, began time.Time, err error) {
 		if h.refuse(r.to, r.Code, now); r.Kind != Closed && r.Code != codeInvalid {
 			h.responded(began)
 		}
-		if r.Kind.tried() { // so it accepts this node; a denial may come before that is checked
+		if r.Kind.tried() { // so the proxy accepts this node; a denial may come before credentials are checked
 			h.worked = now
 			h.set(nil)
 		}
 	} else if err == nil {
 		h.responded(began)
 		h.opened(w.Destination, now)
-		h.attest(w)
+		h.addGoodHost(w)
 		h.busy = time.Time{}
 		h.set(nil)
 	}
 }
 
-// responded ends an outage that was one of silence. The lock is held.
+// responded records a response to a request that started at began. That ends an outage in which the proxy
+// did not respond. The lock is held.
 func (h *health) responded(began time.Time) {
 	if began.After(h.served) {
 		h.served = began

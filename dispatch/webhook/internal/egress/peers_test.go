@@ -29,7 +29,7 @@ func TestPeers_listOfAllowedHosts(t *testing.T) {
 	inWorld(t, "", func(t *testing.T, w *world) {
 		t.Helper()
 		w.wave(10, 0)
-		w.with(func() { w.replies = map[string]string{"denied": "403 No", controlHost: "403 No"} })
+		w.with(func() { w.replies = map[string]string{"denied": "403 No", canaryHost: "403 No"} })
 		other := w.join(t)
 		if other.want("denied", attempt, false); len(w.idle) != 10 || w.Limit()+other.Limit() != 0 {
 			t.Errorf("%d tunnels are kept; limits %d and %d", len(w.idle), w.Limit(), other.Limit())
@@ -58,7 +58,7 @@ func TestPeers_outage(t *testing.T) {
 			}
 			insisting.Wait()
 			for _, n := range w.nodes {
-				if o := n.Outage(); o == nil || o.Since.Sub(began) > crowdAge || len(n.idle) < kept {
+				if o := n.Outage(); o == nil || o.Since.Sub(began) > fullAge || len(n.idle) < kept {
 					t.Errorf("outage: %+v; %d tunnels are kept", o, len(n.idle))
 				}
 			}

@@ -45,7 +45,7 @@ type server struct {
 	backlog  []chan struct{}
 	probes   int
 	dials    int // of requests
-	tries    int // of witnesses and the control
+	tries    int // of known-good hosts and the canary
 }
 
 // lines is a log that can be read while it is written.

@@ -41,7 +41,7 @@ func TestRoom_full(t *testing.T) {
 }
 
 // Idle tunnels make room for other nodes too, and a frozen proxy leaves no limit behind.
-func TestRoom_withoutDials(t *testing.T) {
+func TestLimiter_withoutDials(t *testing.T) {
 	t.Parallel()
 	inWorld(t, "other nodes", func(t *testing.T, w *world) {
 		t.Helper()
@@ -71,11 +71,11 @@ func TestRoom_withoutDials(t *testing.T) {
 }
 
 // One account with busy tunnels cannot keep the others out.
-func TestRoom_shares(t *testing.T) {
+func TestLimiter_shares(t *testing.T) {
 	t.Parallel()
 	inWorld(t, "", func(t *testing.T, w *world) {
 		t.Helper()
-		w.health.room.full(5)
+		w.health.limiter.setFull(5)
 		tunnels := make(chan *Tunnel, 8)
 		for _, host := range []string{"a", "a", "a", "a", "a", "a", "b"} {
 			go func() {
@@ -106,7 +106,7 @@ func TestRoom_shares(t *testing.T) {
 }
 
 // INV egress-idle-yields.
-func TestRoom_tiny(t *testing.T) {
+func TestLimiter_tiny(t *testing.T) {
 	t.Parallel()
 	for _, manner := range []string{"wait", "close", "403 No", "503 No"} {
 		for _, places := range []int{1, 2} {
@@ -125,12 +125,12 @@ func TestRoom_tiny(t *testing.T) {
 }
 
 // squid's maxconn counts all nodes behind one address together, and its 403 looks like a rule's.
-func TestRoom_filledByOtherNodes(t *testing.T) {
+func TestLimiter_filledByOtherNodes(t *testing.T) {
 	t.Parallel()
 	inWorld(t, "for a moment", func(t *testing.T, w *world) {
 		t.Helper()
 		w.wave(4, 0)
-		w.health.room.free(2) // so the proxy has just had room for more
+		w.health.limiter.closeIdle(2) // so the proxy has just had room for more
 		w.with(func() { w.places, w.whenFull = w.taken, "403 No" })
 		time.AfterFunc(2*time.Millisecond, func() { w.with(func() { w.places = 0 }) })
 		w.want("a", sent, false)
@@ -154,7 +154,7 @@ func TestRoom_filledByOtherNodes(t *testing.T) {
 		inWorld(t, name, func(t *testing.T, w *world) {
 			t.Helper()
 			if w.wave(4, 0); tt.limited {
-				w.health.room.full(4)
+				w.health.limiter.setFull(4)
 			}
 			pass(tt.after)
 			w.reply("*", "403 No") // they take every place that becomes free
@@ -166,14 +166,14 @@ func TestRoom_filledByOtherNodes(t *testing.T) {
 	}
 }
 
-// tinyproxy has one status for a webhook that has gone and for the control.
-func TestRoom_limitHidesNoDeadWebhook(t *testing.T) {
+// tinyproxy has one status for a webhook that has gone and for the canary.
+func TestLimiter_limitHidesNoDeadWebhook(t *testing.T) {
 	t.Parallel()
 	inWorld(t, "", func(t *testing.T, w *world) {
 		t.Helper()
 		w.want("a", sent, false)
-		w.health.room.free(1)
-		w.health.room.full(10)
+		w.health.limiter.closeIdle(1)
+		w.health.limiter.setFull(10)
 		w.reply("*", "500 Unable to connect")
 		w.want("a", attempt, false)
 		w.want("a", attempt, false)

@@ -16,7 +16,7 @@ type rush struct {
 	nodes, hosts int
 	each         time.Duration // that a request keeps its tunnel
 	filled       bool          // by the idle tunnels of one node
-	control      string
+	canary       string
 }
 
 // INV egress-full-no-attempt.
@@ -37,7 +37,7 @@ func TestCrowd_rush(t *testing.T) {
 				inWorld(t, fmt.Sprint(name, "/", manner, "/", lag), func(t *testing.T, w *world) {
 					t.Helper()
 					w.places, w.whenFull, w.lag = 10, manner, upTo(lag)
-					w.replies = map[string]string{"a0": "403 No", controlHost: r.control}
+					w.replies = map[string]string{"a0": "403 No", canaryHost: r.canary}
 					for len(w.nodes) < r.nodes {
 						w.join(t)
 					}
@@ -85,7 +85,7 @@ func upTo(d time.Duration) func() time.Duration {
 	}
 }
 
-func TestCrowd_strikes(t *testing.T) {
+func TestSaturation_strikes(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		before func(*world)
@@ -116,13 +116,13 @@ func TestCrowd_strikes(t *testing.T) {
 }
 
 // A proxy that is full again and again hides a denied host for a minute at most.
-func TestCrowd_lasting(t *testing.T) {
+func TestSaturation_lasting(t *testing.T) {
 	t.Parallel()
 	inWorld(t, "", func(t *testing.T, w *world) {
 		t.Helper()
 		w.want("good", sent, false)
 		w.reply("a", "403 No")
-		w.health.permits = func(Destination) bool { w.health.noteFull(); return true } // in every examination
+		w.health.permits = func(Destination) bool { w.health.noteFull(); return true } // in every health check
 		w.want("a", pending, false)
 		pass(maxOverload - 2*proofAge)
 		w.want("a", pending, false)
@@ -132,11 +132,11 @@ func TestCrowd_lasting(t *testing.T) {
 }
 
 // INV egress-full-no-attempt: an excuse ends a row of strikes, and does not begin the next.
-func TestCrowd_excused(t *testing.T) {
+func TestSaturation_excused(t *testing.T) {
 	t.Parallel()
 	inWorld(t, "", func(t *testing.T, _ *world) {
 		t.Helper()
-		var c crowd
+		var c saturation
 		var last refusal
 		for i, step := range []struct{ excused, out bool }{{}, {excused: true}, {}, {out: true}, {excused: true}} {
 			pass(freePause)
