@@ -33,7 +33,7 @@ func mirror(w http.ResponseWriter, r *http.Request) {
 	fmt.Fprintf(w, "%s %s", seen, body)
 }
 
-// Headers, watches and speakers pass from one request to the next, and take nothing along.
+// Headers, watches and h1Clients pass from one request to the next, and take nothing along.
 func TestSend_reuse(t *testing.T) {
 	t.Parallel()
 	var hosts []*httptest.Server
@@ -89,7 +89,7 @@ func TestConnections_parked(t *testing.T) {
 	const hosts = 20
 	readers := func() int {
 		stacks := make([]byte, 8<<20)
-		return strings.Count(string(stacks[:runtime.Stack(stacks, true)]), "connpool.(*speaker).Read")
+		return strings.Count(string(stacks[:runtime.Stack(stacks, true)]), "connpool.(*h1Client).Read")
 	}
 	roots, before := x509.NewCertPool(), readers()
 	var all []*Destination

@@ -18,67 +18,69 @@ type Conn[K comparable, U any] struct {
 	Raw    net.Conn // as it was dialled
 	Shared bool     // it speaks HTTP/2
 
-	// With HTTP/1, only the request that holds the connection changes these two.
-	client  *http.ClientConn // nil: it is parked
-	speaker *speaker         // of client; nil with HTTP/2
+	// With HTTP/1, only the request that holds the connection changes these two fields.
+	client *http.ClientConn // nil: the connection is parked
+	h1     *h1Client        // the h1Client that owns client; nil with HTTP/2
 
-	line    line
-	quiet   func() bool // nil: it is never parked
+	conn    attachedConn
+	quiet   func() bool // Dialed.Quiet; nil: the connection is never parked
 	host    *host[K, U]
 	addr    netip.Addr
-	yield   func(idle bool) bool
-	number  int       // of its dial, among those of the host
-	lookups int       // of the host, when the dial began
-	until   time.Time // when it is too old; zero: it is for one request
+	yield   func(idle bool) bool // Dialed.Yield
+	number  int                  // the sequence number of its dial within the host
+	lookups int                  // of the host, when the dial began
+	until   time.Time            // when it is too old; zero: it is for one request
 
 	answered atomic.Bool // a response has come since the last request got it
 
 	// The pool's lock guards the rest.
 	requests, limit int
 	used            bool
-	trial, asked    bool          // it was dialled to be new, and has had no outcome; for Request.Fresh
+	trial           bool          // it was dialled for a renewal, and has had no outcome yet
+	asked           bool          // the renewal was requested with Request.Fresh
 	free            bool          // it is in host.free
 	gone            bool          // it is not counted any more
 	idle            *list.Element // nil: it has a request
 	idleSince       time.Time
 	expires         time.Time
-	checked         time.Time // when it was last known to be open
-	busy            bool      // its request has followed the last within busyIdle
+	checked         time.Time // when the connection was last known to be open
+	busy            bool      // its latest request came within busyIdle of the one before
 }
 
-// speak has net/http take over the connection.
-func (c *Conn[K, U]) speak(ctx context.Context, d Dialed, alone bool) (err error) {
+// start hands a dialled connection to net/http. alone says that it serves one request only.
+func (c *Conn[K, U]) start(ctx context.Context, d Dialed, alone bool) (err error) {
 	if c.Raw, c.addr, c.yield = d.Raw, d.Addr, d.Yield; !alone {
 		c.until = time.Now().Add(MaxAge - rand.N(MaxAge/4)) //nolint:gosec // spreads handshakes; no need for secure randomness
 	}
-	c.line = line{d.Conn, func() { c.update(c.forget) }}
+	c.conn = attachedConn{d.Conn, func() { c.update(c.forget) }}
 	if t, ok := d.Conn.(*tls.Conn); ok && t.ConnectionState().NegotiatedProtocol == "h2" {
 		c.Shared = true
-		c.client, err = newClient(ctx, c.host.pool.speakers.protocol, t, "https", c.line.ended)
+		c.client, err = newClient(ctx, c.host.pool.h1Clients.protocol, t, "https", c.conn.ended)
 		return err
 	}
 	c.quiet = d.Quiet
 	return c.unpark()
 }
 
+// unpark attaches an h1Client to the connection.
 func (c *Conn[K, U]) unpark() (err error) {
-	if c.speaker, err = c.host.pool.speakers.lend(&c.line); err == nil {
-		c.client = c.speaker.client
+	if c.h1, err = c.host.pool.h1Clients.attach(&c.conn); err == nil {
+		c.client = c.h1.client
 	}
 	return err
 }
 
-// park gives up the speaker, unless the next request is likely to come at once. It reports whether
-// the connection is still open.
+// park returns the connection's h1Client to the pool, unless the next request is likely to come at once.
+// It reports whether the connection is still open.
 func (c *Conn[K, U]) park() bool {
 	if c.quiet == nil || c.busy {
 		return true
 	}
-	if !c.speaker.leave() {
+	if !c.h1.detach() {
 		return false
 	}
-	c.host.pool.speakers.keep(c.speaker)
-	c.client, c.speaker = nil, nil
+	c.host.pool.h1Clients.put(c.h1)
+	c.client, c.h1 = nil, nil
 	return true
 }
 
@@ -89,8 +91,8 @@ func (c *Conn[K, U]) RoundTrip(req *http.Request) (*http.Response, error) {
 	return resp, err //nolint:wrapcheck // the caller tells net/http's errors apart
 }
 
-// Ready reports whether a connection of HTTP/1 has written all of its request and read all of the
-// response, and can take the next.
+// Ready reports whether an HTTP/1 connection has written the whole request and read the whole response,
+// and can take the next request.
 func (c *Conn[K, U]) Ready() bool { return c.client.Available() > 0 }
 
 // hasRoom reports whether a request would be sent at once. net/http frees a stream a moment
@@ -124,7 +126,7 @@ func (c *Conn[K, U]) Done(keep time.Duration, o Outcome) {
 		case !open:
 			c.until = time.Time{}
 		}
-		c.learn(o)
+		c.recordOutcome(o)
 		c.offer(min(keep, IdleTimeout))
 	})
 }
@@ -233,7 +235,7 @@ func (c *Conn[K, U]) forget() {
 	c.withdraw()
 	c.host.open--
 	if c.host.pool.open--; c.host.pool.open == 0 {
-		c.host.pool.speakers.dismiss()
+		c.host.pool.h1Clients.closeSpares()
 	}
 }
 
@@ -243,6 +245,6 @@ func (c *Conn[K, U]) close() {
 		_ = c.client.Close()
 		return
 	}
-	_ = c.line.Close()
-	c.line.ended()
+	_ = c.conn.Close()
+	c.conn.ended()
 }

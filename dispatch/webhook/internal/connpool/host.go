@@ -31,7 +31,7 @@ type host[K comparable, U any] struct {
 	addrs         []netip.Addr
 	lookups       int // that found addresses
 
-	dialed  int // connections so far
+	dialed  int // the number of dials so far
 	renewal renewal
 }
 
@@ -55,7 +55,7 @@ type waiter[K comparable, U any] struct {
 	source       Source
 	granted      chan grant[K, U]
 	alone        bool // it takes no other connection than its own
-	trial, asked bool // as in Conn; others may use that connection too
+	trial, asked bool // as in Conn; other requests may use the new connection too
 	dialed       bool
 	served       bool
 }
@@ -149,7 +149,7 @@ func (h *host[K, U]) dial(ctx context.Context, w *waiter[K, U]) {
 			return wanted
 		})
 		if err == nil {
-			err = c.speak(ctx, d, w.alone && !w.trial)
+			err = c.start(ctx, d, w.alone && !w.trial)
 		}
 		p.mu.Lock()
 		defer p.mu.Unlock()

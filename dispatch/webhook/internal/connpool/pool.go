@@ -31,9 +31,10 @@ const (
 	// sweepInterval is how late an expired connection may be closed. It gets no request meanwhile.
 	// With a timer each, the runtime would go through all of them whenever any other is reset.
 	sweepInterval = time.Second
-	// busyIdle is the longest pause before a request after which a connection keeps its speaker.
+	// busyIdle is the longest pause between two requests for which a connection counts as busy, and is not
+	// parked.
 	busyIdle = 50 * time.Millisecond
-	// checkInterval is how often a parked connection is asked whether its host has closed it.
+	// checkInterval is how often a parked connection is checked for having been closed by its host.
 	checkInterval = 10 * time.Second
 	// pingAfter and pingTimeout find dead HTTP/2 connections.
 	pingAfter   = 15 * time.Second
@@ -63,11 +64,11 @@ type Dialed struct {
 	Conn net.Conn   // a *tls.Conn for https
 	Raw  net.Conn   // what is below TLS
 	Addr netip.Addr // zero: only a proxy knows it
-	// Yield is asked, with the pool's lock, whether the connection has to make room for another;
-	// idle says that no request needs it. nil: never.
+	// Yield reports whether the connection must close so that another can open. It is called with the
+	// pool's lock held; idle says that no request needs the connection. If nil, it never must.
 	Yield func(idle bool) bool
-	// Quiet reports at once whether the host has neither closed the connection nor written to it.
-	// nil: only a Read can tell, so it is never parked.
+	// Quiet reports, without blocking, whether the host has neither closed the connection nor written to
+	// it. If nil, only a Read can tell, so the connection is never parked.
 	Quiet func() bool
 }
 
@@ -78,8 +79,8 @@ type Request[K comparable, U any] struct {
 	Source Source
 	Alone  bool // it gets a new connection, which nobody else uses
 	LookUp bool // look the name up before that is due
-	// Fresh asks for a new connection that is kept, and Retry does so if the host has failed
-	// repeatedly. A host that has just got several gets no more.
+	// Fresh asks for a new connection, which then stays in the pool. Retry does so only if the host has
+	// failed repeatedly. Both are rate-limited for each host; see FreshSpacing.
 	Fresh, Retry bool
 }
 
@@ -88,8 +89,8 @@ type Request[K comparable, U any] struct {
 //
 // INV connpool-bounded: no connection stays idle while there are more than MaxConnections.
 type Pool[K comparable, U any] struct {
-	max      int
-	speakers speakers
+	max       int
+	h1Clients h1Pool
 
 	mu       sync.Mutex
 	active   map[K]*host[K, U] // those with a connection, a dial or a request that waits
@@ -111,7 +112,7 @@ func New[K comparable, U any](o Options) *Pool[K, U] {
 	}
 	return &Pool[K, U]{
 		max: o.MaxConnections, active: map[K]*host[K, U]{}, resting: cache.New[K, *host[K, U]](o.MaxResting, nil),
-		speakers: speakers{protocol: &http.Transport{
+		h1Clients: h1Pool{protocol: &http.Transport{
 			// INV webhook-no-redirect-no-proxy: no proxy of the environment; the guard would see the
 			// proxy's address instead of the receiver's. The operator's proxy is the dialer's business.
 			Proxy:                  nil,
@@ -205,7 +206,8 @@ func (p *Pool[K, U]) trim() {
 	}
 }
 
-// Shed closes the idle connections that yield, the oldest first, until one does not.
+// Shed closes the idle connections whose Dialed.Yield returns true, oldest first. It stops at the first
+// that returns false.
 func (p *Pool[K, U]) Shed() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -242,7 +244,8 @@ func (p *Pool[K, U]) sweep() {
 	}
 }
 
-// expire returns the parked connections whose check is due.
+// expire closes the idle connections that have expired, and returns the parked ones that are due for a
+// check.
 func (p *Pool[K, U]) expire(now time.Time) (due []*Conn[K, U]) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -6,59 +6,60 @@ import (
 )
 
 const (
-	// FailuresToRenew is after how many failed requests to a host a retry gets a new connection.
+	// FailuresToRenew is the number of failed requests to a host from which a retry gets a new connection.
 	FailuresToRenew = 2
-	// FreshSpacing is the time between two such connections to a host. Only those that were
-	// asked for come in a burst, of FreshBurst.
+	// FreshSpacing is the least time between two such new connections to a host. Only requests with
+	// Request.Fresh may come faster, in a burst.
 	FreshSpacing = 500 * time.Millisecond
-	// FreshBurst is how many of those may be opened at once.
+	// FreshBurst is how many requests with Request.Fresh may get a new connection at once.
 	FreshBurst = 8
-	// RenewPause is the least time between two replacements of all connections to a host, unless
-	// the new one was asked for.
+	// RenewPause is the least time between two replacements of all connections to a host. It does not
+	// apply after a request with Request.Fresh.
 	RenewPause = 10 * time.Second
 )
 
-// Outcome is what a request says about the server at the end of its connection.
+// Outcome is the result of a request, as far as it shows whether the server behind a connection works.
 type Outcome int
 
 // The outcomes.
 const (
-	Unknown  Outcome = iota // nothing
+	Unknown  Outcome = iota // the request shows nothing about the server
 	Accepted                // 2xx
 	Rejected                // another response
 	Failed                  // 5xx, or no response
 )
 
-// renewal tries new connections to a host whose old ones fail: a balancer keeps a connection
-// with the server that it has chosen for it, also when that is retired.
+// renewal decides when to try a new connection to a host whose old connections fail. A load balancer keeps
+// a connection on the backend that it first chose, even after that backend is retired.
 //
 // INV connpool-renewal-bounded: a host that fails gets one new connection in FreshSpacing, in
 // place of an old one. The others are replaced only after a new one has worked.
 type renewal struct {
-	failed int // requests, since a new connection has worked
-	row    int // of requests that were not accepted
-	// booked is when the new connections so far are paid for, and renewed when all were replaced.
-	booked, renewed time.Time
-	// Connections that were dialled before suspect end with their next failure, and those before
-	// outdated get no more requests. Both are numbers of dials.
+	failed      int       // failed requests since a new connection last worked
+	streak      int       // consecutive requests that were not accepted
+	nextAllowed time.Time // when the rate limit allows the next new connection
+	renewed     time.Time // when all connections were last replaced
+	// suspect and outdated are values of Conn.number. Connections below suspect are closed at their next
+	// failure, and connections below outdated get no more requests.
 	suspect, outdated int
 }
 
-// grants reports whether a request gets a new connection.
+// grants reports whether a request gets a new connection, and if so counts it against the rate limit.
 func (r *renewal) grants(fresh, retry bool, now time.Time) bool {
 	if !fresh && (!retry || r.failed < FailuresToRenew) {
 		return false
 	}
-	debt := max(0, r.booked.Sub(now))
+	debt := max(0, r.nextAllowed.Sub(now))
 	if debt > 0 && (!fresh || debt > (FreshBurst-1)*FreshSpacing) {
 		return false
 	}
-	r.booked = now.Add(debt + FreshSpacing)
+	r.nextAllowed = now.Add(debt + FreshSpacing)
 	return true
 }
 
-// replace retires the connection that the next request would get. A busy one stays until its
-// successor is there, and an idle one does not wait for that: a server may take one at a time.
+// replace retires the connection that the next request would get, if busy matches its state. An idle
+// connection is retired before its successor is dialled, because a server may accept only one at a time. A
+// busy one is retired when the successor is there.
 func (h *host[K, U]) replace(now time.Time, busy bool) {
 	if c := h.pick(now); c != nil && (c.requests > 0) == busy {
 		c.until = time.Time{}
@@ -66,8 +67,8 @@ func (h *host[K, U]) replace(now time.Time, busy bool) {
 	}
 }
 
-// learn notes the outcome of a request. The pool's lock is held.
-func (c *Conn[K, U]) learn(o Outcome) {
+// recordOutcome updates the host's renewal state with the outcome of a request. The pool's lock is held.
+func (c *Conn[K, U]) recordOutcome(o Outcome) {
 	h, r, trial := c.host, &c.host.renewal, c.trial
 	c.trial = false
 	switch o {
@@ -76,22 +77,23 @@ func (c *Conn[K, U]) learn(o Outcome) {
 		if r.failed++; c.number < r.suspect {
 			c.until = time.Time{}
 		}
-		r.row++
+		r.streak++
 	case Rejected:
-		r.row++
+		r.streak++
 	case Accepted:
 		if trial {
-			h.worked(c, time.Now())
+			h.trialSucceeded(c, time.Now())
 		}
-		r.row = 0
+		r.streak = 0
 	}
 }
 
-// worked concludes from a new connection that works. If the host has just failed, it has moved on.
-func (h *host[K, U]) worked(c *Conn[K, U], now time.Time) {
+// trialSucceeded handles a 2xx on the new connection c. If the requests just before it failed, the host
+// has probably moved to another backend, so all older connections are retired.
+func (h *host[K, U]) trialSucceeded(c *Conn[K, U], now time.Time) {
 	r := &h.renewal
 	r.failed, r.suspect = 0, max(r.suspect, c.number)
-	if c.asked && r.row > 0 || r.row >= FailuresToRenew && now.Sub(r.renewed) >= RenewPause {
+	if c.asked && r.streak > 0 || r.streak >= FailuresToRenew && now.Sub(r.renewed) >= RenewPause {
 		r.renewed, r.outdated = now, max(r.outdated, c.number)
 		h.retireStale(now)
 	}

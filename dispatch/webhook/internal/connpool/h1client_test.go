@@ -56,8 +56,8 @@ func newPool(t *testing.T) *testPool {
 	return p
 }
 
-// visit sends a request, and returns who spoke it.
-func (s *server) visit(t *testing.T, p *testPool) *speaker {
+// visit sends a request, and returns the h1Client that sent it.
+func (s *server) visit(t *testing.T, p *testPool) *h1Client {
 	t.Helper()
 	c, _, err := p.Get(t.Context(), Request[string, int]{Key: s.name, Source: s})
 	if err != nil {
@@ -75,17 +75,17 @@ func (s *server) visit(t *testing.T, p *testPool) *speaker {
 	if got, err := io.ReadAll(resp.Body); string(got) != s.name {
 		t.Errorf("%s responded with %q, %v", s.name, got, err)
 	}
-	return c.speaker
+	return c.h1
 }
 
 func spares(p *testPool) int {
-	p.speakers.mu.Lock()
-	defer p.speakers.mu.Unlock()
-	return len(p.speakers.spare)
+	p.h1Clients.mu.Lock()
+	defer p.h1Clients.mu.Unlock()
+	return len(p.h1Clients.spare)
 }
 
-// Hosts that take turns keep their connections and share one speaker. A busy one keeps its own.
-func TestSpeaker_moves(t *testing.T) {
+// Hosts that take turns keep their connections and share one h1Client. A busy one keeps its own.
+func TestH1Client_moves(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		p := newPool(t)
@@ -93,24 +93,24 @@ func TestSpeaker_moves(t *testing.T) {
 		only := a.visit(t, p)
 		for _, s := range []*server{b, a, b, a, a} {
 			if time.Sleep(busyIdle); s.visit(t, p) != only || s.dials.Load() != 1 || spares(p) != 1 {
-				t.Errorf("%s: another speaker, %d dials or %d spares", s.name, s.dials.Load(), spares(p))
+				t.Errorf("%s: another h1Client, %d dials or %d spares", s.name, s.dials.Load(), spares(p))
 			}
 		}
 		if time.Sleep(busyIdle - 1); a.visit(t, p) != only || b.visit(t, p) == only {
-			t.Error("a busy connection has given up its speaker")
+			t.Error("a busy connection has given up its h1Client")
 		}
 	})
 }
 
 // INV connpool-speaker-carries-nothing.
-func TestSpeaker_carriesNothing(t *testing.T) {
+func TestH1Client_carriesNothing(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		p := newPool(t)
 		liar, other := &server{name: "liar", extra: response("forged")}, &server{name: "other"}
 		for range 20 {
 			if time.Sleep(busyIdle); liar.visit(t, p) == other.visit(t, p) {
-				t.Fatal("a speaker with unread bytes has moved on")
+				t.Fatal("an h1Client with unread bytes has moved on")
 			}
 		}
 		if liar.dials.Load() != 20 || other.dials.Load() != 1 {
@@ -120,7 +120,7 @@ func TestSpeaker_carriesNothing(t *testing.T) {
 }
 
 // A parked connection that its host has closed gets no request, and is closed without one.
-func TestSpeaker_closedWhileParked(t *testing.T) {
+func TestH1Client_closedWhileParked(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		p := newPool(t)
@@ -140,8 +140,8 @@ func TestSpeaker_closedWhileParked(t *testing.T) {
 	})
 }
 
-// After a 101, both the response's body and the client may close the speaker.
-func TestSpeaker_closedTwice(t *testing.T) {
+// After a 101, both the response's body and the client may close the h1Client.
+func TestH1Client_closedTwice(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		p := newPool(t)
@@ -149,7 +149,7 @@ func TestSpeaker_closedTwice(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		c.speaker.Close()
+		c.h1.Close()
 		synctest.Wait()
 		if c.Done(IdleTimeout, Rejected); p.Stats().Open != 0 || spares(p) != 0 {
 			t.Errorf("%+v, %d spares", p.Stats(), spares(p))
@@ -157,9 +157,9 @@ func TestSpeaker_closedTwice(t *testing.T) {
 	})
 }
 
-func TestSpeaker_sparesBounded(t *testing.T) {
+func TestH1Client_sparesBounded(t *testing.T) {
 	t.Parallel()
-	for _, n := range []int{maxSpareSpeakers, maxSpareSpeakers + 1} {
+	for _, n := range []int{maxSpareClients, maxSpareClients + 1} {
 		synctest.Test(t, func(t *testing.T) {
 			p := newPool(t)
 			s := &server{name: "slow", takes: time.Second}
@@ -167,7 +167,7 @@ func TestSpeaker_sparesBounded(t *testing.T) {
 			for range n {
 				all.Go(func() { s.visit(t, p) })
 			}
-			if all.Wait(); p.Stats().Open != n || spares(p) != maxSpareSpeakers {
+			if all.Wait(); p.Stats().Open != n || spares(p) != maxSpareClients {
 				t.Errorf("after %d requests: %+v, %d spares", n, p.Stats(), spares(p))
 			}
 		})
