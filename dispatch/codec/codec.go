@@ -169,8 +169,9 @@ func (r *Reader) Time() time.Time {
 	return time.Unix(sec, int64(nsec)).UTC()
 }
 
-// AppendLists appends three lists of strings as one, with an empty string between them. Only the third may
-// hold empty strings. Empty lists at the end take no room, so the first alone has the form of a plain list.
+// AppendLists appends three lists of strings as one list, with an empty string as the separator. Only the
+// third list may contain empty strings. Trailing empty lists take no space, so the first list alone is
+// encoded like a plain list.
 func AppendLists(b []byte, first, second, third []string) []byte {
 	between := []string{""}
 	parts := [][]string{first, between, second, between, third}
@@ -200,7 +201,7 @@ func (r *Reader) Lists(limit int) (first, second, third []string) {
 	return first, second, third
 }
 
-// cutList splits a list at its first empty string, unless that is its end.
+// cutList splits a list at its first empty string, unless that string is the last item.
 func cutList(list []string) (before, after []string) {
 	switch i := slices.Index(list, ""); i {
 	case -1, len(list) - 1:

@@ -13,15 +13,15 @@ const GapUnreachable GapReason = "UNREACHABLE"
 // without deliveries are kept.
 const GapUnmatchedExpired GapReason = "UNMATCHED_EXPIRED"
 
-// The reasons of a Gap that spans the events which a replay has Skipped. An erasure leaves nothing
-// lacking, so GapErased is only for jobs below feature level 4, which keep no counts.
+// The reasons of a Gap that spans events which a replay has skipped. Erased events are not missing
+// records, so GapErased is used only for jobs below feature level 4, which keep no counts.
 const (
 	GapRetention GapReason = "RETENTION"
 	GapErased    GapReason = "ERASED"
 	GapNotKept   GapReason = "NOT_KEPT"
 )
 
-// Skips reports whether the gap stands for what a replay has Skipped, and not for missing records.
+// Skips reports whether the gap stands for events that a replay has skipped, and not for missing records.
 func (g Gap) Skips() bool {
 	return g.Reason == GapRetention || g.Reason == GapErased || g.Reason == GapNotKept
 }

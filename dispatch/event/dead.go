@@ -48,8 +48,8 @@ type DeadFilter struct {
 	// gets new deliveries of the kept events that it matches and its profile has not had. From and
 	// To apply to AcceptedAt. Status must be empty.
 	SubscriptionID string `json:"subscriptionId,omitempty"`
-	// Recover is for replay jobs only, and makes one a recovery: ProfileID gets each event that it
-	// has missed between From and To, see Recovery. The other members must be empty.
+	// Recover is for replay jobs only, and makes the job a recovery: the profile ProfileID gets each
+	// event that it has missed between From and To; see Recovery. The other members must be empty.
 	Recover bool `json:"recover,omitempty"`
 	// ProfileIndex is as in Filter. It is not stored with a job.
 	ProfileIndex uint64 `json:"-"`
@@ -132,26 +132,28 @@ type ReplayJob struct {
 
 	// The members that follow are kept from feature level 4 on.
 
-	// Skipped is what it has left out so far.
+	// Skipped counts the events or deliveries that the job has left out so far.
 	Skipped Skipped `json:"skipped,omitzero"`
-	// MayRepeat: the history cannot tell whether some of its events were sent, so receivers may get them twice.
+	// MayRepeat reports whether receivers may get some of the job's events twice, because the history
+	// cannot tell whether they were sent.
 	MayRepeat bool `json:"mayRepeat,omitempty"`
-	// WaitReason is why a running job does not advance; empty: it does.
+	// WaitReason is why a running job does not advance. It is empty while the job advances.
 	WaitReason string `json:"waitReason,omitempty"`
-	// Recovered divides Replayed, if the job is a recovery.
+	// Recovered breaks Replayed down by kind, if the job is a recovery.
 	Recovered Recovery `json:"recovered,omitzero"`
-	// Tally is for jobs of dead letters.
+	// Tally is the stage of the final count, if the job replays dead letters.
 	Tally Tally `json:"-"`
 }
 
-// Tally says when a job of dead letters counts those that are gone. Only the history knows of
-// them, and the limits may remove more while the job runs, so that is its last step.
+// Tally says when a job that replays dead letters counts the dead letters that are no longer kept. Only
+// the history knows of them, and the limits may remove more while the job runs, so counting is the job's
+// last step.
 type Tally uint8
 
 // The stages of a Tally.
 const (
-	TallyNone  Tally = iota // never, or it has
-	TallyLater              // when it has replayed the others
+	TallyNone  Tally = iota // no count is needed, or it is done
+	TallyLater              // after the remaining dead letters are replayed
 	TallyDue                // now
 )
 
@@ -173,10 +175,11 @@ type ReplayCount struct {
 	// AlreadySent is how many matching events a catch-up leaves out because the profile has
 	// a delivery of them: delivered, pending or dead.
 	AlreadySent int `json:"alreadySent,omitempty"`
-	// Skipped and MayRepeat are what the job would have.
+	// Skipped and MayRepeat are the values that the job would report.
 	Skipped   Skipped `json:"skipped,omitzero"`
 	MayRepeat bool    `json:"mayRepeat,omitempty"`
-	// Kinds divides Count, and Earlier counts the events that failed before From. Both are for recoveries.
+	// Kinds breaks Count down by kind, and Earlier counts the events that failed before From. Both are set
+	// for recoveries only.
 	Kinds   Recovery `json:"-"`
 	Earlier int      `json:"-"`
 	Coverage

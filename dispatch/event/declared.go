@@ -28,7 +28,7 @@ func (e *Event) xmlChanged() bool {
 	return e.Name == "DELIVERY" && (e.Channel == "ZALO" || e.Channel == model.ChannelInstagram) || e.Name == "CAP_CHECK" && e.Channel == "RCS"
 }
 
-// XMLForm is model.XMLForm as it was when the event was accepted.
+// XMLForm returns the result that model.XMLForm had when the event was accepted.
 func (e *Event) XMLForm() (root, item string, ok bool) {
 	switch {
 	case e.RevisedXML || !e.xmlChanged():
@@ -87,14 +87,16 @@ func (d *decoder) hasOwnChannels() bool {
 	return slices.ContainsFunc(d.o.Catalogue.Channels(), func(c model.Channel) bool { return c.Own })
 }
 
-// unknown refuses a name that the catalogue lacks. The reason gives way if an upgrade brings it.
+// unknown returns the error for a channel or event that is not in the catalogue. If a pending upgrade adds
+// the name, the error says so instead of giving reason.
 func (d *decoder) unknown(channel, name, pointer, reason string) *Error {
 	awaited := d.o.Catalogue.Awaited(channel, name)
 	return &Error{Pointer: pointer, Reason: cmp.Or(awaited, reason), ByCatalogue: true, Awaited: awaited != ""}
 }
 
-// shadowsOwn reports whether CHANNEL.EVENT was built in after it could become the name of an own
-// channel's event, and is such a name. It keeps that meaning.
+// shadowsOwn reports whether the CloudEvents type CHANNEL.EVENT names both an event that feature level
+// four built in and an event of an own channel. The own channel's event wins, so that the type keeps its
+// meaning.
 func (d *decoder) shadowsOwn(channel, name string) bool {
 	c, _ := d.o.Catalogue.Channel(channel)
 	return model.AddedAtLevelFour(channel, name) && c.BuiltIn(name) && len(d.owners(channel+"."+name)) > 0

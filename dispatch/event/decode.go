@@ -39,13 +39,14 @@ type Error struct {
 	TooLarge bool
 	// ByCatalogue: with another catalogue the event might be right.
 	ByCatalogue bool
-	// Awaited: the event may be right once all nodes are upgraded.
+	// Awaited reports whether the event may be valid once all nodes are upgraded.
 	Awaited bool
-	// BySchema: Options.CheckPayload found it, so Pointer and Reason may quote the payload.
+	// BySchema reports whether the error comes from Options.CheckPayload. If so, Pointer and Reason may
+	// quote the payload.
 	BySchema bool
-	// ByCredentials: with other credentials the event might be right.
+	// ByCredentials reports whether the event might be valid with other credentials.
 	ByCredentials bool
-	// ByRequest: in a request that names no other account the event might be right.
+	// ByRequest reports whether the event might be valid in a request that names no other account.
 	ByRequest bool
 }
 

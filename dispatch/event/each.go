@@ -6,16 +6,17 @@ import (
 	"unicode/utf8"
 )
 
-// Batch is the events of one body, the rejected ones included.
+// Batch holds the events of one request body, including the rejected ones.
 type Batch struct {
-	// Events are in the order of the body. Of one that could not be decoded, they have only what tells it
-	// from others, as far as that is readable and valid: ID, Account, Channel and Name.
+	// Events are in the order of the body. An event that could not be decoded has only ID, Account,
+	// Channel and Name, as far as those are readable and valid.
 	Events []*Event
-	// Faults says why events are rejected, by their index. Its pointers begin at the event.
+	// Faults holds the errors of the rejected events, by their index in Events. The JSON pointers are
+	// relative to the event.
 	Faults map[int]*Error
 }
 
-// Reject records the fault of an event, unless it has one.
+// Reject records the fault of the event at index i, unless that event already has one.
 func (b *Batch) Reject(i int, fault *Error) {
 	if b.Faults == nil {
 		b.Faults = map[int]*Error{}
@@ -25,9 +26,9 @@ func (b *Batch) Reject(i int, fault *Error) {
 	}
 }
 
-// DecodeEach is Decode that goes on after a bad event. It fails only if the body as a whole is wrong:
-// it is empty, has too many events, or is not JSON, so that nobody can tell where its events end. In
-// NDJSON the lines tell.
+// DecodeEach is like Decode, but continues after an invalid event. It fails only if the body as a whole is
+// invalid: it is empty, has too many events, or is not JSON, so that the ends of its events cannot be
+// found. In NDJSON each line is one event, so they always can.
 //
 // INV event-each-alone: an event is decoded, or has the fault, that Decode finds if it is the only one.
 func DecodeEach(body []byte, form Form, o Options) (Batch, error) {
@@ -51,10 +52,10 @@ func DecodeEachBinary(header map[string][]string, body []byte, o Options) Batch 
 			texts[attribute], _ = headerText(values[0])
 		}
 	}
-	return Batch{Events: []*Event{outline(texts, true, o.Account)}, Faults: map[int]*Error{0: fault}}
+	return Batch{Events: []*Event{placeholder(texts, true, o.Account)}, Faults: map[int]*Error{0: fault}}
 }
 
-// item reads an event of a JSON body. For DecodeEach it fails only if the event's end cannot be found.
+// item reads one event of a JSON body. For DecodeEach it fails only if the event's end cannot be found.
 func (d *decoder) item(at string) *Error {
 	d.space()
 	start := d.i
@@ -81,14 +82,15 @@ func (d *decoder) reject(raw []byte, at string, fault *Error) {
 	own := *fault
 	own.Pointer = strings.TrimPrefix(own.Pointer, at)
 	d.Reject(len(d.Events), &own)
-	d.Events = append(d.Events, outline(naming(raw), d.cloud, d.o.Account))
+	d.Events = append(d.Events, placeholder(readIdentifying(raw), d.cloud, d.o.Account))
 }
 
-// namingMembers are those that outline reads, in either format.
-var namingMembers = []string{"eventId", "accountId", "channel", "event", "id", "source", "accountid", "type"}
+// identifyingMembers are the JSON members that placeholder reads, of a plain event or a CloudEvent.
+var identifyingMembers = []string{"eventId", "accountId", "channel", "event", "id", "source", "accountid", "type"}
 
-// naming returns the namingMembers of what may be an object, up to where it stops being one.
-func naming(raw []byte) map[string]string {
+// readIdentifying returns the values of the identifyingMembers in raw. It stops where raw ceases to be a
+// valid JSON object.
+func readIdentifying(raw []byte) map[string]string {
 	const longest = 6 * MaxURLLength // a source, all escaped
 	texts, s := map[string]string{}, scanner{b: raw}
 	for more := s.take('{'); more; more = s.take(',') {
@@ -105,7 +107,7 @@ func naming(raw []byte) map[string]string {
 		if from = s.i; !s.pass() {
 			break
 		}
-		for _, known := range namingMembers {
+		for _, known := range identifyingMembers {
 			if raw[from] == '"' && max(len(name), s.i-from) <= longest && spells(name, known) {
 				texts[known] = unquote(raw[from:s.i])
 			}
@@ -115,8 +117,9 @@ func naming(raw []byte) map[string]string {
 	return texts
 }
 
-// outline makes what stands for an event that could not be decoded.
-func outline(texts map[string]string, cloud bool, account string) *Event {
+// placeholder returns the Event that stands for one that could not be decoded. texts holds its
+// identifyingMembers, and account is the default account.
+func placeholder(texts map[string]string, cloud bool, account string) *Event {
 	id, named, channel, name := texts["eventId"], texts["accountId"], texts["channel"], texts["event"]
 	if cloud {
 		id, named, channel, name = "", texts["accountid"], "", texts["type"]
@@ -137,8 +140,8 @@ func outline(texts map[string]string, cloud bool, account string) *Event {
 	return &Event{ID: id, GivenID: id != "", Account: account, Channel: valid(channel), Name: valid(name)}
 }
 
-// pass moves over a value of any depth. Of objects and arrays it checks only the strings, and that
-// their brackets are closed.
+// pass skips a JSON value of any depth. In objects and arrays it checks only the strings, and that the
+// brackets are closed.
 func (s *scanner) pass() bool {
 	if c := s.peek(); c != '{' && c != '[' {
 		return s.skip(0) == scanOK

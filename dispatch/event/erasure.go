@@ -15,7 +15,8 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// MinErasureValue is how many characters a value has at least. Shorter ones are not one person's.
+// MinErasureValue is the fewest characters of a value to erase by. A shorter value would not identify one
+// person.
 const MinErasureValue = 6
 
 // ErasureTerms lists the terms of one erasure, which covers the events that contain any of them.
@@ -26,16 +27,17 @@ type ErasureTerms struct {
 	Values []string `json:"values,omitempty"`
 }
 
-// Count returns how many there are.
+// Count returns the number of terms.
 func (t ErasureTerms) Count() int { return len(t.Searches) + len(t.Values) }
 
-// Search returns them as the one text that is sealed, and that NewErasure takes.
+// Search encodes the terms as one string, which is stored encrypted and passed to NewErasure.
 func (t ErasureTerms) Search() string {
 	text, _ := json.Marshal(t) //nolint:errchkjson // it has only strings
 	return string(text)
 }
 
-// CheckErasureSearch returns why a text is no complete phone number or address, or "". It does not repeat the text.
+// CheckErasureSearch returns why a text is not a complete phone number or email address, or "" if it is
+// one. The message does not quote the text.
 func CheckErasureSearch(typed string) string {
 	if msg := model.CheckText(typed, 1, MaxFieldLength); msg != "" {
 		return msg
@@ -46,7 +48,8 @@ func CheckErasureSearch(typed string) string {
 	return ""
 }
 
-// CheckErasureValue returns why a text is no value to erase by, or "". It does not repeat the text.
+// CheckErasureValue returns why a text is not a valid value to erase by, or "" if it is one. The message
+// does not quote the text.
 func CheckErasureValue(typed string) string {
 	compared := mention.AppendSpaced(nil, []byte(typed))
 	return cmp.Or(model.CheckText(trimPasted(typed), MinErasureValue, MaxFieldLength), model.CheckText(string(compared), MinErasureValue, MaxFieldLength))
@@ -58,7 +61,8 @@ func trimPasted(typed string) string {
 	return strings.TrimFunc(typed, func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) })
 }
 
-// parseTerms reads an Erasure's Search. No number or address begins like a list.
+// parseTerms parses Erasure.Search, which is a single number or address, or the JSON of ErasureTerms. No
+// number or address begins like that JSON.
 func parseTerms(search string) (terms []mention.Term, _ error) {
 	var list ErasureTerms
 	if !strings.HasPrefix(search, `{"`) {
@@ -93,7 +97,8 @@ type Erasure struct {
 	terms *parsedTerms
 }
 
-// parsedTerms are those of a Search, with an index of their own for who asks one erasure alone.
+// parsedTerms holds the terms of one erasure's Search, and an index of only those terms for Covers and
+// Mentions.
 type parsedTerms struct {
 	all   []mention.Term
 	index func() *mention.Index
@@ -114,8 +119,9 @@ func NewErasure(account string, before time.Time, eventID, search string) (*Eras
 	return x, nil
 }
 
-// ByTerm returns an erasure for each term, searches before values, or x alone if it has none. Together
-// they cover what x does. Each keeps the whole Search, but looks only for its own term.
+// ByTerm splits x into one erasure for each term, searches before values, or returns x alone if it has no
+// terms. Together they cover the same events as x. Each keeps the whole Search, but looks only for its own
+// term.
 func (x *Erasure) ByTerm() []*Erasure {
 	if x.terms == nil {
 		return []*Erasure{x}
@@ -129,7 +135,8 @@ func (x *Erasure) ByTerm() []*Erasure {
 	return xs
 }
 
-// lazyIndex returns the index of the terms of some of xs, which is built when it is first needed.
+// lazyIndex returns a function that builds, on its first call, the index of the terms of xs[i] for each i
+// in some.
 func lazyIndex(xs []*Erasure, some []int) func() *mention.Index {
 	return sync.OnceValue(func() *mention.Index {
 		var ix mention.Index
@@ -146,7 +153,7 @@ func (x *Erasure) Covers(e *Event, acceptedAt time.Time) bool {
 	return e.Account == x.Account && x.reaches(e, acceptedAt) && (x.Search == "" || x.terms != nil && e.mentioned(x.terms.index()) != nil)
 }
 
-// reaches reports whether the erasure's time and EventID hold for an event.
+// reaches reports whether an event meets the erasure's conditions on time and EventID.
 func (x *Erasure) reaches(e *Event, acceptedAt time.Time) bool {
 	return acceptedAt.Before(x.Before) && (x.EventID == "" || x.EventID == e.ID || x.EventID == e.postedID())
 }
@@ -165,20 +172,21 @@ func (e *Event) postedID() string {
 	return e.CloudEventID
 }
 
-// mentioned returns the owners of the terms that the event has.
+// mentioned returns the numbers of the erasures in ix whose terms occur in the event.
 func (e *Event) mentioned(ix *mention.Index) []int {
 	members := e.searched()
 	return ix.Find(e.Payload, append(members[:], e.Format)...)
 }
 
-// ErasureSet is some erasures, of any accounts. It reads an event once, however many terms they
-// have. It does not change, and may be used from any goroutine. A nil set is empty.
+// ErasureSet is a set of erasures, of any accounts. It scans an event once, however many terms the
+// erasures have. It is immutable and safe for concurrent use. A nil set is empty.
 type ErasureSet struct {
 	xs       []*Erasure
 	accounts map[string]*accountErasures
 }
 
-// accountErasures are the indexes of one account's erasures, by how they select events.
+// accountErasures holds the positions in ErasureSet.xs of one account's erasures, grouped by how they
+// select events.
 type accountErasures struct {
 	byID           map[string][]int
 	byTime, byTerm []int
@@ -226,7 +234,7 @@ func (s *ErasureSet) Covering(e *Event, acceptedAt time.Time) []int {
 	if acceptedAt.Before(a.termsBefore) {
 		mentioned = e.mentioned(a.index())
 	}
-	return s.those(func(x *Erasure) bool { return x.reaches(e, acceptedAt) }, mentioned, a.byID[e.ID], a.byID[e.postedID()], a.byTime)
+	return s.filter(func(x *Erasure) bool { return x.reaches(e, acceptedAt) }, mentioned, a.byID[e.ID], a.byID[e.postedID()], a.byTime)
 }
 
 // Mentioning returns the indexes of the erasures that have a term in a text, such as a response,
@@ -235,11 +243,12 @@ func (s *ErasureSet) Mentioning(account, text string, acceptedAt time.Time) []in
 	if !s.Has(account) || !acceptedAt.Before(s.accounts[account].termsBefore) {
 		return nil
 	}
-	return s.those(func(x *Erasure) bool { return acceptedAt.Before(x.Before) }, s.accounts[account].index().Find(nil, text))
+	return s.filter(func(x *Erasure) bool { return acceptedAt.Before(x.Before) }, s.accounts[account].index().Find(nil, text))
 }
 
-// those returns the indexes in lists whose erasures hold, in order and each once.
-func (s *ErasureSet) those(holds func(*Erasure) bool, lists ...[]int) (found []int) {
+// filter returns the indexes in lists for whose erasures holds returns true, sorted and without
+// duplicates.
+func (s *ErasureSet) filter(holds func(*Erasure) bool, lists ...[]int) (found []int) {
 	for _, list := range lists {
 		for _, i := range list {
 			if holds(s.xs[i]) {

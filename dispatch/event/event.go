@@ -60,11 +60,12 @@ type Event struct {
 	// the event was accepted. See Batches.
 	Declared bool `json:"declared,omitempty"`
 	Batched  bool `json:"batched,omitempty"`
-	// RevisedXML: it has an XML form that feature level four brought or changed, and was accepted
-	// from that level on. See XMLForm.
+	// RevisedXML reports whether the event has an XML form that feature level four added or changed, and
+	// was accepted at that level or later. See XMLForm.
 	RevisedXML bool `json:"revisedXml,omitempty"`
-	// ConfigIndex is the config state that it was matched at, for the history: the times of events and
-	// of the configuration come from different clocks. Zero: unknown, as below feature level four.
+	// ConfigIndex is the index of the configuration that the event was matched against. The history needs
+	// it, because the times of events and of the configuration come from different clocks. Zero means
+	// unknown, as below feature level four.
 	ConfigIndex uint64 `json:"-"`
 	// Erased: an erasure or the account's payload retention has removed what Erase removes.
 	Erased bool `json:"erased,omitempty"`

@@ -36,7 +36,7 @@ func appendFolded(dst, value []byte) []byte {
 	return dst
 }
 
-// foldRune returns a negative rune for one that is left out.
+// foldRune returns the form in which a search compares r, or a negative rune if r is ignored.
 func foldRune(r rune) rune {
 	switch r = mention.Spacing(r); {
 	case r <= ' ':
@@ -62,7 +62,8 @@ func plainLower(r rune) rune {
 	return lookUpPlainLower(r)
 }
 
-// plainLowers spares a message in another script several look-ups for each letter.
+// plainLowers is a table of plainLower for the Basic Multilingual Plane. It saves several Unicode lookups
+// for each letter of a message in a non-Latin script.
 var plainLowers = sync.OnceValue(func() *[1 << 16]uint16 {
 	var all [1 << 16]uint16
 	for r := range rune(len(all)) {

@@ -112,20 +112,21 @@ func (r Refusal) Plus(o Refusal) Refusal {
 	return r
 }
 
-// Rejection sums up the events of an account that were rejected for good, for one fault, since the last
-// pause of HealthWindow. It has nothing of their payloads.
+// Rejection sums up the events of one account that were permanently rejected for the same fault, since the
+// last pause of HealthWindow. It contains nothing of their payloads.
 type Rejection struct {
-	// Account is that of the events, or that of the credentials which posted them if there is none that
-	// they may post for. It is empty for the accounts that a node had no room to tell apart.
+	// Account is the account of the events. If they name none that the credentials may post for, it is the
+	// account of the credentials. It is empty for the accounts beyond the number that a node tracks
+	// separately.
 	Account     string `json:"accountId"`
 	AccountName string `json:"accountName,omitempty"`
 	// Field and Reason are as in a Receipt.
 	Field  string `json:"field,omitempty"`
 	Reason string `json:"reason"`
-	// Events counts a request that could not be taken apart as one.
+	// Events is the number of events. A request that could not be split into events counts as one.
 	Events int       `json:"events"`
 	Since  time.Time `json:"since"`
-	// LastAt, Channel and Event are of the latest one, and PostedFor is the account that it named if
+	// LastAt, Channel and Event describe the latest event, and PostedFor is the account that it named if
 	// that is not Account. The names are as they were posted, and may not exist.
 	LastAt    time.Time `json:"lastAt"`
 	Channel   string    `json:"channel,omitempty"`
@@ -133,7 +134,7 @@ type Rejection struct {
 	PostedFor string    `json:"postedFor,omitempty"`
 }
 
-// Kind is r with only what two rejections must share to be summed up.
+// Kind returns r with only the fields that two rejections must share to be summed up.
 func (r Rejection) Kind() Rejection {
 	return Rejection{Account: r.Account, Field: r.Field, Reason: r.Reason}
 }

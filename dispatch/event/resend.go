@@ -45,10 +45,9 @@ func (r *Recovery) Add(other Recovery) {
 // Total is the sum of all kinds.
 func (r Recovery) Total() int { return r.Failed + r.Waiting + r.NeverSent }
 
-// Skipped counts what a replay leaves out although it matches, by reason.
-// A catch-up counts events, including those of which too little is left to match them; other
-// jobs count deliveries.
-type Skipped struct { //nolint:recvcheck // templates call its other methods on values
+// Skipped counts the matches that a replay leaves out, by reason. A catch-up counts events, including
+// events of which too little is kept to match them. Other jobs count deliveries.
+type Skipped struct { //nolint:recvcheck
 	Retention int `json:"retention,omitempty"` // older than the account's payload retention
 	Erased    int `json:"erased,omitempty"`    // removed by an erasure
 	NotKept   int `json:"notKept,omitempty"`   // such as a dead letter that a limit has removed
@@ -64,7 +63,7 @@ func (s *Skipped) Add(other Skipped) {
 // Total is the sum of all reasons.
 func (s Skipped) Total() int { return s.Retention + s.Erased + s.NotKept + s.Deleted }
 
-// Why puts the counts into words; empty: there are none.
+// Why describes the counts in words. It returns "" if all are zero.
 func (s Skipped) Why() string {
 	var parts []string
 	add := func(n int, why string) {

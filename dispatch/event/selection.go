@@ -7,28 +7,29 @@ import (
 	"time"
 )
 
-// ReasonErased is why an erasure has dropped a delivery, as shown to users, and ends the reason of a
-// dead letter that it has removed. Nothing follows such an end.
+// ReasonErased is the reason that users see for a delivery that an erasure has dropped. It is also the
+// suffix of the reason of a dead letter that an erasure has removed. Either is the delivery's last state.
 const ReasonErased = "its event was erased"
 
 // RemovedByErasure reports whether an erasure has dropped the delivery, or removed its dead letter.
 func (d Delivery) RemovedByErasure() bool { return strings.HasSuffix(d.Reason, ReasonErased) }
 
-// Held returns the event of a pending delivery or a dead letter; false: the outbox has neither.
+// Held returns the event of a pending delivery or a dead letter. It returns false if the outbox has
+// neither.
 type Held func(account, deliveryID string) (Event, bool)
 
-// Selection says what some erasures remove: the events that they cover, and what was derived
-// from those. It does not change, and may be used from any goroutine. A nil one selects nothing.
+// Selection decides what a set of erasures removes: the events that they cover, and the data derived from
+// those events. It is immutable and safe for concurrent use. A nil Selection selects nothing.
 //
-// INV event-derived-goes-along: what is derived from an event goes unless the event is known to
-// be spared. So all nodes agree, and after a restart too, whoever removes the event first.
+// INV event-derived-goes-along: data derived from an event is removed unless the event is known not to
+// match. So all nodes agree, also after a restart, whichever removes the event first.
 type Selection struct {
 	set                 *ErasureSet
-	before, termsBefore map[string]time.Time // the latest of each account's erasures, and of those with terms
+	before, termsBefore map[string]time.Time // by account: the latest Before of all erasures, and of those with terms
 	held                Held
 }
 
-// NewSelection returns what xs select. held may be nil.
+// NewSelection returns the Selection of the erasures xs. held may be nil.
 func NewSelection(xs []*Erasure, held Held) *Selection {
 	s := &Selection{set: NewErasureSet(xs), before: map[string]time.Time{}, termsBefore: map[string]time.Time{}, held: held}
 	for _, x := range xs {
@@ -42,11 +43,11 @@ func NewSelection(xs []*Erasure, held Held) *Selection {
 	return s
 }
 
-// Has reports whether it may select something of an account.
+// Has reports whether the selection has an erasure of the account.
 func (s *Selection) Has(account string) bool { return s != nil && s.set.Has(account) }
 
-// Selects reports whether an event goes. by are the indexes of the erasures that cover it: none
-// for a notice that goes because of the event that it quotes.
+// Selects reports whether an event is to be removed. by lists the indexes of the erasures that cover it.
+// It is empty for a notice that is removed because of the event that it quotes.
 func (s *Selection) Selects(e *Event, acceptedAt time.Time) (by []int, ok bool) {
 	if !s.Has(e.Account) {
 		return nil, false
@@ -61,8 +62,9 @@ func (s *Selection) Selects(e *Event, acceptedAt time.Time) (by []int, ok bool) 
 	return nil, quotes && s.SelectsUnseen(&Event{Account: e.Account, ID: n.EventID}, n.AcceptedAt, n.DeliveryID)
 }
 
-// SelectsUnseen is Selects for the event of a delivery whose payload is not at hand. Only the
-// outbox can show that it has none of the terms.
+// SelectsUnseen is like Selects, for the event of a delivery when the caller does not have its payload. If
+// an erasure has terms, the event is selected unless the outbox's copy shows that it contains none of
+// them.
 func (s *Selection) SelectsUnseen(e *Event, acceptedAt time.Time, deliveryID string) bool {
 	if !s.Has(e.Account) {
 		return false
@@ -76,12 +78,14 @@ func (s *Selection) SelectsUnseen(e *Event, acceptedAt time.Time, deliveryID str
 	return acceptedAt.Before(s.termsBefore[e.Account]) || len(s.set.Covering(e, acceptedAt)) > 0
 }
 
-// Mentions reports whether one of some texts of an account's event has a term.
+// Mentions reports whether any of the texts, which belong to an account's event, contains a term of an
+// erasure.
 func (s *Selection) Mentions(account string, acceptedAt time.Time, texts ...string) bool {
 	return s != nil && slices.ContainsFunc(texts, func(text string) bool { return text != "" && len(s.set.Mentioning(account, text, acceptedAt)) > 0 })
 }
 
-// HasTerms reports whether terms are looked for in an account's event.
+// HasTerms reports whether an erasure with terms applies to the account's events that were accepted at
+// that time.
 func (s *Selection) HasTerms(account string, acceptedAt time.Time) bool {
 	return s != nil && acceptedAt.Before(s.termsBefore[account])
 }
@@ -95,7 +99,8 @@ type quotation struct {
 	Error      string    `json:"error"`
 }
 
-// quoted reads a notice that repeats more of an event than stays after its erasure.
+// quoted parses the payload of a notice. ok reports whether the notice quotes data of another event that
+// an erasure of that event removes.
 func quoted(e *Event) (n quotation, ok bool) {
 	if e.Channel != ChannelOperator || json.Unmarshal(e.Payload, &n) != nil {
 		return n, false
@@ -103,8 +108,8 @@ func quoted(e *Event) (n quotation, ok bool) {
 	return n, n.URL != "" || Unquoted(n.Error) != n.Error
 }
 
-// Unquoted cuts the error of an attempt where it may begin to repeat the payload. Only those of
-// expressions do: they name the key that is missing, or the text that is no date.
+// Unquoted cuts the error of an attempt where it may begin to quote the payload. Only the errors of
+// expressions do: they name the key that is missing, or the text that is not a date.
 func Unquoted(failure string) string {
 	what, _, _ := strings.Cut(failure, ": ")
 	if strings.HasPrefix(what, "the transform ") || strings.HasPrefix(what, "the computed header ") {

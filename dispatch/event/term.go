@@ -30,8 +30,8 @@ const (
 // its case and white space, a phone number in any notation, or a URL with or without its scheme.
 type Term struct {
 	typed     string
-	spellings [][]byte // the trimmed text, and what else it stands for
-	folded    [][]byte // of each
+	spellings [][]byte // the trimmed text, and its alternative forms
+	folded    [][]byte // the folded form of each spelling
 	digits    []byte   // nil: it is no phone number
 	mayBeURL  bool
 }
@@ -86,7 +86,8 @@ func phoneDigits(dst, value []byte) []byte {
 	return dst
 }
 
-// Hashes has one of the Event.ValueHashes of every value that the term finds.
+// Hashes returns the hashes to look up in an index. For every value that the term finds, they include one
+// of its Event.ValueHashes.
 func (t Term) Hashes() []uint32 {
 	hashes := []uint32{t.Hash()}
 	for i := range t.folded {
@@ -118,7 +119,8 @@ func ValueHash(value []byte) uint32 {
 	return hash
 }
 
-// hashValue also reports whether the folded value is sure to have the same hash, as most do.
+// hashValue returns the ValueHash of a value. plain reports whether the folded value is sure to have the
+// same hash, as most do.
 func hashValue(value []byte) (hash uint32, plain bool) {
 	var room [mostDigits]byte
 	if digits := phoneDigits(room[:0], value); digits != nil {
@@ -146,8 +148,8 @@ func hashValue(value []byte) (hash uint32, plain bool) {
 	return hash, plain
 }
 
-// yieldHashes passes on the hash of a value, which release 0.3 looks for, and that of its folded
-// form if it is another.
+// yieldHashes yields the hash of a value as it is written, which release 0.3 looks for, and the hash of
+// its folded form if that differs.
 func yieldHashes(value []byte, yield func(uint32) bool) bool {
 	hash, plain := hashValue(value)
 	if !plain {

@@ -16,13 +16,14 @@ const MaxTermFile = 2 << 20
 
 var (
 	lineEnd = regexp.MustCompile("\r\n|[\r\n\u0085\u2028]")
-	// formula is how exports keep a spreadsheet from changing a number: ="0911234567".
+	// formula matches the form in which exports keep a spreadsheet from changing a number: ="0911234567".
 	formula = regexp.MustCompile(`^="(.*)"$`)
 	// reformatted is a number that a spreadsheet has changed: 3.85911E+11 or 385911234567.0.
 	reformatted = regexp.MustCompile(`^\d[.,]\d+[Ee]\+\d+$|^\d+[.,]00?$`)
 	// heading is the usual name of a column of ids, which would pass for a value.
 	heading = regexp.MustCompile(`(?i)^[a-z _.-]*(id|identifier|value|key|user|customer|number|reference|name)s?$`)
-	// idMark is what words lack: a digit, an @, a URL's scheme, or the many changes of case of a random id.
+	// idMark matches the signs that a text is an id and not a word: a digit, an @, a URL's scheme, or the
+	// many changes of case of a random id.
 	idMark = regexp.MustCompile(`[\p{Nd}@]|://|(\p{Ll}\p{Lu}.*){3}`)
 	// title is text that an export puts above the heading: "Exported on 2026-01-02".
 	title = regexp.MustCompile(`\pL:? `)
@@ -71,8 +72,9 @@ func ReadErasureLines(file []byte, check func(string) string) (terms []string, n
 	return terms, numbers, nil
 }
 
-// isHeading reports whether the first cell of a column is its name: a usual one, or any words above
-// rows that are mostly ids, numbers or addresses. A list of user names has none.
+// isHeading reports whether the first cell of a column is a heading: a usual column name, or any words
+// above rows that are mostly ids, numbers or addresses. In a list of user names, the first name is
+// therefore not taken for one.
 func isHeading(first string, rows []string) bool {
 	if heading.MatchString(first) {
 		return trimPasted(strings.Join(rows, "")) != ""

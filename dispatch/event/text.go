@@ -53,7 +53,7 @@ func stringIn(value []byte) []byte {
 	return value[1 : len(value)-1]
 }
 
-// spells reports whether a JSON string is name, which has only letters.
+// spells reports whether the quoted JSON string decodes to name, which must have only letters.
 func spells(quoted []byte, name string) bool {
 	if extra := len(quoted) - len(name) - len(`""`); extra <= 0 {
 		return extra == 0 && string(quoted[1:len(quoted)-1]) == name

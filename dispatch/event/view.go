@@ -9,7 +9,8 @@ type Record struct {
 	// every node. Of an event without deliveries, or after the clocks have gone back, it is ReceivedAt.
 	AcceptedAt time.Time  `json:"acceptedAt,omitzero"`
 	Deliveries []Delivery `json:"deliveries"`
-	// IDReused: other events have had its id, so only AcceptedAt tells it from them.
+	// IDReused reports whether other events have had the same ID, so that only AcceptedAt tells them
+	// apart.
 	IDReused bool `json:"idReused,omitempty"`
 	// Unmatched is set for an event without deliveries.
 	Unmatched *Unmatched `json:"unmatched,omitempty"`
@@ -17,8 +18,9 @@ type Record struct {
 	Unreachable []string `json:"unreachableNodes,omitempty"`
 	Coverage
 
-	// Outlived: all of one node's records of an Erased event are past the payload retention, so another
-	// node may have a younger one with the payload. It is in no response of the API.
+	// Outlived reports whether all of one node's records of an Erased event are past the payload
+	// retention, so that another node may have a younger record with the payload. It is in no response of
+	// the API.
 	Outlived bool `json:"outlived,omitempty"`
 }
 
@@ -46,12 +48,13 @@ type Delivery struct {
 	// because clients reject a status that they do not know.
 	OutcomeUnknown bool `json:"outcomeUnknown,omitempty"`
 
-	// EndedAt is the log time of its final Status; zero: unknown. A resent delivery ends more than
-	// once, so nodes tell each other. It is in no response of the API.
+	// EndedAt is the log time of the final Status, or zero if that is unknown. A resent delivery ends more
+	// than once, so nodes exchange this time. It is in no response of the API.
 	EndedAt time.Time `json:"endedAt,omitzero"`
 	// ConfigIndex is that of the Event for which it was made. It is in no response of the API.
 	ConfigIndex uint64 `json:"configIndex,omitempty"`
-	// Groups are those that its subscriptions won; "" is the default group. It is in no response of the API.
+	// Groups lists the subscription groups that the delivery's subscriptions won; "" is the default group.
+	// It is in no response of the API.
 	Groups []string `json:"groups,omitempty"`
 	// Held: this node's outbox has it, with HeldAttempts attempts, and Status is the outbox's.
 	Held         bool `json:"-"`

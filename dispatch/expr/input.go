@@ -34,17 +34,17 @@ func NewInput(e *event.Event) *Input { return (*Work)(nil).Input(e) }
 // Cost is how many steps the expressions have taken so far.
 func (in *Input) Cost() uint64 { return in.cost }
 
-// The revisions of what expressions return.
+// The revisions number the changes in the results of expressions from one release to the next.
 const (
 	keptDigits   = 2 // release 0.2 rounded numbers that it copied, and let null through orValue
 	plainNumbers = 3 // release 0.3 wrote numbers with an exponent
 )
 
-// Revision returns the last revision that may have changed a result from what an earlier release
-// gives, or 0.
+// Revision returns the latest revision that may have made a result for this input differ from that of an
+// earlier release, or 0 if none has.
 func (in *Input) Revision() int { return in.revision }
 
-// Revised reports whether there is a Revision.
+// Revised reports whether Revision is not 0.
 func (in *Input) Revised() bool { return in.revision > 0 }
 
 func (in *Input) revise(revision int) { in.revision = max(in.revision, revision) }

@@ -21,7 +21,7 @@ func decimal(f float64) string {
 	return strconv.FormatFloat(f, 'f', -1, 64)
 }
 
-// zeros is about how many more characters than 1 a double takes in decimal.
+// zeros estimates how many zeros a double has when it is written without an exponent.
 func zeros(f types.Double) int {
 	_, bits := math.Frexp(float64(f))
 	return max(bits, -bits) * 3 / 10
@@ -51,8 +51,8 @@ func (n *number) withoutExponent() string {
 	return mantissa[:len(mantissa)-len(unsigned)] + text
 }
 
-// longDigits returns the digits of a number that its value cannot stand for in a text: a
-// whole one beyond 64 bits, or another with more digits than a double has.
+// longDigits returns the posted digits of a number whose value has lost some of them: an integer beyond 64
+// bits, or another number with more digits than a double has. It returns false for any other value.
 func longDigits(in *Input, v ref.Val) (string, bool) {
 	n, ok := v.(*number)
 	if !ok {
@@ -71,7 +71,8 @@ func significant(digits string) string {
 	return strings.Trim(strings.Replace(mantissa, ".", "", 1), "-0")
 }
 
-// inPlaceOf returns text, and notes if release 0.3 wrote something else.
+// inPlaceOf returns text. If that differs from released, the text that release 0.3 wrote, it raises the
+// input's revision.
 func (in *Input) inPlaceOf(released, text string) string {
 	if text != released {
 		in.revise(plainNumbers)
@@ -79,8 +80,8 @@ func (in *Input) inPlaceOf(released, text string) string {
 	return text
 }
 
-// plainString is string(), which uses no exponent and does not round what it only copies.
-// cel-go writes doubles with %g.
+// plainString wraps CEL's string() so that it writes no exponent and does not round the numbers that it
+// only copies. cel-go writes doubles with %g.
 func plainString(run function) function {
 	return func(in *Input, v []ref.Val) ref.Val {
 		if digits, long := longDigits(in, v[0]); long {
@@ -95,7 +96,8 @@ func plainString(run function) function {
 
 var formatClause = regexp.MustCompile(`%(\.\d*)?.`)
 
-// plainFormat is the same for format, whose %s, %d and %f round to a double.
+// plainFormat wraps CEL's format() as plainString wraps string(). In cel-go, %s, %d and %f round to a
+// double.
 func plainFormat(run function) function {
 	return func(in *Input, v []ref.Val) ref.Val {
 		list, ok := v[1].(traits.Lister)
@@ -116,7 +118,8 @@ func plainFormat(run function) function {
 	}
 }
 
-// formatArgument returns a clause and an argument for which cel-go writes what is meant.
+// formatArgument returns the clause and the argument to pass to cel-go in place of clause and v, so that a
+// number keeps its digits.
 func formatArgument(in *Input, clause string, v ref.Val) (string, ref.Val) {
 	value, isNumber := double(plain(v))
 	switch {
@@ -164,7 +167,8 @@ func fixed(in *Input, clause string, v ref.Val) (_ string, ok bool) {
 	return in.inPlaceOf(strconv.FormatFloat(float64(value), 'f', places, 64), digits), true
 }
 
-// withTexts prepares the numbers in a list or map for %s, which quotes no string.
+// withTexts replaces the doubles in a list or map with their texts, for %s, which writes strings without
+// quotes.
 func withTexts(in *Input, v ref.Val) ref.Val {
 	switch v := v.(type) {
 	case *object:

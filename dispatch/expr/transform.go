@@ -70,8 +70,9 @@ func (t *Transform) WebhookID(id string) string {
 	return id + t.suffix
 }
 
-// RevisionID is WebhookID for a request with the highest Input.Revision of its events: a node of an
-// earlier release may have sent another body under the usual one.
+// RevisionID is like WebhookID, but gives another id for each revision above 0, because a node of an
+// earlier release may have sent another body under the usual id. revision is the highest Input.Revision of
+// the request's events.
 func (t *Transform) RevisionID(id string, revision int) string {
 	if revision > 0 {
 		id += "_" + strconv.Itoa(revision)

@@ -150,7 +150,7 @@ func (u *update) best(account, channel string) bool {
 	return a.Routing == model.RoutingBest
 }
 
-// reroute gives the shards of an account its routing.
+// reroute applies an account's routing setting to its shards.
 func (u *update) reroute(account string) {
 	for _, c := range model.Channels() {
 		if sh, ref := u.t.shard(account, c.Name); sh != nil {
@@ -221,13 +221,14 @@ func (u *update) take(sh *shard, rec record, ref uint32) {
 	u.t.size--
 }
 
-// count counts the prefixes, keywords and filter of a subscription in or out. p has its lists.
+// count adds (n is 1) or subtracts (n is -1) a subscription's prefixes, keywords and filter in the shard's
+// counts. p holds the subscription's unpacked lists.
 func (s *shard) count(p *packer, ref uint32, n int32) {
 	if s.records.at(ref).filter != nil {
 		s.filters += n
 	}
 	if len(p.keywords) > 0 {
-		s.worded += n
+		s.withKeywords += n
 	}
 	for _, e := range p.events {
 		if e.prefix {

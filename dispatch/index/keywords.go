@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// appendKeywords packs a tag for each keyword of a long list, and then the list. A look-up scans the
-// tags and compares only the keywords that have the right one.
+// appendKeywords packs a list of keywords. A long list is preceded by a one-byte tag for each keyword, so
+// that a lookup scans the tags and compares only the keywords with the right tag.
 func appendKeywords(b []byte, list []selector) []byte {
 	tagged := group(len(list) > maxScanned, list)
 	b = binary.AppendUvarint(b, uint64(len(tagged)))
@@ -22,7 +22,7 @@ func readKeywords(dst []selector, s string) []selector {
 	return dst
 }
 
-// selectsWord is selects for keywords.
+// selectsWord is like selects, for a list that appendKeywords has packed.
 func selectsWord(s, word string) (ok, named bool, rest string) {
 	tags, s := text(s)
 	if tags == "" {

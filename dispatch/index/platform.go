@@ -12,13 +12,13 @@ import (
 // post to their channel, and the history keeps ids, so the mark can be neither forged nor lost.
 const PlatformPrefix = "platform-"
 
-// platformShard stands for the channel in the name of an account's shard of subscriptions with AllAccounts.
+// platformShard is the pseudo-channel of the shard that holds an account's subscriptions with AllAccounts.
 //
 // INV index-platform-apart: these match only notices with PlatformPrefix, and no other subscription matches
 // such a notice or competes for it.
 const platformShard = event.ChannelOperator + "\x00"
 
-// shardFor is the channel by which the shard of a subscription is found.
+// shardFor returns the channel under which a subscription's shard is stored.
 func shardFor(s *model.Subscription) string {
 	if s.AllAccounts && s.Channel == event.ChannelOperator {
 		return platformShard
@@ -26,7 +26,7 @@ func shardFor(s *model.Subscription) string {
 	return s.Channel
 }
 
-// shardOf is the channel by which the shard is found that an event is matched with.
+// shardOf returns the channel of the shard that an event is matched against.
 func shardOf(e *event.Event) string {
 	if e.Channel == event.ChannelOperator && strings.HasPrefix(e.ID, PlatformPrefix) {
 		return platformShard
@@ -46,8 +46,8 @@ func shardsOf(channel string) []string {
 // caller must not change the list.
 func (t *Table) Platforms() []string { return t.platforms }
 
-// Listens reports whether a profile is that of a subscription with AllAccounts. The account may be given
-// by its EventName.
+// Listens reports whether a subscription with AllAccounts uses the profile. The account may be given by
+// its EventName.
 func (t *Table) Listens(account, profileID string) bool {
 	s, _ := t.shard(model.AccountOf(account), platformShard)
 	for ref := uint32(0); s != nil && ref < s.records.size; ref++ {
@@ -70,7 +70,8 @@ func (t *Table) listPlatform(account string, has bool) {
 	}
 }
 
-// explainPlatform is the reason of Explain if an event and a subscription of one channel are kept apart.
+// explainPlatform returns Explain's reason if only one of the event and the subscription is for the
+// platform, and "" otherwise.
 func explainPlatform(s *model.Subscription, e *event.Event) string {
 	switch {
 	case s.Channel != e.Channel || shardFor(s) == shardOf(e):

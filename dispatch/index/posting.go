@@ -35,7 +35,8 @@ const (
 	allMembers pattern = 1<<members - 1
 )
 
-// notInbound is the word of the events that keywords do not apply to. No message begins with it.
+// notInbound is the keyword under which events other than inbound messages are looked up. No message has
+// it as its first word.
 const notInbound = " "
 
 // values are the hashes of an event's members, in the order of the patterns.
@@ -115,12 +116,13 @@ func (p *packer) keyed() int {
 	return best
 }
 
-// narrowing returns the criteria, or none if one of them matches anything. That one sorts first.
+// narrowing returns the criteria that can be part of a key. There are none if one criterion is empty, and
+// so matches every event; an empty one sorts first.
 func (p *packer) narrowing() []model.Criterion {
 	return group(len(p.criteria) > 0 && p.criteria[0] != model.Criterion{}, p.criteria)
 }
 
-// words returns the words under which the events of a selector find the subscription.
+// words returns the keywords under which the subscription is posted for one event selector.
 func (p *packer) words(event selector) (words []string) {
 	if event != (selector{text: routing.InboundMessage}) {
 		words = append(words, notInbound)

@@ -122,7 +122,8 @@ func contains(s, v string) (ok bool, rest string) {
 	return ok, s
 }
 
-// containsResource is contains for resources, and also reports whether the list has that very spelling.
+// containsResource is like contains, for resources. exact reports whether the list has the resource in the
+// same spelling.
 func containsResource(s, resource string) (ok, exact bool, rest string) {
 	n, s := number(s)
 	ok = n == 0

@@ -12,7 +12,8 @@ import (
 
 // Loss says why a subscription that matches an event does not get it.
 type Loss struct {
-	// Winner is the subscription that does, and Why the rule, as in routing.Score.Why.
+	// Winner is the ID of the subscription that gets the event, and Why the rule that decided, as in
+	// routing.Score.Why.
 	Winner, Why string
 }
 
@@ -38,7 +39,7 @@ func (t *Table) ReadsPayload(subscriptionID string, e *event.Event) bool {
 	return f.found || s != nil && s.readsWord(e)
 }
 
-// search asks which subscriptions get one event.
+// search is a query for the subscriptions that get one event.
 type search struct {
 	event   *event.Event
 	filters *Filters
@@ -104,8 +105,8 @@ func (t *Table) match(dst []Target, q *search) []Target {
 	return all
 }
 
-// addOutranked names the losers whose profiles get the event anyway. Their filters run last, so they
-// use up nothing that a winner's needs.
+// addOutranked fills Target.Outranked with the losing subscriptions whose profiles get the event anyway.
+// Their filters run last, so that they cannot use up the budget that a winner's filter needs.
 func (q *search) addOutranked(found []Target, rivals []candidate) {
 	for _, c := range rivals {
 		if !c.lost {

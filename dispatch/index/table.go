@@ -18,7 +18,7 @@ type Target struct {
 	// Outranked are the other subscriptions of the profile that matched, and lost in their groups. They
 	// are in alphabetical order. Preview leaves them out.
 	Outranked []string
-	// Groups are those that SubscriptionIDs have won, in their order; "" is the default group.
+	// Groups lists the groups that SubscriptionIDs have won, in the same order; "" is the default group.
 	Groups []string
 }
 
@@ -46,16 +46,16 @@ type Table struct {
 
 // shard holds the subscriptions of one account and channel.
 type shard struct {
-	name     string // packed account and channel
-	entries  trie
-	records  pool[filtered]
-	patterns []counted[pattern] // of its postings
-	cuts     []counted[cut]     // of its prefixes
-	size     int
-	worded   int32 // subscriptions with keywords
-	filters  int32 // and with a filter
-	best     bool  // those without a group compete
-	edit     *edit
+	name         string // packed account and channel
+	entries      trie
+	records      pool[filtered]
+	patterns     []counted[pattern] // of its postings
+	cuts         []counted[cut]     // of its prefixes
+	size         int
+	withKeywords int32 // the number of subscriptions with keywords
+	filters      int32 // the number of subscriptions with a filter
+	best         bool  // subscriptions without a group compete in the default group
+	edit         *edit
 }
 
 // ConfigIndex is the index of the config state that the table shows.
@@ -141,11 +141,11 @@ func (t *Table) MatchWith(dst []Target, e *event.Event, f *Filters) []Target {
 
 // readsWord reports whether matching needs the first word of the event.
 func (s *shard) readsWord(e *event.Event) bool {
-	return s.worded > 0 && e.Name == routing.InboundMessage
+	return s.withKeywords > 0 && e.Name == routing.InboundMessage
 }
 
-// posted appends the refs of the records under the keys of an event, some possibly more than once.
-// It looks only at keys with the members in need.
+// posted appends the refs of the records that are posted under the event's keys, some possibly more than
+// once. It uses only the patterns that include the members in need.
 func (s *shard) posted(refs []uint32, h hasher, e *event.Event, word string, need pattern) []uint32 {
 	var used pattern
 	for _, pc := range s.patterns {
@@ -177,7 +177,8 @@ func (s *shard) posted(refs []uint32, h hasher, e *event.Event, word string, nee
 	return refs
 }
 
-// lookUp does so for the patterns of one kind, 0 or byPrefix, whose members the event has.
+// lookUp appends the refs for the patterns of one kind, 0 or byPrefix. It uses the patterns that include
+// the members in need, and no members beyond has.
 func (s *shard) lookUp(refs []uint32, v *values, has, need, kind pattern) []uint32 {
 	for _, pc := range s.patterns {
 		if pc.key&^has != kind || pc.key&need != need {
@@ -200,7 +201,7 @@ type hit struct {
 	group string
 }
 
-// targets groups sorted hits by profile. With best, those without a group are in the default one.
+// targets groups sorted hits by profile. If best is set, hits without a group belong to the default group.
 func targets(dst []Target, found []hit, best bool) []Target {
 	found = slices.Compact(found)
 	n, room := len(found), len(found)

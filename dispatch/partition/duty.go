@@ -46,7 +46,8 @@ type DutyOptions struct {
 	// LeaseTTL is how long the leases of the nodes last. 0: partitions are not revoked
 	// before they move, so two nodes may deliver one for a moment.
 	LeaseTTL time.Duration
-	// Holders confirm revocations. nil: each takes a lease time.
+	// Holders asks the previous owners to confirm revocations. If it is nil, each revocation takes a lease
+	// time.
 	Holders Holders
 
 	Interval       time.Duration         // between two checks; 0: DefaultInterval

@@ -9,17 +9,19 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// handoverInterval is the time between two checks, and between two questions to a node,
-// while partitions wait for it.
+// handoverInterval is the time between two checks of the table, and between two Holding calls to a node,
+// while partitions wait for that node.
 const handoverInterval = 20 * time.Millisecond
 
-// Holding is what a node has not finished. Its masks have bit p set for partition p.
+// Holding is a node's unfinished delivery work. Its masks have bit p set for partition p.
 type Holding struct {
-	// Version is that of its table. It starts no request in a partition that it does not own there.
+	// Version is the version of the node's partition table. The node starts no request in a partition that
+	// it does not own in that table.
 	Version uint64 `json:"version"`
-	// Sending are the partitions with requests in flight that are worth waiting for.
+	// Sending marks the partitions with requests in flight that are worth waiting for.
 	Sending uint64 `json:"sending"`
-	// Settling are those with outcomes that are not committed. The next owner would repeat them.
+	// Settling marks the partitions with outcomes that are not committed. The next owner would repeat
+	// those deliveries.
 	Settling uint64 `json:"settling"`
 }
 
@@ -28,16 +30,16 @@ type Holders interface {
 	Holding(ctx context.Context, nodeID string) (Holding, error)
 }
 
-// revocation is a slot that has lost its owner.
+// revocation is the state of a partition that has lost its owner and waits for the next.
 type revocation struct {
-	version  uint64    // of a table that says so
-	leaseEnd time.Time // of all leases without that table
-	// from has the nodes that may still deliver it, and until when each is waited for
-	// whatever its lease, because it has reported requests in flight.
+	version  uint64    // of a table in which the partition has no owner
+	leaseEnd time.Time // when all leases that were granted without that table have ended
+	// from holds the nodes that may still deliver the partition. The value is the time until which a node
+	// is waited for regardless of its lease, because it has reported requests in flight.
 	from map[string]time.Time
 }
 
-// handovers are the partitions between two owners, as one leader knows them in one term.
+// handovers tracks the partitions that are between two owners, as one leader knows them in one term.
 type handovers struct {
 	holders   Holders
 	lease     time.Duration
@@ -81,8 +83,8 @@ func (h *handovers) step(ctx context.Context, prev model.PartitionTable, members
 	return next
 }
 
-// observe notes the slots that were revoked since the last table. A lease that is granted
-// from now on takes effect only with t, so one lease time ends all others. h.mu is held.
+// observe records the slots that were revoked since the last table. A lease that is granted from now on
+// takes effect only together with t, so all other leases have ended after one lease time. h.mu is held.
 func (h *handovers) observe(t model.PartitionTable, members []Member) {
 	end := time.Now().Add(h.lease + h.lease/10) // clocks run at different rates
 	for p, slot := range t.Slots {
@@ -103,7 +105,8 @@ func (h *handovers) observe(t model.PartitionTable, members []Member) {
 	h.seen = t
 }
 
-// waits reports whether a node may still deliver a revoked slot, and has it asked. h.mu is held.
+// waits reports whether a node may still deliver the revoked partition p, and starts asking each such node
+// for its Holding. h.mu is held.
 func (h *handovers) waits(ctx context.Context, p int, members []Member) bool {
 	r, now := h.revoked[p], time.Now()
 	for id, sending := range r.from {
@@ -118,7 +121,7 @@ func (h *handovers) waits(ctx context.Context, p int, members []Member) bool {
 	return len(r.from) > 0
 }
 
-// ask asks a node for as long as slots wait for it.
+// ask polls a node's Holding for as long as partitions wait for that node.
 func (h *handovers) ask(ctx context.Context, id string) {
 	for ctx.Err() == nil {
 		call, cancel := context.WithTimeout(ctx, h.lease)

@@ -39,8 +39,9 @@ func (p *Publisher) reconsider(ctx context.Context, q *matched, s *proposal, res
 	return nil
 }
 
-// settleRepeats completes the receipts of the events whose id is earlier in their request too. They were
-// compared with the first that has it. If that one is in conflict, they are compared with the id's owner.
+// settleRepeats completes the receipts of the events that repeat the id of an earlier event in the same
+// request. Each was compared with that earlier event. If the earlier event is itself in conflict, the
+// repeat is compared with the stored event that has the id.
 func (p *Publisher) settleRepeats(ctx context.Context, q *matched, es []*event.Event) error {
 	for i, first := range q.repeats {
 		q.receipts[i].Deliveries = q.receipts[first].Deliveries

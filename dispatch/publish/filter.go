@@ -34,9 +34,10 @@ type sifted struct {
 	instants []time.Time
 	// logged is the log time when the request began.
 	logged time.Time
-	// setBack says that the clocks have gone back from it, so that events are backdated.
+	// setBack reports whether the clocks have gone back behind logged, so that events are backdated.
 	setBack bool
-	// counted is the log time that leaves an instant for each event without deliveries; zero: they were not counted.
+	// counted is the log time after the events without deliveries were counted, less one nanosecond for
+	// each, so that each can get a timestamp of its own. It is zero if they were not counted.
 	counted time.Time
 }
 
@@ -135,14 +136,14 @@ func (s *sifted) refuse(es []*event.Event, account string, why *model.Error) {
 	s.refused = append(s.refused, why)
 }
 
-// failure is the refusal that keeps the events of the other accounts from being accepted, if the request
-// is one that will be repeated or divided; nil: none.
+// failure returns the refusal of one account that must fail the events of the other accounts too, because
+// the request will be repeated or divided. It returns nil if there is none.
 func (s *sifted) failure() *model.Error {
 	if i := slices.IndexFunc(s.refused, func(e *model.Error) bool { return e.Code == model.CodeTooLarge }); i >= 0 {
 		return s.refused[i]
 	}
 	if len(s.refused) > 0 && slices.ContainsFunc(s.events, func(e *event.Event) bool { return !e.GivenID }) {
-		return s.refused[0] // each repeat would deliver those again
+		return s.refused[0] // each repeat would deliver the events without an id again
 	}
 	return nil
 }

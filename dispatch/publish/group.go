@@ -227,7 +227,7 @@ func (p *Publisher) propose(ctx context.Context, group []*proposal) (late *outbo
 	}
 	p.metrics.group.Observe(float64(len(c.Events)))
 	eventGroup := group[0].eventGroup
-	f := p.opts.Groups.Follow(func(t outbox.Transitions) { p.book(eventGroup, t) })
+	f := p.opts.Groups.Follow(func(t outbox.Transitions) { p.recordAccept(eventGroup, t) })
 	if p.opts.SharePayloads {
 		f.Share(c)
 		defer f.Share(nil)

@@ -70,9 +70,10 @@ func (p *Publisher) makeUp(ctx context.Context, q *matched) error {
 	return nil
 }
 
-// resume gives what is owed of an event the ids and the time of the dead letters that were kept for it. So
-// the history shows the same deliveries as after a replay. One that nobody knows any more is a new delivery.
-// It reports false if the event was erased, which ends what is owed.
+// resume gives the missed deliveries of a reposted event the ids and the time of the dead letters that
+// were kept for them, so that the history shows the same deliveries as after a replay. A delivery that
+// neither the outbox nor the history knows any more keeps its new id. resume returns false if the event
+// was erased, and nothing is to be delivered.
 func (p *Publisher) resume(ctx context.Context, owed *outbox.AcceptedEvent) bool {
 	e, ids := &owed.Event, map[string]string{}      // by profile
 	held, _ := p.opts.Groups.Event(e.Account, e.ID) // unreadable is as good as removed

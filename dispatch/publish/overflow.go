@@ -35,7 +35,7 @@ func (g *admission) spill(s *proposal, of shares, request *parts) error {
 	var refusal error
 	for _, p := range partsOf(len(s.events), func(i int) string { return s.events[i].Event.Account }) {
 		own, share := g.shareOf(p.account)
-		if excess := own - min(share, g.MaxAccountBacklog); excess < 0 || request.divided() && request.roomy[p.account] && excess < maxPartsExcess {
+		if excess := own - min(share, g.MaxAccountBacklog); excess < 0 || request.divided() && request.belowLimit[p.account] && excess < maxPartsExcess {
 			continue
 		}
 		keys, targets := s.lanes(p.account)
@@ -68,8 +68,8 @@ func (g *admission) spill(s *proposal, of shares, request *parts) error {
 	return nil
 }
 
-// roomy reports for each account of the events whether it is below the limit of its backlog.
-func (g *admission) roomy(es []*event.Event) map[string]bool {
+// belowLimit reports, for each account that has events in es, whether it is below its backlog limit.
+func (g *admission) belowLimit(es []*event.Event) map[string]bool {
 	below := map[string]bool{}
 	for _, p := range partsOf(len(es), func(i int) string { return es[i].Account }) {
 		own, share := g.shareOf(p.account)

@@ -268,7 +268,7 @@ func New(o Options) (*Publisher, error) {
 		opts: o, log: log, report: report.NewLog(log), metrics: newMetrics(o.Registerer),
 		admission: newAdmission(o.Admission, o.Groups), of: map[string]load{},
 	}
-	p.books = outcomes.Recorder{History: o.History, Figures: o.Figures, Billed: o.Billed, Ended: p.tellDead}
+	p.books = outcomes.Recorder{History: o.History, Figures: o.Figures, Billed: o.Billed, Ended: p.reportDead}
 	p.tally = tally{node: o.NodeID, groups: o.Groups, now: o.Now, more: make(chan struct{}, 1), begun: make(chan struct{}), stopped: make(chan struct{})}
 	for i := range p.lines {
 		p.lines[i].more = make(chan struct{}, 1)
@@ -306,23 +306,24 @@ func (p *Publisher) CountUnpublished(rejected, refused int) {
 	p.metrics.events.WithLabelValues(outcomeRefused).Add(float64(refused))
 }
 
-// parts is what the parts of one request have in common. It is nil for a request that must stay together.
+// parts is the state that the parts of one divided request share. It is nil for a request that must not be
+// divided.
 type parts struct {
-	// roomy has the accounts that were below their backlog limit when the request was divided; nil: it
-	// is still whole.
-	roomy map[string]bool
-	// stored: an earlier part has deliveries, which a repeat of the request could double.
+	// belowLimit marks the accounts that were below their backlog limit when the request was divided. It
+	// is nil while the request is still whole.
+	belowLimit map[string]bool
+	// stored reports whether an earlier part has deliveries, which a repeat of the request could double.
 	stored bool
 }
 
-func (of *parts) divided() bool { return of != nil && of.roomy != nil }
+func (of *parts) divided() bool { return of != nil && of.belowLimit != nil }
 
 // publishHalves publishes events that are too many for one log entry, or for the filters of an account.
 //
 // INV publish-parts-admitted-once: the parts of a request use its rate once.
 func (p *Publisher) publishHalves(ctx context.Context, es []*event.Event, of *parts) ([]event.Receipt, error) {
 	if !of.divided() {
-		of.roomy = p.admission.roomy(es)
+		of.belowLimit = p.admission.belowLimit(es)
 	}
 	half := len(es) / 2
 	first, err := p.publishPart(ctx, es[:half], of)
@@ -363,9 +364,10 @@ func (p *Publisher) publishPart(ctx context.Context, es []*event.Event, of *part
 	return receipts, err
 }
 
-// keepUnmatched hands on the accepted events that no event group keeps. They are listed at their
-// ReceivedAt, which all events of a request share, but not before log time: an erasure may have
-// covered that. If the clocks have gone back, that holds only for those that one does cover.
+// keepUnmatched passes on the accepted events that no event group keeps. They are listed at their
+// ReceivedAt, which all events of a request share, but not before log time, because an erasure may have
+// covered earlier times. If the clocks have gone back, that bound applies only to the events that an
+// erasure does cover.
 //
 // INV publish-unmatched-in-order: each gets an instant of its own, in the order of its request.
 // INV publish-unmatched-before-log-time: from level 4, no clock dates one after the log time of its count.

@@ -15,32 +15,34 @@ import (
 const (
 	// tallyRetry is the pause before a Tally is proposed again.
 	tallyRetry = 100 * time.Millisecond
-	// levelPause is the longest time between two looks for the feature level of a Tally. At a start they
-	// are frequent: until its first Tally, the losses of the previous process are not noticed.
+	// levelPause is the longest time between two checks for the feature level that a Tally needs. Just
+	// after a start the checks are more frequent, because the records that the node's previous process
+	// lost go unnoticed until its first Tally.
 	levelPause = time.Second
 	// tallyGrace is how long a node that stops goes on proposing.
 	tallyGrace = time.Second
 )
 
-// tally has the first event group count the events without deliveries, which no Accept carries. A
-// command is repeated until it is answered, so what is added gets counted, and can be taken back.
+// tally counts the events without deliveries, which no Accept carries, by proposing Tally commands to the
+// first event group. A command is repeated until it is answered, so every event that is added gets
+// counted, and can safely be subtracted again.
 //
-// INV publish-unmatched-counted: they are in the usage if their request succeeds. If it fails they are
-// not, unless the node dies before it has taken them back.
+// INV publish-unmatched-counted: such events are in the usage if their request succeeds. If it fails they
+// are not, unless the node dies before it has subtracted them.
 type tally struct {
 	node    string
 	groups  *outbox.Set
 	now     func() time.Time
-	more    chan struct{} // next has something
+	more    chan struct{} // has a value while next is not nil
 	begun   chan struct{} // closed when this node has applied the first command
 	stopped chan struct{} // closed when run has ended
 
 	mu   sync.Mutex
-	next *round
+	next *tallyBatch
 }
 
-// round is what was added while the previous one was under way.
-type round struct {
+// tallyBatch collects the counts that are added while the previous batch is being proposed.
+type tallyBatch struct {
 	of      map[accountDay]outbox.Tallied
 	counted chan struct{}
 }
@@ -50,14 +52,14 @@ type accountDay struct {
 	day     time.Time
 }
 
-// add adds events that were received at a time; with sign -1, it takes them back. The channel is closed
-// when a quorum has that.
+// add counts events that were received at the given time; with sign -1, it subtracts them. The returned
+// channel is closed when the change is committed.
 func (t *tally) add(es []*event.Event, at time.Time, sign int) <-chan struct{} {
 	day := at.UTC().Truncate(24 * time.Hour)
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.next == nil {
-		t.next = &round{map[accountDay]outbox.Tallied{}, make(chan struct{})}
+		t.next = &tallyBatch{map[accountDay]outbox.Tallied{}, make(chan struct{})}
 		t.more <- struct{}{} // it has room: take empties both
 	}
 	for _, e := range es {
@@ -76,8 +78,8 @@ func (t *tally) add(es []*event.Event, at time.Time, sign int) <-chan struct{} {
 	return t.next.counted
 }
 
-// take returns the next round; nil: ctx has ended, and there is none.
-func (t *tally) take(ctx context.Context) *round {
+// take waits for the next batch. It returns nil if ctx has ended and no batch is left.
+func (t *tally) take(ctx context.Context) *tallyBatch {
 	select {
 	case <-t.more:
 	case <-ctx.Done():
@@ -93,7 +95,7 @@ func (t *tally) take(ctx context.Context) *round {
 	return r
 }
 
-// run proposes until ctx ends, and for tallyGrace what is left then.
+// run proposes batches until ctx ends, and the remaining ones for up to tallyGrace after that.
 func (t *tally) run(ctx context.Context) {
 	defer close(t.stopped)
 	proposing, giveUp := context.WithCancel(context.WithoutCancel(ctx))
@@ -117,8 +119,8 @@ func (t *tally) run(ctx context.Context) {
 	}
 }
 
-// Begun returns when the first event group knows that this node's previous process is over, as far as it
-// keeps track of that. Run must be running.
+// Begun waits until the first event group knows that this node's previous process has ended. Below feature
+// level 4, which does not track that, it returns at once. Run must be running.
 func (p *Publisher) Begun(ctx context.Context) error {
 	if p.opts.Groups.Store(0).Level() < model.LevelFour {
 		return nil
@@ -131,7 +133,8 @@ func (p *Publisher) Begun(ctx context.Context) error {
 	}
 }
 
-// awaitLevel returns when the first event group knows the command; false: ctx has ended first.
+// awaitLevel waits until the first event group has the feature level for a Tally. It returns false if ctx
+// ends first.
 func (t *tally) awaitLevel(ctx context.Context) bool {
 	for began := time.Now(); t.groups.Store(0).Level() < model.LevelFour; {
 		select {
@@ -145,7 +148,8 @@ func (t *tally) awaitLevel(ctx context.Context) bool {
 	return true
 }
 
-// propose empties c once it is committed; false: ctx has ended first.
+// propose repeats c until it is committed, and then clears its entries. It returns false if ctx ends
+// first.
 func (t *tally) propose(ctx context.Context, c *outbox.Tally) bool {
 	for c.Number++; ; {
 		c.At = t.now()
@@ -161,7 +165,8 @@ func (t *tally) propose(ctx context.Context, c *outbox.Tally) bool {
 	}
 }
 
-// commit has the event groups decide a request, and count its events without deliveries meanwhile.
+// commit proposes a request to its event groups, and counts its events without deliveries at the same
+// time.
 func (p *Publisher) commit(ctx context.Context, q *matched, level uint64) error {
 	var counts []outbox.Acceptance
 	for _, e := range q.unmatched {

@@ -53,11 +53,12 @@ func newMeteredConn(c net.Conn, born time.Time) *meteredConn {
 	return &meteredConn{Conn: c, born: born, ended: make(chan struct{})}
 }
 
-// dialed is what the pool gets; top is c, or TLS over it.
+// dialed describes the connection for the pool. top is the connection that HTTP uses: c itself, or TLS
+// over c.
 func (c *meteredConn) dialed(top net.Conn) connpool.Dialed {
 	d := connpool.Dialed{Conn: top, Raw: c, Addr: c.at}
 	if t, ok := c.Conn.(*egress.Tunnel); ok {
-		d.Yield = t.Yield // and it is not parked: its place in the proxy must be free as soon as it ends
+		d.Yield = t.Yield // a tunnel is not parked: its slot in the proxy must be freed as soon as it ends
 	} else if _, ok := c.Conn.(syscall.Conn); ok && canPeek {
 		d.Quiet = func() bool { return quiet(c.Conn) }
 	}
@@ -74,7 +75,7 @@ func (c *meteredConn) Read(p []byte) (int, error) {
 	if errors.Is(err, syscall.ECONNRESET) && !c.proxied && ignored(c.Conn) {
 		c.ignored.Store(true)
 	}
-	if err != nil && !errors.Is(err, os.ErrDeadlineExceeded) { // with which the pool parks it
+	if err != nil && !errors.Is(err, os.ErrDeadlineExceeded) { // the pool parks a connection with a deadline
 		c.noteEnd()
 		c.end.Do(func() { close(c.ended) })
 	}

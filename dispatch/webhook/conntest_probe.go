@@ -20,12 +20,13 @@ import (
 // testRead is how long a connection test listens for what a receiver says to a handshake.
 const testRead = time.Second
 
-// witness learns what a receiver asks for in the handshakes of one request.
-type witness struct {
+// certRequestRecorder records a receiver's request for a client certificate during the handshakes of one
+// HTTP request.
+type certRequestRecorder struct {
 	request atomic.Pointer[tls.CertificateRequestInfo] // nil: it has not asked
 }
 
-func (w *witness) attend(cfg *tls.Config) {
+func (w *certRequestRecorder) install(cfg *tls.Config) {
 	cfg.ClientSessionCache = tls.NewLRUClientSessionCache(1)
 	if show := cfg.GetClientCertificate; show != nil {
 		cfg.GetClientCertificate = func(info *tls.CertificateRequestInfo) (*tls.Certificate, error) {
@@ -57,14 +58,14 @@ type reply struct {
 // header of the profile.
 func (p probe) send(ctx context.Context) reply {
 	to, via := p.plan.url, p.plan.via
-	via.witness = &witness{}
+	via.certRequests = &certRequestRecorder{}
 	req := to.post.WithContext(ctx)
 	req.Method = http.MethodOptions
 	var r reply
 	r.answer, r.failure = p.sender.exchange(ctx, via, &outgoing{
 		url: &target{URL: to.URL, origin: to.origin, post: req}, header: http.Header{"User-Agent": {p.userAgent}}, gap: p.plan.gap, alone: true,
 	})
-	if info := via.witness.request.Load(); info != nil {
+	if info := via.certRequests.request.Load(); info != nil {
 		r.asked, r.authorities = true, info.AcceptableCAs
 	}
 	return r
@@ -74,7 +75,7 @@ func (p probe) send(ctx context.Context) reply {
 // nil: it waits for a request.
 func (p probe) listen(ctx context.Context) *failure {
 	from := &source{route: p.plan.via, dialer: p.sender.dialer, to: p.plan.url}
-	from.witness, from.key.http1 = &witness{}, true
+	from.certRequests, from.key.http1 = &certRequestRecorder{}, true
 	dialed, err := from.Dial(ctx, nil, nil)
 	if err != nil {
 		return describe(ctx, err, connecting)

@@ -40,9 +40,9 @@ type outgoing struct {
 	// alone: it has a connection of its own, so that it need not go out again because
 	// a kept one has ended.
 	alone bool
-	// lookUp and fresh: as in Request.
+	// lookUp and fresh are Request.LookUp and Request.Fresh.
 	lookUp, fresh bool
-	// retry: it gets a new connection if the host has failed repeatedly.
+	// retry asks for a new connection if the host has failed repeatedly.
 	retry bool
 }
 
@@ -56,7 +56,7 @@ type answer struct {
 	// unasked: the receiver did not ask for the client certificate, and cannot do so.
 	unasked bool
 	timing  *event.Timing // nil: nothing was sent; also beside a failure
-	// over: net/http has finished with the request. Otherwise it may still be writing it.
+	// over reports whether net/http has finished with the request. If not, it may still be writing it.
 	over bool
 }
 
@@ -212,8 +212,8 @@ func (w *watch) gate(permit func() bool) {
 	conn.first.Store(&first)
 }
 
-// readBody reads what is needed of the body, and no more than that. The limits are for what
-// it has unpacked.
+// readBody reads as much of the response body as is needed, and decompresses it. The limits apply to the
+// decompressed bytes.
 func (w *watch) readBody(resp *http.Response, o *outgoing, u *unpack.Unpacker) ([]byte, *failure) {
 	// After a 101 the body is the connection itself, and no context ends a read from it.
 	if resp.Body == http.NoBody || resp.StatusCode == http.StatusSwitchingProtocols {

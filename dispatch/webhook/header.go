@@ -17,7 +17,8 @@ const (
 	DefaultHMACEncoding = encodingHex
 )
 
-// headerHub repeats DefaultHMACHeader for receivers that were written for Infobip's messaging.
+// headerHub is sent with the same value as DefaultHMACHeader, for receivers that were written for
+// Infobip's messaging.
 const headerHub = "X-Hub-Signature"
 
 // The headers of Standard Webhooks 1.0.0.
@@ -152,8 +153,8 @@ func (s *Sender) sign(h http.Header, r *Request, name string) *failure {
 	return nil
 }
 
-// claims reports whether a header is the signing scheme's or a computed one, even if this event
-// gives it no value.
+// claims reports whether the signing scheme or a computed header uses this header name, even if the
+// current event gives it no value.
 func (d *Destination) claims(canonical string) bool {
 	for name := range d.Computed {
 		if strings.EqualFold(name, canonical) {

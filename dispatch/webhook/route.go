@@ -62,9 +62,9 @@ type route struct {
 	certificate *tls.Certificate
 	authorities *Authorities
 	user        user
-	// witness is that of a connection test, which resumes no session: that would not
-	// show the certificate again. nil: none.
-	witness *witness
+	// certRequests is set only for a connection test. That resumes no TLS session, because a resumed
+	// handshake would not send the client certificate again.
+	certRequests *certRequestRecorder
 }
 
 func newRoute(key transportKey, cert *tls.Certificate, d *Destination) route {
@@ -92,8 +92,8 @@ func (s *source) Dial(ctx context.Context, sessions tls.ClientSessionCache, want
 		return raw.dialed(raw), nil
 	}
 	cfg := tlsConfig(s.key, s.certificate, s.dialer.trusted(s.authorities))
-	if cfg.ClientSessionCache = sessions; s.witness != nil {
-		s.witness.attend(cfg)
+	if cfg.ClientSessionCache = sessions; s.certRequests != nil {
+		s.certRequests.install(cfg)
 	}
 	return s.connectTLS(ctx, cfg, wanted)
 }

@@ -51,8 +51,8 @@ const handshakeShare, unpackShare = 2, 2
 type SenderOptions struct {
 	Guard *Guard
 	Proxy ProxyOptions
-	// Drill reports whether the cluster was restored for practice. Then no request resolves a name or
-	// opens a connection; nil: it was not.
+	// Drill reports whether the cluster was restored from a backup for practice. If so, no request
+	// resolves a name or opens a connection. A nil Drill means false.
 	Drill func() bool
 
 	// HMACHeader and HMACEncoding ("hex" or "base64") are for security

@@ -124,7 +124,7 @@ func (m *masker) harmless(name, value string) bool {
 	return common && !slices.ContainsFunc(m.secrets, func(s string) bool { return len(s) >= minSecret && strings.Contains(value, s) })
 }
 
-// dates remembers the last valid Date header, which most answers of one second share.
+// dates caches the last valid Date header, which most responses within one second share.
 type dates struct{ last atomic.Pointer[string] }
 
 func (d *dates) valid(value string) bool {

@@ -7,7 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// canPeek says that quiet knows its answer.
+// canPeek reports whether quiet can inspect a socket on this platform.
 const canPeek = true
 
 // quiet reports whether the other side has neither closed a connection that

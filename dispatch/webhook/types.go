@@ -84,8 +84,9 @@ type Destination struct {
 	Bare         bool
 	Computed     expr.Headers
 	HeaderPrefix string
-	// FormStyle, for the dispatcher, is one of scheme.FormStyles; empty: brackets. OldForms: it may
-	// have got forms below feature level four, which all had brackets.
+	// FormStyle is one of scheme.FormStyles; empty means brackets. OldForms reports whether the
+	// destination may have received forms below feature level four, which all had brackets. Both are for
+	// the dispatcher.
 	FormStyle string
 	OldForms  bool
 	// UserAgent replaces the sender's, also in token requests and connection tests. A

@@ -63,7 +63,7 @@ func (w *watch) start(ctx context.Context, gap time.Duration, ends time.Time) {
 	w.trace = w.hooks
 }
 
-// reset forgets a request that neither net/http nor the timer refers to any more.
+// reset clears the watch for reuse. Neither net/http nor the timer may still refer to its request.
 func (w *watch) reset() { *w = watch{hooks: w.hooks, timer: w.timer} }
 
 // within shortens d to the end of the attempt.
@@ -106,7 +106,8 @@ func (w *watch) wroteRequest(httptrace.WroteRequestInfo) {
 	w.last = w.wrote
 }
 
-// written reports whether net/http has stopped reading the request. With HTTP/1 some may still be in its buffer.
+// written reports whether net/http has finished reading the request. With HTTP/1, part of the request may
+// still be in its write buffer.
 func (w *watch) written() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -241,7 +242,7 @@ func (w *watch) expire() {
 	w.cancel(cause)
 }
 
-// stop reports whether it came before the timer.
+// stop ends the watch, and reports whether its timer had not fired yet.
 func (w *watch) stop() bool {
 	w.mu.Lock()
 	w.stopped = true

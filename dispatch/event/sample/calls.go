@@ -35,7 +35,7 @@ const (
 	inDialog     = `"dialogId":"{test-id}-dialog",`
 )
 
-// callFamilies are those of VOICE_VIDEO.
+// callFamilies are the payload families of the channel VOICE_VIDEO.
 var callFamilies = []family{
 	{
 		"VOICE_VIDEO", "DELIVERY",

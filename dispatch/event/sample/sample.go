@@ -112,7 +112,7 @@ type wording struct {
 	gone                   string // members that released test events of profile.disabled have, and real ones lack
 }
 
-// worded returns the payload of an event, with an id that is made of subject.
+// worded returns the payload of an event type with the values of w. Its id is derived from subject.
 func worded(channel, name, subject string, w wording) json.RawMessage {
 	id := w.id + "-" + strings.Map(func(r rune) rune {
 		switch {

@@ -17,14 +17,14 @@ func parseAddress(typed string) (_ Term, ok bool) {
 	return Term{address, strings.Map(fold, typed)}, ok
 }
 
-// outsideAddress reports whether neither part of an address can have a character.
+// outsideAddress reports whether r can be in neither the local part nor the domain of an address.
 func outsideAddress(r rune) bool {
 	return !unicode.IsGraphic(r) || unicode.IsSpace(r) || strings.ContainsRune(`"(),:;<>@[\]`, r)
 }
 
 func fold(r rune) rune { return unicode.ToLower(unicode.ToUpper(r)) }
 
-// addresses looks at the word around each @.
+// addresses searches for email addresses in the word around each @.
 func (s *search) addresses(text []byte) {
 	for {
 		before, after, ok := bytes.Cut(text, []byte("@"))

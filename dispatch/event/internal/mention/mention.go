@@ -55,8 +55,8 @@ func Parse(typed string) (_ Term, ok bool) {
 // Value returns the term for an id.
 func Value(id string) Term { return Term{value, string(AppendSpaced(nil, []byte(id)))} }
 
-// Index has terms, each with the numbers of its owners. The zero Index is empty. After the last
-// Add, it may be searched from any goroutine.
+// Index maps terms to their owners, which are numbers that the caller chooses, such as the positions of
+// erasures. The zero Index is empty. After the last Add, it is safe for concurrent use.
 type Index struct {
 	owners  [kinds]map[string][]int
 	domains map[string]bool // of the addresses
@@ -92,11 +92,11 @@ func (ix *Index) Find(document []byte, texts ...string) (owners []int) {
 	return owners
 }
 
-// search is one Find under way.
+// search is the state of one call of Find.
 type search struct {
 	*Index
 	found  map[Term]bool
-	spaced []byte // room for lookForValue
+	spaced []byte // a buffer for lookForValue
 }
 
 // wants reports whether text is a term that is yet to be found.
@@ -104,7 +104,7 @@ func (s *search) wants(k kind, text []byte) bool {
 	return s.owners[k][string(text)] != nil && !s.found[Term{k, string(text)}]
 }
 
-// look notes text as found if it is a term.
+// look records text as found if it is a term of kind k.
 func (s *search) look(k kind, text []byte) {
 	if !s.wants(k, text) {
 		return

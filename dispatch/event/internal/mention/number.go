@@ -13,7 +13,8 @@ import (
 const (
 	shortest = 7  // of E.164
 	longest  = 20 // messengers address people by ids of up to 64 bits
-	// complete digits are hardly ever the beginning of another phone number.
+	// complete is the number of digits from which a phone number is hardly ever the beginning of a longer
+	// one.
 	complete = 10
 )
 
@@ -91,7 +92,8 @@ func runEnd(text []byte, i int) int {
 	return i
 }
 
-// nextGroup returns where the group begins that follows the one that ends at to.
+// nextGroup returns the start of the digit group that follows the group ending at to. ok is false if none
+// follows.
 func nextGroup(text []byte, to int) (from int, ok bool) {
 	for from = to; from < len(text) && from-to < maxGap && strings.IndexByte(separators, text[from]) >= 0; from++ {
 		switch {
@@ -104,7 +106,7 @@ func nextGroup(text []byte, to int) (from int, ok bool) {
 	return from, isDigit(at(text, from))
 }
 
-// numbers looks at every run of digits, alone and with the groups that follow it.
+// numbers looks up every run of digits, alone and together with the digit groups that follow it.
 func (s *search) numbers(text []byte) {
 	for from := 0; from < len(text); from++ {
 		if !isDigit(text[from]) {
@@ -122,7 +124,8 @@ func (s *search) numbers(text []byte) {
 	}
 }
 
-// groups looks at the numbers that begin with a group and have more.
+// groups looks up the numbers that consist of the digit group text[from:to] and one or more groups after
+// it.
 func (s *search) groups(text []byte, from, to int) {
 	var room [2 * longest]byte
 	for digits := append(room[:0], text[from:to]...); len(digits) < len("00")+longest; {
@@ -138,7 +141,7 @@ func (s *search) groups(text []byte, from, to int) {
 	}
 }
 
-// exponent looks at 3.85911234567E11, which is how some programs write a long number.
+// exponent looks up a number written like 3.85911234567E11, as some programs write long numbers.
 func (s *search) exponent(text []byte, from, point int) {
 	e := runEnd(text, point+1)
 	if text[point] != '.' || at(text, e)|0x20 != 'e' {
@@ -152,17 +155,18 @@ func (s *search) exponent(text []byte, from, point int) {
 	}
 }
 
-// joins reports whether a separator alone makes one number of two groups.
+// joins reports whether the separator c, on its own, joins two digit groups into one number.
 func joins(c byte) bool { return strings.IndexByte(" +-./", c) >= 0 }
 
-// tied reports whether a group that stands beside a number, with a separator between them,
-// belongs to a time, date or amount: on its far side, another sign leads to more digits.
-func tied(separator, sign, beyond byte) bool {
+// partOfFigure reports whether a digit group next to a phone number belongs to a time, date or amount
+// instead. separator stands between the two; sign and beyond are the two characters on the group's far
+// side, and must be another punctuation mark and a digit.
+func partOfFigure(separator, sign, beyond byte) bool {
 	return sign != separator && strings.IndexByte(":,./-", sign) >= 0 && isDigit(beyond)
 }
 
-// ownNumber reports whether the digits from i on, read in a direction, are enough for a number of
-// their own. Beyond a space or slash, they may be in groups.
+// ownNumber reports whether the digits from i on, read in the direction 1 or -1, are enough for a separate
+// phone number. After a space or slash as the separator, they may be in groups.
 func ownNumber(text []byte, i, direction int, separator byte) bool {
 	for range shortest {
 		if (separator == ' ' || separator == '/') && joins(at(text, i)) {
@@ -201,7 +205,7 @@ func joinedBefore(text []byte, from int) bool {
 	if closed {
 		return far == '(' || far == '+'
 	}
-	return !inWord(far) && (separator != '/' || far != '/') && !tied(separator, at(text, first-1), at(text, first-2))
+	return !inWord(far) && (separator != '/' || far != '/') && !partOfFigure(separator, at(text, first-1), at(text, first-2))
 }
 
 // joinedBehind reports whether a further group follows the number in text[from:to].
@@ -217,7 +221,7 @@ func joinedBehind(text []byte, from, to, digits int) bool {
 	if word, _ := utf8.DecodeRune(text[end+size:]); digits >= complete && separator == ' ' && far == ' ' && unicode.IsLetter(word) {
 		return false
 	}
-	return !inWord(far) && !tied(separator, at(text, end), at(text, end+1))
+	return !inWord(far) && !partOfFigure(separator, at(text, end), at(text, end+1))
 }
 
 const (
@@ -226,27 +230,30 @@ const (
 	day   = `(0?[1-9]|[12]\d|3[01])`
 	dash  = ` ?[-./] ?`
 	octet = `(25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)`
-	// reach is the length of a UUID, the longest thing that reachesIn finds.
+	// reach is the length of a UUID, the longest match of timeOrUUID.
 	reach = 36
 )
 
 var (
-	// national finds a date in a number without a plus sign, and a decimal number or IP address that it begins with.
-	national = regexp.MustCompile(`\b(` + year + dash + month + dash + day + `|(` + day + dash + month + `|` + month + dash + day + `)` + dash + year + `)\b` +
+	// dateOrDecimal matches a date within a number that has no plus sign, or a decimal number or IP
+	// address at its start.
+	dateOrDecimal = regexp.MustCompile(`\b(` + year + dash + month + dash + day + `|(` + day + dash + month + `|` + month + dash + day + `)` + dash + year + `)\b` +
 		`|^(\d+\.\d+|` + octet + `(\.` + octet + `){3})($|[^.\d])`)
-	// reachesIn finds times and UUIDs, which have characters that end a number.
-	reachesIn = regexp.MustCompile(`(?:^|\D)((?:[01]?\d|2[0-4])(?::[0-5]\d){1,2})(?:\D|$)|((?i)[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})`)
+	// timeOrUUID matches times and UUIDs. They contain characters that end a number, so they may overlap
+	// it only in part.
+	timeOrUUID = regexp.MustCompile(`(?:^|\D)((?:[01]?\d|2[0-4])(?::[0-5]\d){1,2})(?:\D|$)|((?i)[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})`)
 )
 
-// otherFigure reports whether the groups in text[from:to] are something else than a phone number.
+// otherFigure reports whether the digit groups in text[from:to] are a date, time, decimal number, IP
+// address or UUID, and not a phone number.
 func otherFigure(text []byte, from, to int) bool {
 	plus := at(text, from-1) == '+' && !inWord(rune(at(text, from-2)))
-	if !plus && national.Match(text[from:to]) {
+	if !plus && dateOrDecimal.Match(text[from:to]) {
 		return true
 	}
 	begin, end := max(0, from-reach), min(len(text), to+reach)
 	for begin < to {
-		m := reachesIn.FindSubmatchIndex(text[begin:end])
+		m := timeOrUUID.FindSubmatchIndex(text[begin:end])
 		if m == nil {
 			break
 		}

@@ -50,8 +50,8 @@ func (s *search) lookForValue(text []byte) {
 	s.look(value, text)
 }
 
-// values looks at a text as a whole, and at its parts if it is JSON or has URLs. depth is how
-// many of those it is part of.
+// values looks up a text as a whole, and its parts if it is JSON or contains URLs. depth is the number of
+// JSON documents and URLs that enclose the text.
 func (s *search) values(text []byte, depth int) {
 	s.lookForValue(text)
 	trimmed := bytes.TrimSpace(text)
@@ -101,7 +101,7 @@ func (s *search) valuesOfJSON(text []byte, depth int) {
 	}
 }
 
-// path looks at the segments of a word that has a slash.
+// path looks up the path segments of a word that contains a slash.
 func (s *search) path(word []byte, depth int) {
 	if _, rest, ok := bytes.Cut(word, []byte("://")); ok { // the host is no segment
 		_, word, _ = bytes.Cut(rest, []byte("/"))
@@ -113,7 +113,7 @@ func (s *search) path(word []byte, depth int) {
 	}
 }
 
-// segment looks at a path segment or query value, in which a plus sign is itself or a space.
+// segment looks up a path segment or query value, reading a plus sign both as itself and as a space.
 func (s *search) segment(text []byte, depth int) {
 	s.lookInSentence(text)
 	if !bytes.ContainsAny(text, "%+") {
@@ -127,7 +127,8 @@ func (s *search) segment(text []byte, depth int) {
 	}
 }
 
-// lookInSentence looks at the end of a URL with and without the punctuation that may follow it.
+// lookInSentence looks up the end of a URL, with and without the punctuation that may follow it in a
+// sentence.
 func (s *search) lookInSentence(text []byte) {
 	s.lookForValue(text)
 	if bare := bytes.TrimRight(text, ".,;:!)]'"); len(bare) < len(text) {

@@ -32,7 +32,7 @@ var ErrInvalid = errors.New("the body cannot be decompressed")
 // A decoder writes the content of packed to w, until w takes no more.
 type decoder func(u *Unpacker, w io.Writer, packed []byte) error
 
-// Codings are those of one response, in the order in which they were applied.
+// Codings are the content codings of one response, in the order in which they were applied.
 type Codings []decoder
 
 // Parse reads the values of Content-Encoding. It skips identity, and what servers put there
@@ -55,17 +55,19 @@ func Parse(values []string) (c Codings) {
 	return c
 }
 
-// Packed is how many bytes hold the first limit bytes of any content: it may not shrink, and
-// zstd has blocks of 128 KiB that are read as a whole.
+// Packed returns how many compressed bytes are enough to yield the first limit bytes of any content. It is
+// more than limit, because content may not shrink, and zstd has blocks of 128 KiB that are decoded as a
+// whole.
 func Packed(limit int) int { return 2*limit + 1<<10 }
 
-// Unpacker is safe for concurrent use.
+// Unpacker decompresses response bodies. It is safe for concurrent use.
 type Unpacker struct {
 	turns    chan struct{}
 	decoders sync.Pool // of *zstd.Decoder
 }
 
-// New returns an Unpacker that works on so many bodies at a time, each of which may need a window.
+// New returns an Unpacker that decompresses at most parallel bodies at a time, since each may need the
+// memory of a whole window.
 func New(parallel int) *Unpacker { return &Unpacker{turns: make(chan struct{}, max(1, parallel))} }
 
 // Body returns the first limit bytes of the content; cut says that body is only the beginning
@@ -111,7 +113,7 @@ func isText(b []byte) bool {
 
 var errFull = errors.New("the limit is reached")
 
-// bounded keeps what fits, and fails for more.
+// bounded is a writer that keeps up to room bytes, and returns errFull beyond that.
 type bounded struct {
 	b    []byte
 	room int
@@ -125,7 +127,7 @@ func (w *bounded) Write(p []byte) (int, error) {
 	return n, nil
 }
 
-// gzip reads all members, and ignores what else follows the first, as browsers do.
+// gzip decodes all gzip members, and ignores other trailing data, as browsers do.
 func (*Unpacker) gzip(w io.Writer, packed []byte) error {
 	in, r := bytes.NewReader(packed), new(gzip.Reader)
 	for {
@@ -139,7 +141,7 @@ func (*Unpacker) gzip(w io.Writer, packed []byte) error {
 	}
 }
 
-// deflate means zlib's format, but some servers leave out its header.
+// deflate decodes the zlib format, or raw deflate, because some servers leave out the zlib header.
 func (*Unpacker) deflate(w io.Writer, packed []byte) error {
 	r, err := zlib.NewReader(bytes.NewReader(packed))
 	if err != nil {
@@ -167,7 +169,8 @@ func (u *Unpacker) zstd(w io.Writer, packed []byte) (err error) {
 	return drain(w, d)
 }
 
-// drain is io.Copy without its 32 KiB, which thousands of gzip members would cost each.
+// drain is io.Copy with a small buffer. A body may have thousands of gzip members, and io.Copy would
+// allocate 32 KiB for each.
 func drain(w io.Writer, r io.Reader) error {
 	_, err := io.CopyBuffer(w, r, make([]byte, 512))
 	return err

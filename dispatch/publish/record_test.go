@@ -15,40 +15,40 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// ledger is the figures and the history of a node.
-type ledger struct {
+// recorder is the figures and the history of a node.
+type recorder struct {
 	mu       sync.Mutex
 	accepted int
 	dead     int
 	entries  []attemptlog.Entry
 }
 
-func (l *ledger) Accepted(_ string, n int) {
+func (l *recorder) Accepted(_ string, n int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.accepted += n
 }
 
-func (l *ledger) Deliveries(_, _ string, _ event.Status, n int) {
+func (l *recorder) Deliveries(_, _ string, _ event.Status, n int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.dead += n
 }
 
-func (l *ledger) Record(_ *event.Event, e attemptlog.Entry) {
+func (l *recorder) Record(_ *event.Event, e attemptlog.Entry) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.entries = append(l.entries, e)
 }
 
-func (l *ledger) String() string {
+func (l *recorder) String() string {
 	synctest.Wait()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return fmt.Sprintf("%d accepted, %d dead, %d records", l.accepted, l.dead, len(l.entries))
 }
 
-func booked(l *ledger, level uint64) func(*desk) {
+func recorded(l *recorder, level uint64) func(*desk) {
 	return func(d *desk) {
 		d.opts.Accepted, d.opts.Figures, d.opts.History = l.Accepted, l, l
 		d.subscribe("s", "shop")
@@ -56,7 +56,7 @@ func booked(l *ledger, level uint64) func(*desk) {
 	}
 }
 
-func (d *desk) wantBooks(l *ledger, want string, billed int64) {
+func (d *desk) wantRecorded(l *recorder, want string, billed int64) {
 	d.t.Helper()
 	got := l.String()
 	days, err := outbox.Single(d.store, nil).Usage("acme", time.Now(), time.Now())
@@ -70,8 +70,8 @@ func noAnswer(outbox.Command) (bool, error) {
 }
 
 func TestPublish_booksWhatWasAppliedWithoutAnswer(t *testing.T) {
-	l := &ledger{}
-	atDesk(t, booked(l, model.LevelThree), func(d *desk) {
+	l := &recorder{}
+	atDesk(t, recorded(l, model.LevelThree), func(d *desk) {
 		d.switchTo("shop", gone)
 		one := sms("DELIVERY", "1", `{}`)
 		d.group.Set(noAnswer)
@@ -79,7 +79,7 @@ func TestPublish_booksWhatWasAppliedWithoutAnswer(t *testing.T) {
 		d.wantError(err, model.CodeUnknownOutcome)
 		d.group.Set(nil)
 		d.wantReceipts("DUPLICATE/1", one)
-		d.wantBooks(l, "1 accepted, 1 dead, 1 records", 0)
+		d.wantRecorded(l, "1 accepted, 1 dead, 1 records", 0)
 		ds, err := d.store.Event("acme", "1")
 		if e := l.entries[0]; err != nil || e.DeliveryID != ds[0].ID || !e.AcceptedAt.Equal(ds[0].AcceptedAt) || e.Status != event.StatusDead || e.Reason == "" {
 			d.t.Errorf("recorded %+v of %+v, %v", e, ds, err)
@@ -102,15 +102,15 @@ func TestPublish_booksWhatIsAppliedLate(t *testing.T) {
 	t.Parallel()
 	for delay, want := range map[time.Duration]string{lateWait - 1: "1 accepted, 0 dead, 0 records", lateWait + 1: "0 accepted, 0 dead, 0 records"} {
 		t.Run(delay.String(), func(t *testing.T) {
-			l := &ledger{}
+			l := &recorder{}
 			atDesk(t, func(d *desk) {
-				booked(l, model.LevelFour)(d)
+				recorded(l, model.LevelFour)(d)
 				d.opts.Proposer = lateProposer{d, delay}
 			}, func(d *desk) {
 				_, err := d.publish(sms("DELIVERY", "1", `{}`))
 				d.wantError(err, model.CodeUnknownOutcome)
 				time.Sleep(2 * lateWait)
-				d.wantBooks(l, want, 1)
+				d.wantRecorded(l, want, 1)
 			})
 		})
 	}
@@ -118,11 +118,11 @@ func TestPublish_booksWhatIsAppliedLate(t *testing.T) {
 
 // INV publish-unmatched-counted.
 func TestPublish_countsUnmatchedEvents(t *testing.T) {
-	l := &ledger{}
-	atDesk(t, booked(l, model.LevelFour), func(d *desk) {
+	l := &recorder{}
+	atDesk(t, recorded(l, model.LevelFour), func(d *desk) {
 		matched, unmatched := sms("DELIVERY", "1", `{}`), sms("SEEN", "2", `{}`)
 		d.wantReceipts("ACCEPTED/0 DUPLICATE/0", unmatched, unmatched)
-		d.wantBooks(l, "1 accepted, 0 dead, 0 records", 1)
+		d.wantRecorded(l, "1 accepted, 0 dead, 0 records", 1)
 
 		d.group.Set(noAnswer)
 		_, err := d.publish(unmatched)
@@ -131,14 +131,14 @@ func TestPublish_countsUnmatchedEvents(t *testing.T) {
 		d.wantError(err, model.CodeUnknownOutcome)
 		d.group.Set(nil)
 		d.wantReceipts("DUPLICATE/1 ACCEPTED/0", matched, unmatched)
-		d.wantBooks(l, "3 accepted, 0 dead, 0 records", 3)
+		d.wantRecorded(l, "3 accepted, 0 dead, 0 records", 3)
 	})
 }
 
 // A request whose other events are stored does not fail for its count, which follows.
 func TestPublish_countsUnmatchedEventsLate(t *testing.T) {
-	l := &ledger{}
-	atDesk(t, booked(l, model.LevelFour), func(d *desk) {
+	l := &recorder{}
+	atDesk(t, recorded(l, model.LevelFour), func(d *desk) {
 		d.group.Set(func(c outbox.Command) (bool, error) {
 			if _, ok := c.(*outbox.Tally); ok {
 				return false, unavailable("no leader")
@@ -148,7 +148,7 @@ func TestPublish_countsUnmatchedEventsLate(t *testing.T) {
 		d.wantReceipts("ACCEPTED/1 ACCEPTED/0", sms("DELIVERY", "", `{}`), sms("SEEN", "", `{}`))
 		d.group.Set(nil)
 		d.stop()
-		d.wantBooks(l, "2 accepted, 0 dead, 0 records", 2)
+		d.wantRecorded(l, "2 accepted, 0 dead, 0 records", 2)
 	})
 }
 
@@ -178,7 +178,7 @@ func TestPublisher_Begun(t *testing.T) {
 }
 
 func TestPublish_tallyOfManyAccounts(t *testing.T) {
-	atDesk(t, booked(&ledger{}, model.LevelFour), func(d *desk) {
+	atDesk(t, recorded(&recorder{}, model.LevelFour), func(d *desk) {
 		list := make([]*event.Event, outbox.MaxTally+1)
 		for i := range list {
 			list[i] = &event.Event{Account: fmt.Sprint(i)}
@@ -192,9 +192,9 @@ func TestPublish_tallyOfManyAccounts(t *testing.T) {
 
 // Whether the outbox or only the history knows its dead letter, an event that is posted again resumes its delivery.
 func TestPublish_makeUpResumesTheDelivery(t *testing.T) {
-	l := &ledger{}
+	l := &recorder{}
 	atDesk(t, func(d *desk) {
-		booked(l, model.LevelFour)(d)
+		recorded(l, model.LevelFour)(d)
 		d.opts.First = func(context.Context, string, string) (event.Record, error) {
 			e := l.entries[0]
 			return event.Record{AcceptedAt: e.AcceptedAt, Deliveries: []event.Delivery{{DeliveryID: e.DeliveryID, ProfileID: e.ProfileID, Status: e.Status}}}, nil
@@ -210,7 +210,7 @@ func TestPublish_makeUpResumesTheDelivery(t *testing.T) {
 		time.Sleep(time.Minute)
 		d.switchTo("shop", model.Profile{})
 		d.wantReceipts("ACCEPTED/1 ACCEPTED/1", es...)
-		d.wantBooks(l, "2 accepted, 2 dead, 2 records", 2)
+		d.wantRecorded(l, "2 accepted, 2 dead, 2 records", 2)
 		for i, e := range es {
 			ds, err := d.store.Event("acme", e.ID)
 			if err != nil || len(ds) != 1 || !slices.ContainsFunc(ds, func(o outbox.Delivery) bool {

@@ -12,22 +12,24 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// lateWait is how long an Accept with an unknown outcome is waited for. If it is applied later, it
-// still counts in the usage, and the outbox's Witness is told of its dead letters.
+// lateWait is how long a node waits for an Accept with an unknown outcome. If the command is applied
+// later, it still counts in the usage, and the outbox's Witness is told of its dead letters.
 const lateWait = time.Minute
 
-// History takes the records of deliveries that are dead letters from the start. It is attemptlog.Log.
+// History records the deliveries that are dead letters from the start. attemptlog.Log implements it.
 type History interface {
 	Record(ev *event.Event, e attemptlog.Entry)
 }
 
-// Billed counts what the outbox has in its usage already. It is stats.Billed.
+// Billed counts the events and deliveries that the outbox already has in its usage. stats.Billed
+// implements it.
 type Billed interface {
 	Figures
 	Accepted(account string, n int)
 }
 
-// awaitLate books an Accept that may still be applied.
+// awaitLate keeps following an Accept with an unknown outcome for up to lateWait, so that it is recorded
+// if it is applied.
 func awaitLate(ctx context.Context, f *outbox.Following) {
 	defer f.Stop()
 	select {
@@ -37,8 +39,8 @@ func awaitLate(ctx context.Context, f *outbox.Following) {
 	}
 }
 
-// book enters what an Accept has done.
-func (p *Publisher) book(group int, t outbox.Transitions) {
+// recordAccept counts the events of an applied Accept, and records its dead letters.
+func (p *Publisher) recordAccept(group int, t outbox.Transitions) {
 	p.accepted(t.Accepted, t.Billed)
 	ends := make([]outcomes.End, len(t.Ends))
 	for i := range ends {
@@ -63,9 +65,9 @@ func (p *Publisher) accepted(list []outbox.Acceptance, billed bool) {
 	}
 }
 
-// tellDead reports a delivery that is a dead letter from the start. There is no notice for one that is
-// kept: the account has had one about the profile.
-func (p *Publisher) tellDead(end *outcomes.End) {
+// reportDead reports a delivery that is a dead letter from the start. One that is kept for a disabled
+// profile causes no notice, because the account has had one about the profile.
+func (p *Publisher) reportDead(end *outcomes.End) {
 	o := end.Of
 	if end.Failure.Outcome == outbox.OutcomeDisabled {
 		p.metrics.kept.Inc()
