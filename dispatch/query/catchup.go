@@ -48,11 +48,12 @@ type subscriber struct {
 }
 
 // newCatchUp reads the subscriptions of a job as they are now. CodeNotFound: what it is for does not exist.
-func newCatchUp(o *Options, job *event.ReplayJob) (c *catchUp, err error) {
+func (s *Service) newCatchUp(job *event.ReplayJob) (c *catchUp, err error) {
+	o := &s.o
 	c = &catchUp{account: job.Account, window: o.Now().Add(-o.IdempotencyWindow)}
 	id, subs := model.AccountOf(job.Account), make([]model.Subscription, 1)
 	if job.Filter.Recover {
-		c.profile, subs, err = subscriptionsOf(o, job)
+		c.profile, subs, err = s.subscriptionsOf(job)
 	} else if subs[0], err = o.Subscription(id, job.Filter.Channel, job.Filter.SubscriptionID); err == nil {
 		c.profile, err = o.Profile(job.Account, subs[0].ProfileID)
 	}
@@ -67,12 +68,12 @@ func newCatchUp(o *Options, job *event.ReplayJob) (c *catchUp, err error) {
 		c.founded = a.CreatedAt
 	}
 	for i := range subs {
-		s := subscriber{Subscription: subs[i]}
-		_, s.competes = routing.Group(&s.Subscription, a.Routing)
-		if s.GroupID == "" && a.Routing != model.RoutingBest {
-			s.steady, s.taking = lastChange(&s.Meta), lastChange(&s.Meta, &c.profile.Meta, &a.Meta)
+		sub := subscriber{Subscription: subs[i]}
+		_, sub.competes = routing.Group(&sub.Subscription, a.Routing)
+		if sub.GroupID == "" && a.Routing != model.RoutingBest {
+			sub.steady, sub.taking = lastChange(&sub.Meta), lastChange(&sub.Meta, &c.profile.Meta, &a.Meta)
 		}
-		c.subs = append(c.subs, s)
+		c.subs = append(c.subs, sub)
 	}
 	c.table = o.Index.Snapshot()
 	return c, nil
@@ -96,14 +97,14 @@ func (c *catchUp) pin(job *event.ReplayJob) error {
 // whyStop returns why a catch-up or a recovery must end; empty: it goes on, or the job is neither.
 //
 // INV query-catch-up-as-confirmed: a catch-up sends only for the subscription as it was at the start.
-func whyStop(o *Options, job *event.ReplayJob) (string, error) {
+func (s *Service) whyStop(job *event.ReplayJob) (string, error) {
 	if job.Filter.Recover {
-		return whyStopRecovery(o, job)
+		return s.whyStopRecovery(job)
 	}
 	if !job.Filter.CatchesUp() {
 		return "", nil
 	}
-	switch sub, err := o.Subscription(model.AccountOf(job.Account), job.Filter.Channel, job.Filter.SubscriptionID); {
+	switch sub, err := s.o.Subscription(model.AccountOf(job.Account), job.Filter.Channel, job.Filter.SubscriptionID); {
 	case model.CodeOf(err) == model.CodeNotFound, err == nil && sub.CreatedIndex > job.ConfigIndex:
 		return "the subscription was deleted", nil
 	case err != nil:
@@ -208,7 +209,7 @@ func (c *catchUp) subscribers(o *Options, rec *event.Record) (subs []*subscriber
 func (c *catchUp) matching(ctx context.Context, w *walk, rec *event.Record) (subs []*subscriber, err error) {
 	all := c.subscribers(&w.s.o, rec)
 	if w.job.Filter.Recover {
-		others, err := c.otherDeliveries(&w.s.o, rec, all)
+		others, err := c.otherDeliveries(w, rec, all)
 		if err != nil {
 			return nil, err
 		}
@@ -221,7 +222,7 @@ func (c *catchUp) matching(ctx context.Context, w *walk, rec *event.Record) (sub
 		}
 	}
 	if rec.Erased {
-		others, err := c.otherDeliveries(&w.s.o, rec, all)
+		others, err := c.otherDeliveries(w, rec, all)
 		if err != nil {
 			return nil, err
 		}
@@ -341,16 +342,4 @@ func catchUpID(e *event.Event, p *model.Profile, n int) string {
 func caughtUp(deliveryID string) bool {
 	id, err := uuid.Parse(deliveryID)
 	return err == nil && id.Version() == catchUpVersion
-}
-
-// namesake reports whether a profile or subscription was created after a delivery that names it. Without a
-// config index the clocks decide: the targets of a catch-up were checked before its first attempt.
-func namesake(of *model.Meta, rec *event.Record, d *event.Delivery) bool {
-	switch {
-	case d.ConfigIndex != 0:
-		return of.CreatedIndex > d.ConfigIndex
-	case len(d.Attempts) > 0 && caughtUp(d.DeliveryID):
-		return of.CreatedAt.After(d.Attempts[0].At)
-	}
-	return of.CreatedAt.After(rec.AcceptedAt)
 }

@@ -73,7 +73,7 @@ type otherDelivery struct {
 }
 
 // otherDeliveries returns the deliveries of an event that may have been for rivals of the subscribers.
-func (c *catchUp) otherDeliveries(o *Options, rec *event.Record, of []*subscriber) (others []otherDelivery, err error) {
+func (c *catchUp) otherDeliveries(w *walk, rec *event.Record, of []*subscriber) (others []otherDelivery, err error) {
 	competing := slices.ContainsFunc(of, func(s *subscriber) bool { return s.competes })
 	for i := range rec.Deliveries {
 		d := otherDelivery{Delivery: &rec.Deliveries[i]}
@@ -81,7 +81,7 @@ func (c *catchUp) otherDeliveries(o *Options, rec *event.Record, of []*subscribe
 			continue
 		}
 		if competing {
-			if d.subs, err = remaining(o, rec, d.Delivery, winners(d.Delivery)); err != nil {
+			if d.subs, err = w.s.remaining(rec, d.Delivery, winners(d.Delivery)); err != nil {
 				return nil, err
 			}
 		}

@@ -163,7 +163,7 @@ func TestRecovery_afterResendWithStandIn(t *testing.T) {
 			d := &r.Deliveries[0]
 			d.SubscriptionIDs, d.Outranked, d.Groups = []string{"deleted"}, []string{"other"}, groups
 			var err error
-			if d.SubscriptionIDs, d.Outranked, err = sameSubscriptions(&c.o, r, d); err != nil {
+			if d.SubscriptionIDs, d.Outranked, err = c.sameSubscriptions(r, d); err != nil {
 				t.Fatal(err)
 			}
 		})

@@ -12,8 +12,8 @@ import (
 
 // DeadLetters lists from this node's replica, which catches up first.
 func (s *Service) DeadLetters(ctx context.Context, account string, f event.DeadFilter, before time.Time, limit int) (event.DeadPage, error) {
-	current := replicasCurrent(ctx, &s.o, account, catchUpTime)
-	profile, err := s.o.currentProfile(account, f.ProfileID)
+	current := s.replicasCurrent(ctx, account, catchUpTime)
+	profile, err := s.currentProfile(account, f.ProfileID)
 	if err != nil {
 		return event.DeadPage{}, err
 	}
@@ -37,7 +37,7 @@ func (s *Service) DeadLetters(ctx context.Context, account string, f event.DeadF
 func (s *Service) DeadLetter(ctx context.Context, account, deliveryID string) (event.DeadLetter, error) {
 	d, _, err := s.o.Outbox.DeadLetter(account, deliveryID)
 	_, isID := timeInID(deliveryID) // a search asks with any text
-	if model.CodeOf(err) == model.CodeNotFound && isID && replicasCurrent(ctx, &s.o, account, catchUpTime) {
+	if model.CodeOf(err) == model.CodeNotFound && isID && s.replicasCurrent(ctx, account, catchUpTime) {
 		d, _, err = s.o.Outbox.DeadLetter(account, deliveryID)
 	}
 	if err == nil {
@@ -51,7 +51,7 @@ func (s *Service) DeadLetter(ctx context.Context, account, deliveryID string) (e
 
 // judge says whether a replay of d would be sent. CodeNotFound: it is being erased.
 func (s *Service) judge(d *event.DeadLetter) error {
-	if hidden, err := s.o.hidden(&d.Event, d.AcceptedAt); hidden || err != nil {
+	if hidden, err := s.hidden(&d.Event, d.AcceptedAt); hidden || err != nil {
 		return cmp.Or(err, noDeadLetter(d.DeliveryID))
 	}
 	d.Unwanted = s.o.Deliveries.Orphaned(&outbox.Delivery{

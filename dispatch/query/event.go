@@ -165,41 +165,6 @@ func mergePayload(dst, src *event.Record) (erased bool) {
 	return false
 }
 
-// hide erases a record that is hidden. Its holder does so, and the node that asks: either may be behind.
-func (o *Options) hide(rec *event.Record) error {
-	if rec.Channel == "" {
-		return nil
-	}
-	hidden, err := o.hidden(&rec.Event, rec.AcceptedAt)
-	if hidden {
-		erase(rec)
-	}
-	return err
-}
-
-// hidden reports whether a running erasure selects an event.
-//
-// INV query-erased-not-shown: such an event is shown as erased, and its dead letters are not shown.
-func (o *Options) hidden(e *event.Event, acceptedAt time.Time) (bool, error) {
-	if o.Outbox == nil {
-		return false, nil
-	}
-	return o.Outbox.Hidden(e, acceptedAt)
-}
-
-func erase(rec *event.Record) {
-	rec.Erase()
-	rec.Outlived = false
-	for i := range rec.Deliveries {
-		if rec.Deliveries[i].ProfileID == "" {
-			rec.Deliveries[i].URL = "" // it came with the event
-		}
-		for j := range rec.Deliveries[i].Attempts {
-			rec.Deliveries[i].Attempts[j].Erase()
-		}
-	}
-}
-
 // endedLater compares two ends of a delivery that was resent. Those of release 0.3 have no time.
 func endedLater(d, other *event.Delivery) bool {
 	if !d.EndedAt.IsZero() && !other.EndedAt.IsZero() {

@@ -53,7 +53,7 @@ func (s *Service) Stats(ctx context.Context, account string, window time.Duratio
 	}
 	addHeld(&st, lanes, s.o.Outbox.DeadByDestination(account))
 	for i := range st.Profiles {
-		if err := s.o.disinherit(account, &st.Profiles[i]); err != nil {
+		if err := s.disinherit(account, &st.Profiles[i]); err != nil {
 			return st, err
 		}
 	}
@@ -64,20 +64,6 @@ func (s *Service) Stats(ctx context.Context, account string, window time.Duratio
 	})
 	s.o.Stats.Mark(account, &st)
 	return st, nil
-}
-
-// disinherit takes the dead letters of earlier profiles with the same id out of a profile's figures.
-func (o *Options) disinherit(account string, p *event.ProfileStats) error {
-	if p.DeadLetters == 0 {
-		return nil
-	}
-	current, err := o.currentProfile(account, p.ProfileID)
-	if err != nil {
-		return err
-	}
-	n, err := outbox.DeadOfNamesakes(o.Outbox, account, p.ProfileID, current.CreatedIndex)
-	p.DeadLetters = max(0, p.DeadLetters-n)
-	return err
 }
 
 // gatherFigures asks all peers, and returns the runs that take has found in the answers; or
@@ -116,50 +102,6 @@ func (s *Service) platformStats(ctx context.Context, window time.Duration) event
 		st.Total.DeadLetters += n
 	}
 	return st
-}
-
-// Usage gives what an account, or each for event.AnyAccount, has used in the days from first to last:
-// what the event groups have counted, and what the nodes have.
-func (s *Service) Usage(ctx context.Context, account string, first, last time.Time) event.Usage {
-	current := make(chan bool, 1)
-	go func() { current <- replicasCurrent(ctx, &s.o, event.AnyAccount, Timeout) }()
-	var err error
-	u := event.Usage{Unreachable: s.follower.current(ctx), IncompleteBefore: s.o.Stats.UsageIncompleteBefore(first), Err: func() error { return err }}
-	if !<-current {
-		u.IncompleteBefore = s.o.Now().UTC().Truncate(time.Second).Add(time.Second)
-	}
-	u.Days = func(yield func(event.UsageDay) bool) { err = usageDays(&s.o, account, first, last, yield) }
-	return u
-}
-
-func usageDays(o *Options, account string, first, last time.Time, yield func(event.UsageDay) bool) error {
-	counted, names := o.Stats.Without(), []string{account}
-	if account == event.AnyAccount {
-		billed, err := o.Outbox.Billed(first, last)
-		if err != nil {
-			return err
-		}
-		names = union(billed, counted.Accounts())
-	}
-	for _, name := range names {
-		days, err := o.Outbox.Usage(name, first, last)
-		if err != nil {
-			return err
-		}
-		for d := range counted.Usage(name, first, last) {
-			i, found := slices.BinarySearchFunc(days, d.Day, func(x event.UsageDay, day time.Time) int { return x.Day.Compare(day) })
-			if !found {
-				days = slices.Insert(days, i, event.UsageDay{Day: d.Day, Account: name})
-			}
-			days[i].Add(d)
-		}
-		for _, d := range days {
-			if !yield(d) {
-				return nil
-			}
-		}
-	}
-	return nil
 }
 
 type seriesQuery struct {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"testing"
 	"time"
@@ -132,28 +131,5 @@ func TestService_Find_deliveredMeanwhile(t *testing.T) {
 	s := New(Options{Outbox: gs.Set, Peers: func() []string { return nil }, Deliveries: dispatcher{record: event.Record{Event: e}}, Attempted: searchedLog{deliver}})
 	if found, err := s.Find(t.Context(), "a", "m-1", 5); err != nil || len(found.Records) != 1 || gs.Store(0).Pending() != 0 {
 		t.Errorf("%+v, %v, with %d pending", found, err, gs.Store(0).Pending())
-	}
-}
-
-// A group that is being added has no leader at first, which is no fault.
-func TestReplicasCurrent_newGroups(t *testing.T) {
-	t.Parallel()
-	gs := dispatchtest.NewGroups(t, &dispatchtest.Group{Stores: []*outbox.Store{dispatchtest.OpenOutbox(t)}})
-	var asked []int
-	o := &Options{Outbox: gs.Set, CatchUp: func(_ context.Context, group int) error { asked = append(asked, group); return nil }}
-	want := func(account string, groups ...int) {
-		t.Helper()
-		if asked = nil; !replicasCurrent(t.Context(), o, account, time.Minute) || !slices.Equal(asked, groups) {
-			t.Errorf("for %q it waits for the groups %v, want %v", account, asked, groups)
-		}
-	}
-	gs.Open(4)
-	for _, account := range []string{"a", "b", "c", event.AnyAccount} {
-		want(account, 0)
-	}
-	gs.Grow(4)
-	want(event.AnyAccount, 0, 1, 2, 3)
-	for _, account := range []string{"a", "b", "c"} {
-		want(account, slices.Sorted(maps.Keys(maps.Collect(gs.Of(account))))...)
 	}
 }

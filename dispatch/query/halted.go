@@ -82,7 +82,7 @@ func (s *Service) switches() uint64 {
 
 // Missed is outbox.Set.Missed of this node's replicas, which catch up first if they can within a second.
 func (s *Service) Missed(account, profileID string, since time.Time) event.Missed {
-	replicasCurrent(context.Background(), &s.o, account, catchUpTime)
+	s.replicasCurrent(context.Background(), account, catchUpTime)
 	return s.o.Outbox.Missed(account, profileID, since)
 }
 

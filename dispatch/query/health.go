@@ -123,7 +123,7 @@ type suspect struct {
 
 // losses reads the dead letters of each account once.
 type losses struct {
-	o    *Options
+	s    *Service
 	now  time.Time
 	held map[string]map[string]int // by account and destination
 }
@@ -134,17 +134,17 @@ func (l losses) has(w stats.Webhook) bool {
 		return true
 	}
 	if l.held[w.Account] == nil {
-		l.held[w.Account] = l.o.Outbox.DeadByDestination(w.Account)
+		l.held[w.Account] = l.s.o.Outbox.DeadByDestination(w.Account)
 	}
 	p := event.ProfileStats{ProfileID: w.ProfileID, DeadLetters: l.held[w.Account][profileLane(w.Account, w.ProfileID).Destination]}
-	err := l.o.disinherit(w.Account, &p)
-	return err != nil || p.DeadLetters > 0 || l.o.Outbox.DeadCut(w.Account, l.now.Add(-event.HealthWindow))
+	err := l.s.disinherit(w.Account, &p)
+	return err != nil || p.DeadLetters > 0 || l.s.o.Outbox.DeadCut(w.Account, l.now.Add(-event.HealthWindow))
 }
 
 // suspects returns them worst first.
 func (s *Service) suspects(account string) []*suspect {
 	latest, found := s.o.Stats.Latest(account), map[stats.Webhook]*suspect{}
-	dead := losses{&s.o, s.o.Now(), map[string]map[string]int{}}
+	dead := losses{s, s.o.Now(), map[string]map[string]int{}}
 	decided := outboxDecides(s.o.Outbox)
 	for k, l := range latest {
 		if lost := l.Dead > 0 && dead.has(k); lost || !decided && l.Failing() {
@@ -158,7 +158,7 @@ func (s *Service) suspects(account string) []*suspect {
 		return found[k]
 	}
 	if decided {
-		for _, w := range failingWebhooks(&s.o, account) {
+		for _, w := range s.failingWebhooks(account) {
 			of(stats.Webhook{Account: w.Account, ProfileID: w.ProfileID}).failing = true
 		}
 	}
@@ -208,29 +208,6 @@ func (s *Service) deleted(w stats.Webhook) bool {
 	return model.CodeOf(err) == model.CodeNotFound
 }
 
-// outboxDecides reports whether the outbox says which webhooks are failing. Older nodes do not tell it enough.
-func outboxDecides(set *outbox.Set) bool { return set != nil && set.Levels.Due() >= model.LevelFive }
-
-// failingWebhooks leaves out earlier profiles with the ids of present ones.
-func failingWebhooks(o *Options, account string) (all []outbox.OutageSubject) {
-	now := o.Now()
-	for g := range o.Outbox.Stores() {
-		o.Outbox.Outages(g, func(l *outbox.OutageLedger) { all = append(all, l.Failing(account, now)...) })
-	}
-	return slices.DeleteFunc(all, func(w outbox.OutageSubject) bool {
-		if w.ProfileID == "" || o.Profile == nil {
-			return false
-		}
-		p, err := o.Profile(w.Account, w.ProfileID)
-		return err == nil && p.CreatedIndex != w.Created
-	})
-}
-
-// lastFailed stands in until outboxDecides. The figures reach back an hour, and retries can be further apart.
-func (c *suspect) lastFailed() bool {
-	return c.latest.Failing() || c.lane.Retrying && c.latest.Success.IsZero() && c.latest.Passed.IsZero()
-}
-
 func (c *suspect) trouble() event.Trouble {
 	switch {
 	case c.halt.trouble != "":
@@ -259,37 +236,4 @@ func (c *suspect) describe() (event.WebhookHealth, error) {
 		w.WaitingSince, w.Channel, w.Event = d.SeriesAt.UTC(), d.Event.Channel, d.Event.Name
 	}
 	return w, err
-}
-
-// addRefusals sums up the refusals and rejections of all nodes.
-func (s *Service) addRefusals(h *event.Health, account string) {
-	peers := s.heard.Load()
-	if peers == nil {
-		peers = &heard{unreachable: s.o.Peers()}
-	}
-	sums := map[string]event.Refusal{}
-	for _, r := range append(s.o.Stats.Refusals(), peers.refusals...) {
-		if account == "" || r.Account == account {
-			sums[r.Account] = sums[r.Account].Plus(r)
-		}
-	}
-	maps.DeleteFunc(sums, func(name string, _ event.Refusal) bool { return name != "" && s.account(name).deleted })
-	all := slices.SortedFunc(maps.Values(sums), func(a, b event.Refusal) int {
-		return cmp.Or(b.Requests-a.Requests, strings.Compare(a.Account, b.Account))
-	})
-	h.Refusals, h.Truncated, h.Unreachable = all[:min(len(all), MaxHealth)], len(all) > MaxHealth, peers.unreachable
-
-	kinds := map[event.Rejection]event.Rejection{}
-	for _, r := range append(s.o.Stats.Rejections(), peers.rejections...) {
-		if account == "" || r.Account == account {
-			kinds[r.Kind()] = kinds[r.Kind()].Plus(r)
-		}
-	}
-	maps.DeleteFunc(kinds, func(k, _ event.Rejection) bool { return k.Account != "" && s.account(k.Account).deleted })
-	h.Rejections = slices.SortedFunc(maps.Values(kinds), func(a, b event.Rejection) int {
-		return cmp.Or(b.Events-a.Events, strings.Compare(a.Account, b.Account), strings.Compare(a.Field, b.Field), strings.Compare(a.Reason, b.Reason))
-	})
-	if len(h.Rejections) > MaxHealth {
-		h.Rejections, h.Truncated = h.Rejections[:MaxHealth], true
-	}
 }

@@ -3,7 +3,6 @@ package query
 import (
 	"cmp"
 	"context"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -75,41 +74,10 @@ func (q *inquiry) read(ctx context.Context, account string, pass func() error) e
 	}
 }
 
-// whenRecovered refuses to read the history for a peer until this node has made up for its previous process.
-// The peer then does that from its own memory, as for a node that is down.
-func whenRecovered[Q, A any](o *Options, serve func(context.Context, Q) (A, error)) func(context.Context, Q) (A, error) {
-	return func(ctx context.Context, question Q) (none A, _ error) {
-		// Checks pass, or two nodes that recover would wait for each other. Release 0.4 marks them with History alone.
-		if q, ok := any(question).(lookupsQuery); !ok || !q.History && !q.Check {
-			if err := o.Recovered(ctx); err != nil {
-				return none, err
-			}
-		}
-		return serve(ctx, question)
-	}
-}
-
 // catchUp comes before an answer that says which events or deliveries there are. A delivery that has
 // had no attempt is in the outbox alone.
 func (q *inquiry) catchUp(ctx context.Context, account string) {
-	q.behind = q.behind || !replicasCurrent(ctx, &q.s.o, account, catchUpTime)
-}
-
-// replicasCurrent reports whether this node's replicas have got, within some time, what is committed of an account,
-// which may be event.AnyAccount. A new group has nothing before a fence leads to it, and no leader at first.
-func replicasCurrent(ctx context.Context, o *Options, account string, within time.Duration) bool {
-	ctx, cancel := context.WithTimeout(ctx, within)
-	defer cancel()
-	for group, inUse := 0, 1; o.CatchUp != nil && group < inUse; group++ {
-		if account != event.AnyAccount && group < len(o.Outbox.Stores()) && maps.Collect(o.Outbox.Of(account))[group] == nil {
-			continue
-		}
-		if o.CatchUp(ctx, group) != nil {
-			return false
-		}
-		inUse = max(inUse, o.Outbox.Store(group).Fenced())
-	}
-	return true
+	q.behind = q.behind || !q.s.replicasCurrent(ctx, account, catchUpTime)
 }
 
 // absence is what the answer lacks because of nodes that are away.
@@ -137,14 +105,14 @@ type logGaps struct {
 }
 
 // serveGaps answers methodGaps.
-func (o *Options) serveGaps(_ context.Context, account string) (g logGaps, _ error) {
-	if log, ok := o.Attempts.(GapLog); ok {
+func (s *Service) serveGaps(_ context.Context, account string) (g logGaps, _ error) {
+	if log, ok := s.o.Attempts.(GapLog); ok {
 		g.Attempts = log.Gaps(account)
 	}
-	if o.Uncopied != nil { // first, since these become losses of the log
-		g.Unmatched = o.Uncopied(account, nil)
+	if s.o.Uncopied != nil { // first, since these become losses of the log
+		g.Unmatched = s.o.Uncopied(account, nil)
 	}
-	if log, ok := o.Unmatched.(GapLog); ok {
+	if log, ok := s.o.Unmatched.(GapLog); ok {
 		g.Unmatched = append(g.Unmatched, log.Gaps(account)...)
 	}
 	return g, nil
@@ -163,7 +131,7 @@ func (q *inquiry) gaps(ctx context.Context, account string, f *event.Filter) (ga
 			}
 		}
 	}
-	own, _ := q.s.o.serveGaps(ctx, account) // it never fails
+	own, _ := q.s.serveGaps(ctx, account) // it never fails
 	take(own)
 	take(logGaps{Unmatched: q.uncopied})
 	if o := &q.s.o; o.Outbox == nil || o.Outbox.Levels.Due() < model.LevelThree {

@@ -15,15 +15,6 @@ import (
 	"example.com/belfry/fsm/model/routing"
 )
 
-// TestProfile makes one attempt from this node.
-func (s *Service) TestProfile(ctx context.Context, account, profileID, channel, name string) (event.TestReport, error) {
-	report, err := s.o.Deliveries.Test(ctx, account, profileID, channel, name)
-	if err == nil && report.Attempt.Outcome == "ok" && s.o.Outbox != nil {
-		s.release(ctx, account, profileID)
-	}
-	return report, err
-}
-
 // Match explains, from this node's config, where an event would go.
 func (s *Service) Match(ctx context.Context, e *event.Event) (r event.MatchReport, err error) {
 	filters := index.Filters{Work: s.o.Processors.Begin(ctx, e.Account, expr.ForPeople)}
@@ -45,7 +36,7 @@ func (s *Service) Match(ctx context.Context, e *event.Event) (r event.MatchRepor
 		}
 	}
 	slices.SortFunc(r.Matched, func(a, b event.MatchedSubscription) int { return cmp.Compare(a.SubscriptionID, b.SubscriptionID) })
-	for sub, err := range losersFirst(&s.o, e, lost) {
+	for sub, err := range s.losersFirst(e, lost) {
 		switch {
 		case err != nil:
 			return r, err
@@ -69,15 +60,15 @@ func (s *Service) Match(ctx context.Context, e *event.Event) (r event.MatchRepor
 
 // losersFirst yields the subscriptions of an event's channel. Those that lost come first, so that a
 // truncated report has them.
-func losersFirst(o *Options, e *event.Event, lost map[string]index.Loss) iter.Seq2[model.Subscription, error] {
+func (s *Service) losersFirst(e *event.Event, lost map[string]index.Loss) iter.Seq2[model.Subscription, error] {
 	return func(yield func(model.Subscription, error) bool) {
 		for _, id := range slices.Sorted(maps.Keys(lost)) {
-			if sub, err := o.Subscription(e.Account, e.Channel, id); model.CodeOf(err) != model.CodeNotFound && !yield(sub, err) {
+			if sub, err := s.o.Subscription(e.Account, e.Channel, id); model.CodeOf(err) != model.CodeNotFound && !yield(sub, err) {
 				return
 			}
 		}
 		for sub, err := range eachOf(func(page int) (model.Page[model.Subscription], error) {
-			return o.Config.ListSubscriptions(e.Account, e.Channel, model.SubscriptionFilter{}, page, pageSize)
+			return s.o.Config.ListSubscriptions(e.Account, e.Channel, model.SubscriptionFilter{}, page, pageSize)
 		}) {
 			if _, done := lost[sub.ID]; !done && !yield(sub, err) {
 				return

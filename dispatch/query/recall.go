@@ -29,17 +29,17 @@ type recallAnswer struct {
 }
 
 // serveRecall answers methodRecall.
-func (o *Options) serveRecall(ctx context.Context, q recallQuery) (recallAnswer, error) {
+func (s *Service) serveRecall(ctx context.Context, q recallQuery) (recallAnswer, error) {
 	a := recallAnswer{CheckedAgo: math.MaxInt64}
-	if o.Recall == nil {
+	if s.o.Recall == nil {
 		return a, nil
 	}
-	if q.Started && !replicasCurrent(ctx, o, event.AnyAccount, catchUpTime) {
+	if q.Started && !s.replicasCurrent(ctx, event.AnyAccount, catchUpTime) {
 		return a, model.Errorf(model.CodeUnavailable, "this node cannot catch up")
 	}
-	a.CheckedAgo = time.Since(o.Recall(ctx, q.Away))
-	if o.Uncopied != nil && !q.Started {
-		a.Uncopied = o.Uncopied(q.Account, q.Away)
+	a.CheckedAgo = time.Since(s.o.Recall(ctx, q.Away))
+	if s.o.Uncopied != nil && !q.Started {
+		a.Uncopied = s.o.Uncopied(q.Account, q.Away)
 	}
 	return a, nil
 }
@@ -53,7 +53,7 @@ func (q *inquiry) recall(ctx context.Context, account string, began time.Time) (
 		q.uncopied = append(q.uncopied, a.Uncopied...)
 	}
 	o, question := &q.s.o, recallQuery{Account: account, Away: q.silent}
-	own, _ := o.serveRecall(ctx, question) // it fails only with Started
+	own, _ := q.s.serveRecall(ctx, question) // it fails only with Started
 	take(own)
 	if len(question.Away) > 0 && o.Outbox != nil && o.Outbox.Levels.Due() >= model.LevelFive { // release 0.4 lacks this call
 		ask(ctx, q, methodRecall, question, take)
@@ -68,4 +68,18 @@ func AnnounceStart(ctx context.Context, c Caller, peers []string) {
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
 	Gather(ctx, c, peers, methodRecall, recallQuery{Started: true}, func(recallAnswer) {})
+}
+
+// whenRecovered refuses to read the history for a peer until this node has made up for its previous process.
+// The peer then does that from its own memory, as for a node that is down.
+func whenRecovered[Q, A any](o *Options, serve func(context.Context, Q) (A, error)) func(context.Context, Q) (A, error) {
+	return func(ctx context.Context, question Q) (none A, _ error) {
+		// Checks pass, or two nodes that recover would wait for each other. Release 0.4 marks them with History alone.
+		if q, ok := any(question).(lookupsQuery); !ok || !q.History && !q.Check {
+			if err := o.Recovered(ctx); err != nil {
+				return none, err
+			}
+		}
+		return serve(ctx, question)
+	}
 }

@@ -69,7 +69,7 @@ func (q *inquiry) reconciled(ctx context.Context, account string, ids []string, 
 		}
 	}
 	for _, rec := range byID {
-		if err := q.s.o.hide(rec); err != nil {
+		if err := q.s.hide(rec); err != nil {
 			return nil, err
 		}
 		for i := range rec.Deliveries {

@@ -22,12 +22,12 @@ type recovery struct {
 var released = event.Ref{AcceptedAt: time.Unix(0, 1).UTC()}
 
 // subscriptionsOf reads the profile of a recovery with its subscriptions. CodeNotFound: there is none.
-func subscriptionsOf(o *Options, job *event.ReplayJob) (p model.Profile, subs []model.Subscription, err error) {
-	if p, err = o.Profile(job.Account, job.Filter.ProfileID); err != nil {
+func (s *Service) subscriptionsOf(job *event.ReplayJob) (p model.Profile, subs []model.Subscription, err error) {
+	if p, err = s.o.Profile(job.Account, job.Filter.ProfileID); err != nil {
 		return p, nil, err
 	}
 	for sub, err := range eachOf(func(page int) (model.Page[model.Subscription], error) {
-		return o.Config.ListSubscriptions(model.AccountOf(job.Account), "", model.SubscriptionFilter{ProfileID: p.ID}, page, pageSize)
+		return s.o.Config.ListSubscriptions(model.AccountOf(job.Account), "", model.SubscriptionFilter{ProfileID: p.ID}, page, pageSize)
 	}) {
 		if err != nil {
 			return p, nil, err
@@ -38,13 +38,13 @@ func subscriptionsOf(o *Options, job *event.ReplayJob) (p model.Profile, subs []
 }
 
 // whyStopRecovery is whyStop for a recovery. It goes on without a subscription that was deleted.
-func whyStopRecovery(o *Options, job *event.ReplayJob) (string, error) {
-	switch p, subs, err := subscriptionsOf(o, job); {
+func (s *Service) whyStopRecovery(job *event.ReplayJob) (string, error) {
+	switch p, subs, err := s.subscriptionsOf(job); {
 	case model.CodeOf(err) == model.CodeNotFound, err == nil && p.CreatedIndex > job.ConfigIndex:
 		return "the endpoint was deleted", nil
 	case err != nil:
 		return "", err
-	case slices.ContainsFunc(subs, func(s model.Subscription) bool { return s.UpdatedIndex > job.ConfigIndex }):
+	case slices.ContainsFunc(subs, func(sub model.Subscription) bool { return sub.UpdatedIndex > job.ConfigIndex }):
 		return "the subscriptions of the endpoint were changed: recover again to send the remaining events", nil
 	}
 	return "", nil

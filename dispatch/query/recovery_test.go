@@ -460,7 +460,7 @@ func TestReplays_outranked(t *testing.T) {
 	rec.Deliveries[0].Outranked, rec.Deliveries[0].Groups = []string{"deleted too", "rest"}, []string{"g"}
 	for range 2 { // the second resend changes nothing
 		d, rest := &rec.Deliveries[0], []string{"rest"}
-		got, err := targetOf(&r.o, &rec, d)
+		got, err := r.targetOf(&rec, d)
 		if err != nil || !slices.Equal(got.SubscriptionIDs, rest) || !slices.Equal(got.Outranked, rest) || len(got.Groups) != 1 {
 			t.Errorf("resent as %+v, %v", got, err)
 		}

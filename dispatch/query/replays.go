@@ -23,7 +23,7 @@ func (s *Service) StartReplay(ctx context.Context, job event.ReplayJob) (whole e
 	if job.Filter.Walks() {
 		return s.startWalk(ctx, job)
 	}
-	w := newWalk(s, s.o.Outbox.Home(job.Account), job)
+	w := s.newWalk(s.o.Outbox.Home(job.Account), job)
 	n, parts, err := w.countDead(ctx, estimateTime)
 	if err != nil {
 		return whole, err
@@ -32,7 +32,7 @@ func (s *Service) StartReplay(ctx context.Context, job event.ReplayJob) (whole e
 	for group, store := range s.o.Outbox.Of(job.Account) {
 		job, at := job, s.o.Now()
 		if group == w.group { // it counts what is gone from all groups
-			job, at = last, present(&s.o)
+			job, at = last, s.present()
 		}
 		if store.Level() < model.LevelTwo {
 			job.Filter.Status = "" // means the same, and every node can read it
@@ -50,74 +50,14 @@ func (s *Service) StartReplay(ctx context.Context, job event.ReplayJob) (whole e
 	return whole, nil
 }
 
-// countGone is what a job of dead letters would lack. The outbox has all that it sends, so a history
-// that cannot be read does not stand in its way.
-func (w *walk) countGone(ctx context.Context, most time.Duration) (n event.ReplayCount) {
-	if w.s.o.Attempts == nil {
-		return n
-	}
-	n, err := w.count(ctx, most)
-	if (n.More || err != nil) && w.cut { // the oldest go first, and are counted last
-		w.lacks.Add(event.Gap{Reason: event.GapNotKept, To: w.job.CreatedAt.UTC()})
-	}
-	return event.ReplayCount{Skipped: n.Skipped, MayRepeat: n.MayRepeat, Coverage: w.lacks}
-}
-
-// lastPart returns the part of a job of dead letters that tells what it lacks, as far as the feature
-// level allows.
-func (w *walk) lastPart(gone event.ReplayCount) event.ReplayJob {
-	job, level := w.job, w.level()
-	if job.Skipped = w.storable(gone.Skipped); level >= model.LevelFour {
-		job.MayRepeat, job.Tally = gone.MayRepeat, event.TallyLater
-	}
-	switch job.Incomplete = w.lacks.Incomplete; {
-	case !job.Incomplete:
-	case level >= model.LevelThree:
-		job.Gaps = &w.lacks.Gaps
-	default:
-		job.Filter.Status = event.StatusDead // only a job with a status keeps Incomplete
-	}
-	return job
-}
-
 // CountReplay counts what StartReplay would send.
 func (s *Service) CountReplay(ctx context.Context, account string, f event.DeadFilter) (n event.ReplayCount, _ error) {
-	w := newWalk(s, s.o.Outbox.Home(account), event.ReplayJob{Account: account, Filter: f})
+	w := s.newWalk(s.o.Outbox.Home(account), event.ReplayJob{Account: account, Filter: f})
 	if f.Walks() {
 		return w.count(ctx, countTime)
 	}
 	n, _, err := w.countDead(ctx, countTime)
 	return n, err
-}
-
-// countDead is count for a job of dead letters. parts divides the result by event group.
-func (w *walk) countDead(ctx context.Context, most time.Duration) (n event.ReplayCount, parts map[int]int, err error) {
-	n, parts = w.countGone(ctx, most), map[int]int{}
-	account, f, deleted := w.job.Account, w.job.Filter, 0
-	profile, err := w.s.o.currentProfile(account, f.ProfileID)
-	if err != nil {
-		return n, nil, err
-	}
-	f.ProfileIndex = profile.CreatedIndex
-	wanted := func(d *event.DeadLetter) bool {
-		shown := w.s.judge(d) == nil
-		if d.Unwanted != "" {
-			deleted++
-		}
-		return shown && d.Unwanted == ""
-	}
-	for group, store := range w.s.o.Outbox.Of(account) {
-		if parts[group], err = outbox.CountDeadIf(store, account, f, wanted); err != nil {
-			return n, nil, err
-		}
-		all, err := store.CountDead(account, event.DeadFilter{From: f.From, To: f.To})
-		if err != nil {
-			return n, nil, err
-		}
-		n.Count, n.More = n.Count+parts[group], n.More || all >= outbox.MaxDeadCount
-	}
-	n.Skipped.Deleted = max(n.Skipped.Deleted, deleted) // the history may not have been read to its end
-	return n, parts, nil
 }
 
 // mayStart applies the quota of running jobs to an account in several groups, each of
@@ -167,7 +107,7 @@ func (s *Service) job(ctx context.Context, group int, c outbox.Command) (event.R
 
 // Replays lists from this node's replicas, which catch up first if they can.
 func (s *Service) Replays(ctx context.Context, account string) ([]event.ReplayJob, error) {
-	replicasCurrent(ctx, &s.o, account, catchUpTime)
+	s.replicasCurrent(ctx, account, catchUpTime)
 	return s.jobs(account), nil
 }
 
@@ -175,7 +115,7 @@ func (s *Service) Replays(ctx context.Context, account string) ([]event.ReplayJo
 func (s *Service) ReplayJob(ctx context.Context, account, id string) (event.ReplayJob, error) {
 	jobs, named := s.jobs(account), func(j event.ReplayJob) bool { return j.ID == id }
 	_, isID := timeInID(id) // a search asks with any text
-	if isID && !slices.ContainsFunc(jobs, named) && replicasCurrent(ctx, &s.o, account, catchUpTime) {
+	if isID && !slices.ContainsFunc(jobs, named) && s.replicasCurrent(ctx, account, catchUpTime) {
 		jobs = s.jobs(account)
 	}
 	if i := slices.IndexFunc(jobs, named); i >= 0 {
@@ -190,7 +130,7 @@ func (s *Service) jobs(account string) (jobs []event.ReplayJob) {
 	for group, store := range s.o.Outbox.Of(account) {
 		for _, part := range store.Replays(account) {
 			if part.State == event.ReplayRunning {
-				part.WaitReason = cmp.Or(whyWait(s, group, &part), part.WaitReason)
+				part.WaitReason = cmp.Or(s.whyWait(group, &part), part.WaitReason)
 			}
 			if i, ok := at[part.ID]; ok {
 				jobs[i] = mergeJobs(jobs[i], part)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"example.com/belfry/dispatch/event"
@@ -89,7 +88,7 @@ func (s *Service) resendCopy(ctx context.Context, rec *event.Record, d *event.De
 	if level < model.LevelTwo {
 		return false, outbox.ErrLevelTwo()
 	}
-	e := s.o.resentEvent(rec)
+	e := s.resentEvent(rec)
 	if err := s.addCopy(&e, rec, d); err != nil {
 		return false, err
 	}
@@ -110,10 +109,10 @@ func (s *Service) resendCopy(ctx context.Context, rec *event.Record, d *event.De
 	return done, err
 }
 
-func (o *Options) resentEvent(rec *event.Record) outbox.ResentEvent {
+func (s *Service) resentEvent(rec *event.Record) outbox.ResentEvent {
 	e := rec.Event
 	e.ConfigIndex = 0 // each of its deliveries has its own on record
-	return outbox.ResentEvent{Event: e, AcceptedAt: rec.AcceptedAt, ConfigIndex: o.Index.ConfigIndex()}
+	return outbox.ResentEvent{Event: e, AcceptedAt: rec.AcceptedAt, ConfigIndex: s.o.Index.ConfigIndex()}
 }
 
 // addCopy adds a delivery of the history to its event. CodeConflict: it cannot be resent.
@@ -121,7 +120,7 @@ func (s *Service) addCopy(e *outbox.ResentEvent, rec *event.Record, d *event.Del
 	if rec.Erased {
 		return cannotResend("its payload was erased, on request or by the account's payload retention")
 	}
-	t, err := targetOf(&s.o, rec, d)
+	t, err := s.targetOf(rec, d)
 	switch {
 	case err != nil:
 		return err
@@ -141,20 +140,20 @@ func (s *Service) addCopy(e *outbox.ResentEvent, rec *event.Record, d *event.Del
 //
 // INV query-resend-same-profile: nothing is resent to a profile, or for a subscription, that
 // was created after the event was matched, although it has the same id.
-func targetOf(o *Options, rec *event.Record, d *event.Delivery) (t outbox.Target, err error) {
+func (s *Service) targetOf(rec *event.Record, d *event.Delivery) (t outbox.Target, err error) {
 	t = outbox.Target{DeliveryID: d.DeliveryID, ProfileID: d.ProfileID, SubscriptionIDs: d.SubscriptionIDs, Outranked: d.Outranked, Groups: d.Groups}
 	if w := rec.Webhook; d.ProfileID == "" && w != nil {
 		t.URL, t.ContentType = w.URL, w.ContentType
 	}
 	t.Partition = partition.Of(rec.Account, t.Destination())
-	switch why := o.Deliveries.Orphaned(&outbox.Delivery{Event: rec.Event, Target: t, ConfigIndex: o.Index.ConfigIndex()}); {
+	switch why := s.o.Deliveries.Orphaned(&outbox.Delivery{Event: rec.Event, Target: t, ConfigIndex: s.o.Index.ConfigIndex()}); {
 	case why != "":
 		return t, cannotResend(why)
 	case d.Status == event.StatusDropped && !d.OutcomeUnknown:
 		return t, cannotResend("it was dropped, because its endpoint or subscriptions were deleted")
 	}
 	if d.ProfileID != "" {
-		p, err := o.Profile(rec.Account, d.ProfileID)
+		p, err := s.o.Profile(rec.Account, d.ProfileID)
 		if err != nil {
 			return t, err
 		}
@@ -163,15 +162,15 @@ func targetOf(o *Options, rec *event.Record, d *event.Delivery) (t outbox.Target
 		}
 	}
 	if len(t.SubscriptionIDs) > 0 {
-		t.SubscriptionIDs, t.Outranked, err = sameSubscriptions(o, rec, d)
+		t.SubscriptionIDs, t.Outranked, err = s.sameSubscriptions(rec, d)
 	}
 	return t, err
 }
 
 // sameSubscriptions returns those of a delivery that are still what the event was matched with. The
 // copy names no others, or a namesake would keep it alive. CodeConflict: there is none.
-func sameSubscriptions(o *Options, rec *event.Record, d *event.Delivery) (same, outranked []string, err error) {
-	subs, err := remaining(o, rec, d, slices.Concat(winners(d), d.Outranked))
+func (s *Service) sameSubscriptions(rec *event.Record, d *event.Delivery) (same, outranked []string, err error) {
+	subs, err := s.remaining(rec, d, slices.Concat(winners(d), d.Outranked))
 	if err != nil {
 		return nil, nil, err
 	}
@@ -197,9 +196,9 @@ func winners(d *event.Delivery) []string {
 }
 
 // remaining reads subscriptions that a delivery names. It leaves out those that were deleted, or made again.
-func remaining(o *Options, rec *event.Record, d *event.Delivery, ids []string) (subs []model.Subscription, _ error) {
+func (s *Service) remaining(rec *event.Record, d *event.Delivery, ids []string) (subs []model.Subscription, _ error) {
 	for _, id := range ids {
-		switch sub, err := o.Subscription(model.AccountOf(rec.Account), rec.Channel, id); {
+		switch sub, err := s.o.Subscription(model.AccountOf(rec.Account), rec.Channel, id); {
 		case model.CodeOf(err) == model.CodeNotFound, err == nil && namesake(&sub.Meta, rec, d):
 		case err != nil:
 			return nil, err
@@ -218,53 +217,6 @@ func cannotResend(why string) error {
 // delivery is pending all the same and goes when the pause is over.
 func (s *Service) wake(ctx context.Context, account string, t *outbox.Target) {
 	_, _ = s.o.Outbox.Hasten(ctx, s.o.Now, outbox.Hasten{Lane: laneOf(account, t), IDs: []string{t.DeliveryID}, Urge: outbox.UrgeWake})
-}
-
-// retryWait is how long Retry waits for this node's replicas, which is enough for an election.
-const retryWait = 5 * time.Second
-
-// Retry has the next request to a profile's webhook sent now. If that succeeds, all
-// that waits follows. It returns how many deliveries wait.
-func (s *Service) Retry(ctx context.Context, account, profileID string) (pending int, err error) {
-	if _, err := s.orderOf(account, profileID); err != nil {
-		return 0, err
-	}
-	if !replicasCurrent(ctx, &s.o, account, retryWait) { // or it would seem that nothing waits
-		return 0, model.Errorf(model.CodeUnavailable, "the pending deliveries cannot be read at the moment: try again")
-	}
-	return s.o.Outbox.Hasten(ctx, s.o.Now, outbox.Hasten{Lane: profileLane(account, profileID), Select: outbox.SelectNext, Urge: outbox.UrgeProbe})
-}
-
-// release ends the incident of a webhook that has passed a test, and makes all that waits due.
-// Tests work without a quorum too: then retries keep their schedule.
-func (s *Service) release(ctx context.Context, account, profileID string) {
-	ctx, cancel := context.WithTimeout(ctx, Timeout)
-	defer cancel()
-	var told sync.WaitGroup
-	defer told.Wait()
-	told.Go(func() {
-		q := passedQuery{account, profileID}
-		_, _ = s.servePassed(ctx, q) // the next delivery ends the incident in any case
-		gather(ctx, s, methodPassed, q, func(struct{}) {})
-	})
-	replicasCurrent(ctx, &s.o, account, catchUpTime)
-	_, _ = s.o.Outbox.Hasten(ctx, s.o.Now, outbox.Hasten{Lane: profileLane(account, profileID), Select: outbox.SelectAll, Urge: outbox.UrgeWake})
-}
-
-type passedQuery struct {
-	Account   string `json:"account"`
-	ProfileID string `json:"profileId"`
-}
-
-// servePassed answers methodPassed.
-func (s *Service) servePassed(ctx context.Context, q passedQuery) (none struct{}, err error) {
-	if s.o.Stats != nil {
-		s.o.Stats.Passed(q.Account, q.ProfileID)
-	}
-	if s.o.EndIncident != nil {
-		err = s.o.EndIncident(ctx, q.Account, q.ProfileID)
-	}
-	return none, err
 }
 
 // orderOf returns the order of a profile's lane, or why nothing can be sent there now.

@@ -50,7 +50,7 @@ func mayMix(all *event.Record, at event.Ref) bool {
 // in the record of its id. Its Channel is empty if nobody knows it.
 func (q *inquiry) eventAt(ctx context.Context, all *event.Record, at event.Ref) (event.Record, error) {
 	x := occurrenceQuery{all.Account, at}
-	rec, err := q.s.o.serveOccurrence(ctx, x)
+	rec, err := q.s.serveOccurrence(ctx, x)
 	if err != nil {
 		return rec, err
 	}
@@ -58,7 +58,7 @@ func (q *inquiry) eventAt(ctx context.Context, all *event.Record, at event.Ref) 
 	rec.AcceptedAt = at.AcceptedAt
 	rec.Deliveries = slices.DeleteFunc(slices.Clone(all.Deliveries), func(d event.Delivery) bool { return deliveryOf(&rec, d.DeliveryID) == nil })
 	rec.IDReused = !rec.ReceivedAt.Equal(all.ReceivedAt) || len(rec.Deliveries) < len(all.Deliveries)
-	err = q.s.o.hide(&rec)
+	err = q.s.hide(&rec)
 	return rec, err
 }
 
@@ -111,14 +111,14 @@ type DatedLog interface {
 }
 
 // serveOccurrence answers methodOccurrence. Of deliveries in the outbox it tells only the ids.
-func (o *Options) serveOccurrence(_ context.Context, q occurrenceQuery) (rec event.Record, _ error) {
-	held, err := o.Outbox.Event(q.Account, q.At.EventID)
+func (s *Service) serveOccurrence(_ context.Context, q occurrenceQuery) (rec event.Record, _ error) {
+	held, err := s.o.Outbox.Event(q.Account, q.At.EventID)
 	for i := range held {
 		if held[i].AcceptedAt.Equal(q.At.AcceptedAt) {
 			rec.Event, rec.Deliveries = held[i].Event, append(rec.Deliveries, event.Delivery{DeliveryID: held[i].ID})
 		}
 	}
-	for _, log := range []Attempts{o.Attempts, o.Unmatched} {
+	for _, log := range []Attempts{s.o.Attempts, s.o.Unmatched} {
 		if log, ok := log.(DatedLog); ok {
 			logged, _, failed := log.LookupAt(q.Account, q.At.EventID, q.At.AcceptedAt)
 			mergeRecord(&rec, logged)

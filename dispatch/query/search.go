@@ -6,7 +6,6 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/timeline"
-	"example.com/belfry/fsm/model"
 )
 
 type scanQuery struct {
@@ -29,7 +28,7 @@ type lookupsQuery struct {
 // of those: what one node believes of a delivery another may know better, so
 // the filter is asked once more at the end.
 func (s *Service) Search(ctx context.Context, account string, f event.Filter, after event.Ref, limit int) (event.Page, error) {
-	profile, err := s.o.currentProfile(account, f.ProfileID)
+	profile, err := s.currentProfile(account, f.ProfileID)
 	if err != nil {
 		return event.Page{}, err
 	}
@@ -39,22 +38,11 @@ func (s *Service) Search(ctx context.Context, account string, f event.Filter, af
 	return page, err
 }
 
-// currentProfile returns the profile that has an id now; zero: none has.
-//
-// INV query-not-inherited: what is asked by a profile's id leaves out earlier profiles with that id.
-func (o *Options) currentProfile(account, id string) (model.Meta, error) {
-	if id == "" || o.Profile == nil {
-		return model.Meta{}, nil
-	}
-	p, err := o.Profile(account, id)
-	return p.Meta, unless(err, model.CodeNotFound)
-}
-
 // fits reports whether an event fits a filter. It first takes out the deliveries to earlier profiles
 // with the id that the filter asks for.
-func (o *Options) fits(f *event.Filter, rec *event.Record) (bool, error) {
+func (s *Service) fits(f *event.Filter, rec *event.Record) (bool, error) {
 	if f.ProfileIndex != 0 {
-		profile, err := o.currentProfile(rec.Account, f.ProfileID)
+		profile, err := s.currentProfile(rec.Account, f.ProfileID)
 		if err != nil {
 			return false, err
 		}
@@ -149,7 +137,7 @@ func (q *inquiry) pick(ctx context.Context, f *event.Filter, refs []event.Ref, b
 		if err != nil {
 			return nil, err
 		}
-		if ok, err := q.s.o.fits(f, &rec); err != nil {
+		if ok, err := q.s.fits(f, &rec); err != nil {
 			return nil, err
 		} else if ok {
 			records = append(records, q.shown(rec))

@@ -26,7 +26,7 @@ func (s *Service) lookup(account, eventID string) (rec event.Record, found bool,
 	}
 	rec.Account, rec.ID = account, eventID
 	if found && err == nil {
-		err = s.o.hide(&rec)
+		err = s.hide(&rec)
 	}
 	return rec, found, err
 }

@@ -41,7 +41,7 @@ type walk struct {
 	mayRepeat bool
 }
 
-func newWalk(s *Service, group int, job event.ReplayJob) walk {
+func (s *Service) newWalk(group int, job event.ReplayJob) walk {
 	return walk{s: s, job: job, group: group, place: place{turns: s.walkers, account: job.Account}}
 }
 
@@ -62,7 +62,7 @@ func (w *walk) begin(ctx context.Context) (err error) {
 	if !f.Matching() {
 		return nil
 	}
-	if w.catchUp, err = newCatchUp(o, &w.job); err != nil {
+	if w.catchUp, err = w.s.newCatchUp(&w.job); err != nil {
 		return err
 	}
 	if w.noteUnkept(ctx, rest); f.Recover {
@@ -213,7 +213,7 @@ func (w *walk) selected(ctx context.Context, rec *event.Record) (m match, _ erro
 		if !w.selects(rec, d) {
 			continue
 		}
-		switch deleted, err := targetDeleted(&w.s.o, rec, d); {
+		switch deleted, err := w.s.targetDeleted(rec, d); {
 		case err != nil:
 			return m, err
 		case deleted:

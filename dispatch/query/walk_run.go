@@ -31,7 +31,7 @@ const (
 
 // startWalk starts a job that walks the list of events. It is kept in one event group.
 func (s *Service) startWalk(ctx context.Context, job event.ReplayJob) (event.ReplayJob, error) {
-	w := newWalk(s, s.o.Outbox.Home(job.Account), job)
+	w := s.newWalk(s.o.Outbox.Home(job.Account), job)
 	n, err := w.count(ctx, estimateTime)
 	if err != nil {
 		return event.ReplayJob{}, err
@@ -42,26 +42,21 @@ func (s *Service) startWalk(ctx context.Context, job event.ReplayJob) (event.Rep
 	w.job.Total = n.Count // its first step corrects the total
 	w.job.Recovered.Waiting = n.Kinds.Waiting
 	w.job.MayRepeat = n.MayRepeat && w.level() >= model.LevelFour
-	job, err = s.job(ctx, w.group, &outbox.StartReplay{At: present(&s.o), Job: w.job})
+	job, err = s.job(ctx, w.group, &outbox.StartReplay{At: s.present(), Job: w.job})
 	if err == nil && job.Total > 0 {
 		// The caller may resume the profile next. Its owner must know the job by then, or lets the
 		// deliveries expire. A node that cannot catch up loses its partitions.
-		replicasCurrent(ctx, &s.o, job.Account, catchUpTime)
+		s.replicasCurrent(ctx, job.Account, catchUpTime)
 		ask(ctx, w.s.inquiry(), methodSync, job.Account, func(bool) {})
 	}
 	return job, err
 }
 
-// serveSync answers methodSync.
-func (o *Options) serveSync(ctx context.Context, account string) (bool, error) {
-	return replicasCurrent(ctx, o, account, catchUpTime), nil
-}
-
 // present is the time up to which a job takes events. Another event group may have dated some after this
 // node's clock. A leader refuses a time that is further ahead.
-func present(o *Options) time.Time {
-	now := o.Now()
-	if logged := o.Outbox.LogTime(); logged.After(now) && !timeline.Leads(logged, now) {
+func (s *Service) present() time.Time {
+	now := s.o.Now()
+	if logged := s.o.Outbox.LogTime(); logged.After(now) && !timeline.Leads(logged, now) {
 		return logged
 	}
 	return now
@@ -120,7 +115,7 @@ func (s *Service) RunReplays(ctx context.Context, group int, log hclog.Logger) {
 		ended := running
 		running = map[[2]string]context.CancelFunc{}
 		for _, job := range s.o.Outbox.Store(group).RunningReplays() {
-			if !job.Filter.Walks() && job.Tally != event.TallyDue || whyWait(s, group, &job) != "" { // it goes on from its position
+			if !job.Filter.Walks() && job.Tally != event.TallyDue || s.whyWait(group, &job) != "" { // it goes on from its position
 				continue
 			}
 			k := [2]string{job.Account, job.ID}
@@ -140,12 +135,12 @@ func (s *Service) RunReplays(ctx context.Context, group int, log hclog.Logger) {
 // drive runs a job to its end; after an error again from its replicated position.
 func (s *Service) drive(ctx context.Context, group int, job event.ReplayJob, log hclog.Logger) {
 	for logged := false; ; logged = true {
-		r := runner{walk: newWalk(s, group, job)}
+		r := runner{walk: s.newWalk(group, job)}
 		if r.grace, r.place.waits = absenceGrace, r.waitsFor; job.Filter.Walks() {
 			r.at = s.o.Outbox.Store(group).ReplayPosition(job.Account, job.ID)
 		}
 		err := r.run(ctx)
-		if why, _ := whyStop(&s.o, &job); err != nil && why != "" { // else the error stands
+		if why, _ := s.whyStop(&job); err != nil && why != "" { // else the error stands
 			err = r.propose(ctx, &outbox.Resend{Step: outbox.Step{To: r.at, Stop: why}})
 		}
 		if err == nil || !r.place.rest(ctx, waitRetry, walkBackoff) {
@@ -316,7 +311,7 @@ func (r *runner) waitsFor(ctx context.Context, why string) {
 
 // add puts deliveries of an event into a step, each as it is now.
 func (r *runner) add(x *step, rec *event.Record, ds []event.Delivery) error {
-	e := r.s.o.resentEvent(rec)
+	e := r.s.resentEvent(rec)
 	for i := range ds {
 		d := &ds[i]
 		held, ok, err := r.s.o.Outbox.Delivery(rec.Account, d.DeliveryID)
@@ -376,7 +371,7 @@ func (r *runner) addNew(x *step, e *outbox.ResentEvent) bool {
 
 // running returns an error if the job has ended, or must.
 func (r *runner) running() error {
-	why, err := whyStop(&r.s.o, &r.job)
+	why, err := r.s.whyStop(&r.job)
 	if job, gone := r.s.o.Outbox.Store(r.group).ReplayJob(r.job.Account, r.job.ID); why != "" || gone != nil || job.State != event.ReplayRunning {
 		return model.Errorf(model.CodeConflict, "the replay has ended")
 	}

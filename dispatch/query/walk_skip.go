@@ -81,7 +81,7 @@ func lastTried(rec *event.Record, d *event.Delivery) time.Time {
 
 // skipDelivery counts a delivery that the job selects and cannot send.
 func (w *walk) skipDelivery(rec *event.Record, d *event.Delivery, to *event.Skipped) error {
-	switch deleted, err := targetDeleted(&w.s.o, rec, d); {
+	switch deleted, err := w.s.targetDeleted(rec, d); {
 	case err != nil:
 		return err
 	case deleted:
@@ -93,19 +93,19 @@ func (w *walk) skipDelivery(rec *event.Record, d *event.Delivery, to *event.Skip
 }
 
 // targetDeleted reports whether the profile or all subscriptions of a delivery were deleted.
-func targetDeleted(o *Options, rec *event.Record, d *event.Delivery) (bool, error) {
+func (s *Service) targetDeleted(rec *event.Record, d *event.Delivery) (bool, error) {
 	if d.Held && !rec.Erased {
-		if held, ok, err := o.Outbox.Delivery(rec.Account, d.DeliveryID); ok || err != nil {
-			return ok && o.Deliveries.Orphaned(&held) != "", err
+		if held, ok, err := s.o.Outbox.Delivery(rec.Account, d.DeliveryID); ok || err != nil {
+			return ok && s.o.Deliveries.Orphaned(&held) != "", err
 		}
 	}
-	_, err := targetOf(o, rec, d)
+	_, err := s.targetOf(rec, d)
 	return err != nil, unless(unless(err, model.CodeConflict), model.CodeNotFound)
 }
 
 // skipDeleted counts such a delivery, unless the job is for one profile, and it for an earlier one with that id.
 func (w *walk) skipDeleted(rec *event.Record, d *event.Delivery, to *event.Skipped) {
-	if p, err := w.s.o.currentProfile(w.job.Account, w.job.Filter.ProfileID); err != nil || !namesake(&p, rec, d) {
+	if p, err := w.s.currentProfile(w.job.Account, w.job.Filter.ProfileID); err != nil || !namesake(&p, rec, d) {
 		to.Deleted++
 	}
 }

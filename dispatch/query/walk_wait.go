@@ -29,7 +29,7 @@ const (
 // whyWait returns why a job of an event group cannot go on, as far as every node knows; empty: it can.
 //
 // INV query-wait-explained: a running job that does not advance says why, on every node.
-func whyWait(s *Service, group int, job *event.ReplayJob) string {
+func (s *Service) whyWait(group int, job *event.ReplayJob) string {
 	o := &s.o
 	switch {
 	case s.account(job.Account).disabled:
@@ -39,7 +39,7 @@ func whyWait(s *Service, group int, job *event.ReplayJob) string {
 	case o.Index.ConfigIndex() < job.ConfigIndex:
 		return "the subscription is still being replicated"
 	}
-	if why, _ := whyStop(o, job); why != "" { // the run reports an error
+	if why, _ := s.whyStop(job); why != "" { // the run reports an error
 		return ""
 	}
 	switch p, err := o.Profile(job.Account, job.Filter.ProfileID); {

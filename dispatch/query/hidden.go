@@ -1,0 +1,42 @@
+package query
+
+import (
+	"time"
+
+	"example.com/belfry/dispatch/event"
+)
+
+// hide erases a record that is hidden. Its holder does so, and the node that asks: either may be behind.
+func (s *Service) hide(rec *event.Record) error {
+	if rec.Channel == "" {
+		return nil
+	}
+	hidden, err := s.hidden(&rec.Event, rec.AcceptedAt)
+	if hidden {
+		erase(rec)
+	}
+	return err
+}
+
+// hidden reports whether a running erasure selects an event.
+//
+// INV query-erased-not-shown: such an event is shown as erased, and its dead letters are not shown.
+func (s *Service) hidden(e *event.Event, acceptedAt time.Time) (bool, error) {
+	if s.o.Outbox == nil {
+		return false, nil
+	}
+	return s.o.Outbox.Hidden(e, acceptedAt)
+}
+
+func erase(rec *event.Record) {
+	rec.Erase()
+	rec.Outlived = false
+	for i := range rec.Deliveries {
+		if rec.Deliveries[i].ProfileID == "" {
+			rec.Deliveries[i].URL = "" // it came with the event
+		}
+		for j := range rec.Deliveries[i].Attempts {
+			rec.Deliveries[i].Attempts[j].Erase()
+		}
+	}
+}

@@ -1,0 +1,70 @@
+package query
+
+import (
+	"context"
+	"time"
+
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/fsm/model"
+)
+
+// countDead is count for a job of dead letters. parts divides the result by event group.
+func (w *walk) countDead(ctx context.Context, most time.Duration) (n event.ReplayCount, parts map[int]int, err error) {
+	n, parts = w.countGone(ctx, most), map[int]int{}
+	account, f, deleted := w.job.Account, w.job.Filter, 0
+	profile, err := w.s.currentProfile(account, f.ProfileID)
+	if err != nil {
+		return n, nil, err
+	}
+	f.ProfileIndex = profile.CreatedIndex
+	wanted := func(d *event.DeadLetter) bool {
+		shown := w.s.judge(d) == nil
+		if d.Unwanted != "" {
+			deleted++
+		}
+		return shown && d.Unwanted == ""
+	}
+	for group, store := range w.s.o.Outbox.Of(account) {
+		if parts[group], err = outbox.CountDeadIf(store, account, f, wanted); err != nil {
+			return n, nil, err
+		}
+		all, err := store.CountDead(account, event.DeadFilter{From: f.From, To: f.To})
+		if err != nil {
+			return n, nil, err
+		}
+		n.Count, n.More = n.Count+parts[group], n.More || all >= outbox.MaxDeadCount
+	}
+	n.Skipped.Deleted = max(n.Skipped.Deleted, deleted) // the history may not have been read to its end
+	return n, parts, nil
+}
+
+// countGone is what a job of dead letters would lack. The outbox has all that it sends, so a history
+// that cannot be read does not stand in its way.
+func (w *walk) countGone(ctx context.Context, most time.Duration) (n event.ReplayCount) {
+	if w.s.o.Attempts == nil {
+		return n
+	}
+	n, err := w.count(ctx, most)
+	if (n.More || err != nil) && w.cut { // the oldest go first, and are counted last
+		w.lacks.Add(event.Gap{Reason: event.GapNotKept, To: w.job.CreatedAt.UTC()})
+	}
+	return event.ReplayCount{Skipped: n.Skipped, MayRepeat: n.MayRepeat, Coverage: w.lacks}
+}
+
+// lastPart returns the part of a job of dead letters that tells what it lacks, as far as the feature
+// level allows.
+func (w *walk) lastPart(gone event.ReplayCount) event.ReplayJob {
+	job, level := w.job, w.level()
+	if job.Skipped = w.storable(gone.Skipped); level >= model.LevelFour {
+		job.MayRepeat, job.Tally = gone.MayRepeat, event.TallyLater
+	}
+	switch job.Incomplete = w.lacks.Incomplete; {
+	case !job.Incomplete:
+	case level >= model.LevelThree:
+		job.Gaps = &w.lacks.Gaps
+	default:
+		job.Filter.Status = event.StatusDead // only a job with a status keeps Incomplete
+	}
+	return job
+}
