@@ -28,14 +28,14 @@ type Segment struct {
 	// bytes, as far as each goes.
 	ID, Version uint64
 	Origin      string // the node that recorded it
-	Own         bool   // this very log did, and is not just getting it back
+	Own         bool   // this log recorded it, and is not getting it back from another node
 	Sealed      bool
 	// Damaged: it lacks records. An Import of a whole one mends that.
 	Damaged bool
 	Size    int64
 	Records int64
-	// Accounts is a checksum of the accounts in a sealed one. Of two versions with the same To, a
-	// log keeps that with more Records, or else with the higher checksum.
+	// Accounts is a checksum of the accounts in a sealed segment. Of two versions with the same To, a log keeps the
+	// one with more Records, or else the one with the higher checksum.
 	Accounts uint64
 	// From and To are when its first and its last record were made, or the last before a
 	// damaged one. A rewrite keeps them. They are zero for a copy that has no block yet.
@@ -60,7 +60,7 @@ func (l *Log) Segments() []Segment {
 			all[i].From, all[i].To = timeOf(sum.From), timeOf(sum.Whole)
 		}
 	}
-	l.ledger.view(func(b *book) {
+	l.manifest.view(func(b *manifestData) {
 		for i := range all {
 			_, lacks := b.Damaged[all[i].ID]
 			all[i].Damaged = all[i].Damaged || lacks && !parts[i].arriving()
@@ -69,21 +69,21 @@ func (l *Log) Segments() []Segment {
 	return all
 }
 
-// Merged reports whether the records of a segment that has just vanished are in another one.
+// Merged reports whether a segment that has just disappeared was merged into another segment.
 func (l *Log) Merged(id uint64) bool {
 	return slices.ContainsFunc(l.table.all(), func(p *part) bool { return slices.Contains(p.merged, id) })
 }
 
-// Room is the limits of a log, and how much of them is used.
+// Room describes the size and age limits of a log, and how many bytes it uses.
 type Room struct {
 	MaxAge   time.Duration `json:"maxAge"`
 	MaxBytes int64         `json:"maxBytes"`
-	// Limit is less than MaxBytes while the disk has no room for that.
+	// Limit is the current cap on the log's size. It is less than MaxBytes while disk space is short.
 	Limit int64 `json:"limit"`
 	Used  int64 `json:"used"`
 }
 
-// Room returns the present room of the log.
+// Room returns the current limits and size of the log.
 func (l *Log) Room() Room {
 	return Room{MaxAge: l.opts.MaxAge, MaxBytes: l.opts.MaxBytes, Limit: min(l.limit.Load(), l.opts.MaxBytes), Used: l.table.bytes()}
 }
@@ -111,7 +111,7 @@ func (t *table) find(id, version uint64) *part {
 
 // Export returns up to most bytes of a segment.
 func (l *Log) Export(id, version uint64, offset int64, most int) (c Chunk, err error) {
-	c = Chunk{ID: id, Version: version, Offset: offset, Clean: l.ledger.erased()} // first: an erasure removes a part before it ends
+	c = Chunk{ID: id, Version: version, Offset: offset, Clean: l.manifest.erased()} // first: an erasure removes a part before it ends
 	p := l.table.find(id, version)
 	if p == nil {
 		return Chunk{}, ErrGone
@@ -156,7 +156,7 @@ func (l *Log) Import(c Chunk) error {
 		return nil
 	}
 	if err = l.settle(c.ID); !p.removed.Load() && p.Summary().Whole == p.Summary().To {
-		l.ledger.mend(c.ID)
+		l.manifest.mend(c.ID)
 	}
 	return err
 }
@@ -183,7 +183,7 @@ func (l *Log) receiver(c *Chunk) (*part, error) {
 
 // Drop removes a copy that enough other nodes have. It leaves no gap.
 func (l *Log) Drop(id uint64) error {
-	l.ledger.mend(id)
+	l.manifest.mend(id)
 	return l.table.remove(slices.DeleteFunc(l.table.versions(id), func(p *part) bool { return p.writing && p.arriving() })...)
 }
 

@@ -11,14 +11,14 @@ import (
 	"example.com/belfry/dispatch/event"
 )
 
-// Hide has reads leave out what erasures select, and new records stored without it. upto is the
-// time of the newest erasure that the cluster has; every earlier one is in xs or finished.
+// Hide sets the running erasures. Reads omit the data that they select, and new records are stored without it.
+// upto is the time of the cluster's newest erasure; every earlier one is in xs or finished.
 func (l *Log) Hide(upto time.Time, xs []*event.Erasure) {
 	l.rules.set(xs, l.opts.Now())
 	l.recorder.follow(upto)
 }
 
-// follow is for an erasure that the rules have, with all before it.
+// follow notes that the rules include all erasures up to upto, and seals the open segment if one of them is new.
 func (r *recorder) follow(upto time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -35,12 +35,12 @@ func (r *recorder) follow(upto time.Time) {
 	r.abandon()
 }
 
-// Erase hides xs and rewrites the segments that have something of them, the newest first. Every
-// erasure until upto is in xs or has left nothing in this log. It calls found for the events that
-// it erases, for some more than once. Calls take turns by account, in half of the time at most.
+// Erase hides the data that xs select and rewrites the segments that contain any, newest first. Every erasure up
+// to upto must be in xs or have left nothing in this log. Erase calls found for each erased event, for some more
+// than once. Concurrent calls take turns by account, and work for at most half of the time.
 //
-// INV attemptlog-erased-for-good: when it returns nil, no file of the log has what xs select,
-// and no segment that has is accepted from another node.
+// INV attemptlog-erased-for-good: when Erase returns nil, no file of the log contains the selected data, and no
+// segment that contains it is accepted from another node.
 func (l *Log) Erase(ctx context.Context, upto time.Time, xs []*event.Erasure, found func(x int, ref event.Ref)) error {
 	l.rules.add(xs)
 	l.recorder.follow(upto)
@@ -52,13 +52,13 @@ func (l *Log) Erase(ctx context.Context, upto time.Time, xs []*event.Erasure, fo
 	return l.Erased(upto, nil)
 }
 
-// Erased notes durably that the erasures until upto have left nothing in this log, nor those of
-// some accounts until a later time.
+// Erased records durably that the erasures up to upto have left nothing in this log. ahead has later times for the
+// accounts whose erasures are further along.
 func (l *Log) Erased(upto time.Time, ahead map[string]time.Time) error {
-	if l.ledger.missed(upto, ahead).IsZero() {
-		return l.ledger.save()
+	if l.manifest.missed(upto, ahead).IsZero() {
+		return l.manifest.save()
 	}
-	l.ledger.change(func(b *book) {
+	l.manifest.change(func(b *manifestData) {
 		if upto.After(b.Erased) {
 			b.Erased = upto
 		}
@@ -72,12 +72,13 @@ func (l *Log) Erased(upto time.Time, ahead map[string]time.Time) error {
 		}
 		maps.DeleteFunc(b.Ahead, func(_ string, at time.Time) bool { return !at.After(b.Erased) })
 	})
-	return l.ledger.save()
+	return l.manifest.save()
 }
 
-// missed returns the latest of some erasures that Erased was not told of; zero: there is none.
-func (g *ledger) missed(upto time.Time, ahead map[string]time.Time) (last time.Time) {
-	g.view(func(b *book) {
+// missed returns the time of the latest erasure, among those up to upto and ahead, that Log.Erased has not
+// recorded. It returns zero if there is none.
+func (m *manifest) missed(upto time.Time, ahead map[string]time.Time) (last time.Time) {
+	m.view(func(b *manifestData) {
 		if upto.After(b.Erased) {
 			last = upto
 		}
@@ -90,14 +91,15 @@ func (g *ledger) missed(upto time.Time, ahead map[string]time.Time) (last time.T
 	return last
 }
 
-// DropUnerased is DropMissed without accounts that are ahead.
+// DropUnerased calls DropMissed with no accounts that are ahead.
 func (l *Log) DropUnerased(erased time.Time) error { return l.DropMissed(erased, nil) }
 
-// DropMissed is for a node that may have missed erasures, whose terms are gone. It is given those
-// that all members have finished, as Erased is, after Hide was given the others. If this log has not,
-// it removes every segment with an event from before, unless that came from a log that has.
+// DropMissed removes history that may have missed an erasure whose search term is already deleted. erased and
+// ahead describe, as for Erased, the erasures that all members have finished; Hide must have been given the
+// others. If this log has not finished them, DropMissed removes every segment with an earlier event, unless the
+// segment came from a log that has.
 func (l *Log) DropMissed(erased time.Time, ahead map[string]time.Time) (err error) {
-	last := l.ledger.missed(erased, ahead)
+	last := l.manifest.missed(erased, ahead)
 	if last.IsZero() {
 		return nil
 	}
@@ -122,7 +124,8 @@ func (l *Log) Covered(ctx context.Context, x *event.Erasure, found func(event.Re
 	return l.CoveredBy(ctx, []*event.Erasure{x}, func(_ int, ref event.Ref) { found(ref) })
 }
 
-// CoveredBy is Covered for several erasures in one pass. It calls found for each that covers an event.
+// CoveredBy is Covered for several erasures in one pass. It calls found with the index of each erasure that covers
+// an event.
 func (l *Log) CoveredBy(ctx context.Context, xs []*event.Erasure, found func(x int, ref event.Ref)) error {
 	if err := l.write(); err != nil {
 		return err

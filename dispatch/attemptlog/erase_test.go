@@ -279,7 +279,7 @@ func TestLog_DropMissed_ahead(t *testing.T) {
 	must(t, l.Erased(time.Time{}, ahead))
 	l = killed(t, l)
 	must(t, l.DropMissed(time.Time{}, ahead), rolledBack.DropMissed(time.Time{}, ahead))
-	if !inFiles(t, l, number) || inFiles(t, rolledBack, number) || !rolledBack.ledger.erased().IsZero() {
+	if !inFiles(t, l, number) || inFiles(t, rolledBack, number) || !rolledBack.manifest.erased().IsZero() {
 		t.Error("only the log that has missed the erasure must lose its segments")
 	}
 }

@@ -27,11 +27,11 @@ const (
 	// nearLoss is how close two losses of an account must be to become one.
 	nearLoss = time.Minute
 
-	ledgerFile   = "ledger.json"
-	ledgerFormat = 1
-	// gravePrefix and an instant name an empty file, which says that records up to then were
-	// removed while the ledger could not be saved.
-	gravePrefix = "cut."
+	manifestFile   = "ledger.json"
+	manifestFormat = 1
+	// cutMarkerPrefix and a timestamp name an empty marker file. It shows that records up to that time were removed
+	// while the manifest could not be saved.
+	cutMarkerPrefix = "cut."
 )
 
 // Loss is a gap as nodes pass it on, so that it is still known when they have been replaced.
@@ -44,12 +44,12 @@ type Loss struct {
 }
 
 // ID is random, and made with the folder. A node that has another one has lost its history.
-func (l *Log) ID() string { return l.ledger.id }
+func (l *Log) ID() string { return l.manifest.id }
 
 // Losses returns those that this log has had or has been told of.
 func (l *Log) Losses() (all []Loss) {
-	l.ledger.add(l.buffer.losses())
-	l.ledger.view(func(b *book) {
+	l.manifest.add(l.buffer.losses())
+	l.manifest.view(func(b *manifestData) {
 		all = slices.Clone(b.Losses)
 		for _, account := range slices.Sorted(maps.Keys(b.Cuts)) {
 			all = append(all, Loss{Hash: account, Gap: event.Gap{Reason: event.GapNoRoom, To: timeOf(b.Cuts[account])}})
@@ -59,14 +59,14 @@ func (l *Log) Losses() (all []Loss) {
 }
 
 // AddLosses notes losses. Known ones change nothing.
-func (l *Log) AddLosses(losses ...Loss) { l.ledger.add(losses) }
+func (l *Log) AddLosses(losses ...Loss) { l.manifest.add(losses) }
 
 // Gaps returns what this log knows to be missing of an account, or of event.AnyAccount.
 //
 // INV attemptlog-gaps-told: every event that was recorded and cannot be found lies in a gap.
 func (l *Log) Gaps(account string) (gaps []event.Gap) {
-	l.ledger.add(l.buffer.losses())
-	l.ledger.view(func(b *book) {
+	l.manifest.add(l.buffer.losses())
+	l.manifest.view(func(b *manifestData) {
 		for _, loss := range b.Losses {
 			if loss.Account == "" || loss.Account == account || account == event.AnyAccount {
 				gaps = append(gaps, loss.Gap)
@@ -107,7 +107,7 @@ func (l *Log) noteDamage(p *part) {
 	l.log.Error("a file of the history is damaged: what can be read is kept, and the rest is fetched from another node if one has it; no deliveries were lost",
 		"segment", fmt.Sprintf("%016x", p.ID), "sealed", p.Summary().Sealed)
 	gap := p.damage()
-	l.ledger.change(func(b *book) { b.Damaged[p.ID] = gap })
+	l.manifest.change(func(b *manifestData) { b.Damaged[p.ID] = gap })
 }
 
 // widened returns a gap that also covers another.
@@ -121,20 +121,20 @@ func widened(g, other event.Gap) event.Gap {
 	return g
 }
 
-// everybody stands for all accounts in book.Cuts.
+// everybody stands for all accounts in manifestData.Cuts.
 const everybody = 0
 
-// book is what a log knows beside its segments.
-type book struct {
+// manifestData is what a log stores beside its segments: its gaps and the progress of erasures.
+type manifestData struct {
 	Format int    `json:"format"`
 	ID     string `json:"id"`
 	// Erased is the last erasure that has left nothing in any segment.
 	Erased time.Time `json:"erased,omitzero"`
-	// Ahead is the same by account, where that is later.
+	// Ahead has a later value of Erased for the accounts whose erasures are further along.
 	Ahead map[string]time.Time `json:"ahead,omitempty"`
-	// Gone has, by the hash of an account, what reads have shown as past its retention.
+	// Gone has, by the hash of an account, the horizon up to which reads have shown payloads as expired.
 	Gone map[uint64]horizon `json:"gone,omitempty"`
-	// Future is the same for records that are dated in the future.
+	// Future is like Gone, for records that are dated in the future.
 	Future map[uint64]futureHorizon `json:"future,omitempty"`
 	Losses []Loss                   `json:"losses,omitempty"`
 	// Cuts has, by the hash of an account, the newest event that was removed for room. Cut is
@@ -147,119 +147,120 @@ type book struct {
 	Migrating time.Time `json:"migrating,omitzero"`
 }
 
-// ledger keeps the book in a file.
-type ledger struct {
+// manifest keeps the manifestData of a log in a file.
+type manifest struct {
 	id     string
 	saving sync.Mutex // taken before mu
 
-	mu     sync.Mutex
-	path   string // empty once it is closed
-	book   book
-	dirty  bool
-	graves []string // to be removed when the book is saved
+	mu         sync.Mutex
+	path       string // empty once it is closed
+	data       manifestData
+	dirty      bool
+	cutMarkers []string // marker files to remove once the manifest is saved
 }
 
-// load begins a new book if there is none, or after an error.
-func (g *ledger) load(folder string) error {
-	g.path = filepath.Join(folder, ledgerFile)
-	b, err := os.ReadFile(g.path)
+// load begins a new manifest if there is none, or after an error.
+func (m *manifest) load(folder string) error {
+	m.path = filepath.Join(folder, manifestFile)
+	b, err := os.ReadFile(m.path)
 	if err == nil {
-		err = json.Unmarshal(b, &g.book)
+		err = json.Unmarshal(b, &m.data)
 	}
-	if err == nil && (g.book.Format != ledgerFormat || g.book.ID == "" || g.book.Cuts == nil || g.book.Damaged == nil) {
-		err = fmt.Errorf("%s has an unknown format", g.path)
+	if err == nil && (m.data.Format != manifestFormat || m.data.ID == "" || m.data.Cuts == nil || m.data.Damaged == nil) {
+		err = fmt.Errorf("%s has an unknown format", m.path)
 	}
 	if err != nil {
-		g.book, g.dirty = book{Format: ledgerFormat, ID: fmt.Sprintf("%016x", segment.Random()), Cuts: map[uint64]int64{}, Damaged: map[uint64]event.Gap{}}, true
-		_ = g.save() // the disk may be full: Sync tries again, and reports it
+		m.data, m.dirty = manifestData{Format: manifestFormat, ID: fmt.Sprintf("%016x", segment.Random()), Cuts: map[uint64]int64{}, Damaged: map[uint64]event.Gap{}}, true
+		_ = m.save() // the disk may be full: Sync tries again, and reports it
 	}
 	files, _ := os.ReadDir(folder) // the segments have just been listed
 	for _, f := range files {
-		if number, is := strings.CutPrefix(f.Name(), gravePrefix); is {
+		if number, is := strings.CutPrefix(f.Name(), cutMarkerPrefix); is {
 			to, _ := strconv.ParseInt(number, 10, 64)
-			g.book.Cuts[everybody] = max(g.book.Cuts[everybody], to)
-			g.grave(to)
+			m.data.Cuts[everybody] = max(m.data.Cuts[everybody], to)
+			m.cutMarker(to)
 		}
 	}
-	if g.book.Gone == nil {
-		g.book.Gone = map[uint64]horizon{}
+	if m.data.Gone == nil {
+		m.data.Gone = map[uint64]horizon{}
 	}
-	if g.book.Future == nil {
-		g.book.Future = map[uint64]futureHorizon{}
+	if m.data.Future == nil {
+		m.data.Future = map[uint64]futureHorizon{}
 	}
-	if g.id = g.book.ID; errors.Is(err, fs.ErrNotExist) {
+	if m.id = m.data.ID; errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	return err
 }
 
-// grave returns the path of the file that stands for a cut which the book has, until that is saved.
-func (g *ledger) grave(to int64) (path string) {
-	g.change(func(*book) {
-		path = filepath.Join(filepath.Dir(g.path), gravePrefix+strconv.FormatInt(to, 10))
-		g.graves = append(g.graves, path)
+// cutMarker returns the path of a marker file for the records up to the timestamp to. The marker stands in for the
+// manifest's entry, and is removed once the manifest is saved.
+func (m *manifest) cutMarker(to int64) (path string) {
+	m.change(func(*manifestData) {
+		path = filepath.Join(filepath.Dir(m.path), cutMarkerPrefix+strconv.FormatInt(to, 10))
+		m.cutMarkers = append(m.cutMarkers, path)
 	})
 	return path
 }
 
-func (g *ledger) view(f func(*book)) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	f(&g.book)
+func (m *manifest) view(f func(*manifestData)) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	f(&m.data)
 }
 
-func (g *ledger) change(f func(*book)) {
-	g.view(func(b *book) {
+func (m *manifest) change(f func(*manifestData)) {
+	m.view(func(b *manifestData) {
 		f(b)
-		g.dirty = true
+		m.dirty = true
 	})
 }
 
-func (g *ledger) erased() (upto time.Time) {
-	g.view(func(b *book) { upto = b.Erased })
+func (m *manifest) erased() (upto time.Time) {
+	m.view(func(b *manifestData) { upto = b.Erased })
 	return upto
 }
 
 // mend forgets that a segment was damaged.
-func (g *ledger) mend(id uint64) {
-	g.view(func(b *book) {
+func (m *manifest) mend(id uint64) {
+	m.view(func(b *manifestData) {
 		if _, ok := b.Damaged[id]; ok {
 			delete(b.Damaged, id)
-			g.dirty = true
+			m.dirty = true
 		}
 	})
 }
 
-func (g *ledger) save() (err error) {
-	g.saving.Lock()
-	defer g.saving.Unlock()
+func (m *manifest) save() (err error) {
+	m.saving.Lock()
+	defer m.saving.Unlock()
 	var path string
 	var content []byte
-	var graves []string
-	g.view(func(b *book) {
-		if g.dirty {
+	var markers []string
+	m.view(func(b *manifestData) {
+		if m.dirty {
 			content, err = json.Marshal(b)
-			path, graves, g.dirty = g.path, g.graves, false
+			path, markers, m.dirty = m.path, m.cutMarkers, false
 		}
 	})
 	if path == "" || err != nil {
 		return err
 	}
 	if err = datafile.Write(path, content); err != nil {
-		g.change(func(*book) {})
+		m.change(func(*manifestData) {})
 		return err
 	}
-	for _, grave := range graves {
-		_ = os.Remove(grave) // one that stays only repeats a cut
+	for _, marker := range markers {
+		_ = os.Remove(marker) // one that stays only repeats a cut
 	}
-	g.view(func(*book) { g.graves = g.graves[len(graves):] })
+	m.view(func(*manifestData) { m.cutMarkers = m.cutMarkers[len(markers):] })
 	return nil
 }
 
-func (g *ledger) close() { g.view(func(*book) { g.path = "" }) }
+func (m *manifest) close() { m.view(func(*manifestData) { m.path = "" }) }
 
-func (g *ledger) add(losses []Loss) {
-	g.view(func(b *book) {
+func (m *manifest) add(losses []Loss) {
+	m.view(func(b *manifestData) {
 		for _, loss := range losses {
 			if loss.Account == event.AnyAccount {
 				loss.Account = ""
@@ -268,9 +269,9 @@ func (g *ledger) add(losses []Loss) {
 			case slices.ContainsFunc(b.Losses, loss.within):
 			case loss.Reason != event.GapNoRoom:
 				b.add(loss)
-				g.dirty = true
+				m.dirty = true
 			case instant(loss.To) > b.Cuts[loss.Hash]:
-				b.Cuts[loss.Hash], g.dirty = instant(loss.To), true
+				b.Cuts[loss.Hash], m.dirty = instant(loss.To), true
 			}
 		}
 	})
@@ -281,7 +282,7 @@ func (l Loss) within(o Loss) bool {
 	return (o.Account == "" || o.Account == l.Account) && !l.From.Before(o.From) && !l.To.After(o.To) && (l.Reason == o.Reason || o.Reason == event.GapExpired || !l.Horizon())
 }
 
-func (b *book) add(loss Loss) {
+func (b *manifestData) add(loss Loss) {
 	b.Losses = slices.DeleteFunc(b.Losses, func(o Loss) bool {
 		near := o.Account == loss.Account && o.Reason == loss.Reason && o.From.Sub(loss.To) <= nearLoss && loss.From.Sub(o.To) <= nearLoss
 		if near {

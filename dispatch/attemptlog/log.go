@@ -56,8 +56,8 @@ type Options struct {
 	Interval time.Duration    // between two writes; 0: DefaultInterval
 	Sync     time.Duration    // between two fsyncs; 0: DefaultSync
 	Now      func() time.Time // nil: time.Now
-	// Agreed reports whether Now has been compared with other clocks. Nothing is deleted for its
-	// age until then, nor in the first minute. nil: Now is right from the start.
+	// Agreed reports whether Now has been compared with other clocks. Nothing is deleted for its age until then, nor
+	// in the first minute. If it is nil, Now is trusted from the start.
 	Agreed func() bool
 	// Check verifies the file at Path before Open opens it; if it fails, the file is
 	// moved aside (INV attemptlog-damaged-file-unopened). nil: only bbolt
@@ -75,10 +75,11 @@ type Options struct {
 	// Retention says for how long after an attempt an account's payloads and responses are
 	// kept; 0: no payload is stored. It is called often. nil: no account has a limit.
 	Retention func(account string) (keep time.Duration, limited bool)
-	// GoneBy says up to when an account's records had outlived an earlier Retention. nil: none had.
+	// GoneBy returns the time up to which an account's payloads had expired under an earlier Retention. If it is nil,
+	// none had.
 	GoneBy func(account string) time.Time
-	// Held lets an erasure judge the attempts of events whose payloads are not stored. nil: an
-	// erasure with terms removes all their responses.
+	// Held returns events from the outbox, so that an erasure can match the attempts of events whose payloads are not
+	// stored. If it is nil, an erasure with search terms removes the responses of all such attempts.
 	Held event.Held
 
 	hash      func(account, id string) uint64 // nil: hashOf; tests let events collide
@@ -130,7 +131,7 @@ type Entry struct {
 	// Reason is why the delivery ended without an attempt; empty: there was an
 	// attempt, or the reason is unknown.
 	Reason string
-	// NextAt is when it is due, for StatusRetrying. For a final status it is outbox.Ended.At, or zero.
+	// NextAt is when the next attempt is due, for StatusRetrying. For a final status it is outbox.Ended.At, or zero.
 	NextAt time.Time
 	// AcceptedAt is when the event group accepted the event, which is its
 	// position in the list of events; zero: it is not listed.
@@ -158,11 +159,11 @@ type Log struct {
 	closed atomic.Bool
 	limit  atomic.Int64 // see Limit
 
-	buffer buffer
-	table  table
-	ledger ledger
-	rules  rules
-	old    released
+	buffer   buffer
+	table    table
+	manifest manifest
+	rules    rules
+	old      released
 
 	upkeep upkeep
 	eraser eraser
@@ -220,10 +221,10 @@ func (l *Log) open(path string) (err error) {
 	if err != nil {
 		return err
 	}
-	if err := l.ledger.load(path); err != nil {
+	if err := l.manifest.load(path); err != nil {
 		l.log.Error("the list of what the history lacks is damaged: a new one was started", "error", err)
 	}
-	l.rules.known = l.ledger.erased()
+	l.rules.known = l.manifest.erased()
 	for _, s := range found {
 		err = errors.Join(err, l.adopt(s))
 	}
@@ -268,7 +269,7 @@ func (l *Log) Sync() error {
 	for _, p := range l.table.all() {
 		err = errors.Join(err, p.Sync())
 	}
-	return errors.Join(err, l.old.sync(), l.ledger.save())
+	return errors.Join(err, l.old.sync(), l.manifest.save())
 }
 
 // Close writes what is left, syncs and closes the files. It is idempotent.
@@ -294,7 +295,7 @@ func (l *Log) Close() error {
 }
 
 func (l *Log) release() error {
-	l.ledger.close()
+	l.manifest.close()
 	err := errors.Join(l.table.close(), l.old.close())
 	if l.folder != nil {
 		err = errors.Join(err, l.folder.Close())

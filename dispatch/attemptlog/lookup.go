@@ -56,8 +56,8 @@ func (r *reading) lookup(account, eventID string, acceptedAt time.Time) (rec eve
 	return rec, true
 }
 
-// addEntry adds an entry to the record of its event. The last decides the status, unless the
-// time of its end or the number of its attempt shows that only its node's clock makes it the last.
+// addEntry adds an entry to the record of its event. The last entry decides the delivery's status, unless its end
+// time or attempt number shows that it is last only because of its node's clock.
 func addEntry(rec *event.Record, s *stored) {
 	e := &s.entry
 	i := slices.IndexFunc(rec.Deliveries, func(d event.Delivery) bool { return d.DeliveryID == e.DeliveryID })

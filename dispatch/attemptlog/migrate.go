@@ -30,18 +30,18 @@ func (l *Log) beginMigration() error {
 		return err
 	}
 	var unfinished time.Time
-	l.ledger.view(func(b *book) { unfinished = b.Migrating })
+	l.manifest.view(func(b *manifestData) { unfinished = b.Migrating })
 	to, unread := l.old.unread()
 	if lost != "" && len(l.table.all()) == 0 || !unfinished.IsZero() && l.old.db == nil {
 		l.AddLosses(Loss{Gap: event.Gap{Reason: cmp.Or(lost, event.GapNoRoom), To: cmp.Or(unfinished, l.opts.Now())}})
-		if l.ledger.save() != nil {
-			_ = os.WriteFile(l.ledger.grave(instant(cmp.Or(unfinished, l.opts.Now()))), nil, 0o600) // or Sync saves the ledger when there is room
+		if l.manifest.save() != nil {
+			_ = os.WriteFile(l.manifest.cutMarker(instant(cmp.Or(unfinished, l.opts.Now()))), nil, 0o600) // or Sync saves the manifest when there is room
 		}
 	}
 	if !unread && unfinished.IsZero() && l.old.db == nil {
 		return nil
 	}
-	l.ledger.change(func(b *book) {
+	l.manifest.change(func(b *manifestData) {
 		b.Migrating = to
 		next := uint64(1)
 		for _, r := range l.old.runs {
@@ -51,7 +51,7 @@ func (l *Log) beginMigration() error {
 			next = r.first + r.count
 		}
 	})
-	err = l.ledger.save()
+	err = l.manifest.save()
 	for end, more := time.Now().Add(startMigration), true; more && err == nil && (l.opts.Downgradable == nil || time.Now().Before(end)); {
 		more, err = l.migrateOne()
 	}
@@ -103,8 +103,8 @@ func (l *Log) migrateOne() (bool, error) {
 		err = r.discard(err)
 	}
 	if r.next() < 0 {
-		l.ledger.change(func(b *book) { b.Migrating = time.Time{} })
-		err = errors.Join(err, l.ledger.save())
+		l.manifest.change(func(b *manifestData) { b.Migrating = time.Time{} })
+		err = errors.Join(err, l.manifest.save())
 	}
 	return true, err
 }

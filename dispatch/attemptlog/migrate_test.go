@@ -105,7 +105,7 @@ func TestOpen_trimmedFile(t *testing.T) {
 	wantGap(t, open(t, Options{Path: path, Now: (&clock{epoch}).Now}), "acme", epoch, event.GapNoRoom)
 
 	l = open(t, Options{})
-	l.ledger.change(func(b *book) { b.Migrating = epoch.Add(time.Hour) })
+	l.manifest.change(func(b *manifestData) { b.Migrating = epoch.Add(time.Hour) })
 	must(t, l.Sync())
 	wantGap(t, killed(t, l), "acme", epoch, event.GapNoRoom)
 }

@@ -89,7 +89,7 @@ func (r *reading) payload(f *found) (payload []byte) {
 	return payload
 }
 
-// payloadIn is payload for a record that may have left it to an earlier one of its segment.
+// payloadIn returns the payload of a record, which may be stored with an earlier record of the same segment.
 func (r *reading) payloadIn(f *found) []byte {
 	if !f.same {
 		return r.payload(f)
@@ -122,8 +122,9 @@ func (r *reading) records(account, id string, parts []*part) (all []found) {
 	return all
 }
 
-// recordOf returns the event of one of its records, with the payload from whichever has it and without
-// deliveries. It erases in all of them what an erasure or the retention has yet to remove from the files.
+// recordOf returns the event to which the record of belongs, without deliveries, and with the payload from
+// whichever record in all has it. In these records it erases the data that an erasure or payload retention has not
+// yet removed from the files.
 func (r *reading) recordOf(all []found, of *found) event.Record {
 	id := of.identity()
 	agreed, x := r.l.opts.agreed(), r.l.expiry(id.account, r.l.opts.Now())
@@ -153,11 +154,11 @@ func (r *reading) recordOf(all []found, of *found) event.Record {
 		case f.identity() != id || rule == nil:
 		case covered:
 			f.erase()
-		case r.answerGoes(f, rule):
+		case r.erasesResponse(f, rule):
 			f.eraseAttempt()
 		}
 		if lost := all[i].retain(x.of(all[i].made)); lost != (horizon{}) && agreed {
-			r.l.ledger.shownGone(accountHash(id.account), lost, x.now)
+			r.l.manifest.noteHidden(accountHash(id.account), lost, x.now)
 		}
 	}
 	if covered || !whole {

@@ -15,16 +15,16 @@ import (
 const (
 	// retainInterval is how often segments are checked for payloads that are past their retention.
 	retainInterval = time.Minute
-	// retainPause is how long a segment is then left alone if it has younger ones too.
+	// retainPause is the time between two rewrites of a segment that has both expired and unexpired payloads.
 	retainPause = 10 * time.Minute
 )
 
-// horizon says which records of an account are past its retention: those made by an instant.
-// Zero: none are.
+// horizon holds the timestamps up to which an account's records are past its payload retention. Zero means that no
+// record is.
 type horizon struct {
 	Payloads int64 `json:"payloads,omitempty"`
-	// Answers is earlier without any retention: the response to a failed attempt is still shown for
-	// a while, or nobody could see why it fails.
+	// Answers is the horizon for responses. With a retention of zero it is earlier than Payloads: the response to a
+	// failed attempt is still shown for a while, or nobody could see why it fails.
 	Answers int64 `json:"answers,omitempty"`
 }
 
@@ -32,14 +32,14 @@ func (h horizon) with(o horizon) horizon {
 	return horizon{max(h.Payloads, o.Payloads), max(h.Answers, o.Answers)}
 }
 
-// expiry has the horizons of an account. After the cluster's time has gone back, the records that
-// are dated in the future have one of their own, which would otherwise cover every new record.
+// expiry holds the horizons of an account. After the cluster's time has gone back, records that are dated in the
+// future have a separate horizon, which would otherwise cover every new record.
 type expiry struct {
 	now          time.Time
 	past, future horizon
 }
 
-// of returns the horizon for a record that was made at an instant.
+// of returns the horizon that applies to a record with the timestamp made.
 func (x expiry) of(made int64) horizon {
 	if timeline.Leads(timeOf(made), x.now) {
 		return x.past.with(x.future)
@@ -47,10 +47,10 @@ func (x expiry) of(made int64) horizon {
 	return x.past
 }
 
-// expiry returns that of an account.
+// expiry returns the current horizons of an account.
 //
-// INV attemptlog-retention-never-returns: it does not fall behind a record that was shown as erased,
-// unless that was by a time that was ahead.
+// INV attemptlog-retention-never-returns: a record that was shown as erased stays erased, unless the cluster's
+// time was ahead then and has gone back.
 func (l *Log) expiry(account string, now time.Time) expiry {
 	var h horizon
 	switch keep, limited := l.opts.Retention(account); {
@@ -60,17 +60,18 @@ func (l *Log) expiry(account string, now time.Time) expiry {
 		h = horizon{instant(now.Add(-keep)), instant(now.Add(-keep))}
 	}
 	by := instant(l.opts.GoneBy(account)) // second: it is set when the retention is raised
-	past, future := l.ledger.horizons(accountHash(account), by)
+	past, future := l.manifest.horizons(accountHash(account), by)
 	if timeline.Leads(timeOf(past.Payloads), now) && l.opts.agreed() {
-		l.ledger.setBack(accountHash(account), by, l.opts.Now())
-		past, future = l.ledger.horizons(accountHash(account), by)
+		l.manifest.moveToFuture(accountHash(account), by, l.opts.Now())
+		past, future = l.manifest.horizons(accountHash(account), by)
 	}
 	return expiry{now, h.with(past), future}
 }
 
-// horizons returns what reads have shown, together with Options.GoneBy.
-func (g *ledger) horizons(account uint64, by int64) (past, future horizon) {
-	g.view(func(b *book) {
+// horizons returns the horizons that reads have applied to an account, combined with by, the account's
+// Options.GoneBy.
+func (m *manifest) horizons(account uint64, by int64) (past, future horizon) {
+	m.view(func(b *manifestData) {
 		if past, future = b.Gone[account], b.Future[account].Gone; by != b.Future[account].GoneBy {
 			past = past.with(horizon{by, by})
 		}
@@ -81,13 +82,14 @@ func (g *ledger) horizons(account uint64, by int64) (past, future horizon) {
 // futureHorizon is the horizon of the records that are dated in the future.
 type futureHorizon struct {
 	Gone horizon `json:"gone"`
-	// GoneBy is an Options.GoneBy that is part of it, and never counts for other records.
+	// GoneBy is a value of Options.GoneBy that is included in Gone, and does not apply to other records.
 	GoneBy int64 `json:"goneBy,omitempty"`
 }
 
-// setBack moves the horizons from which the time has gone back to book.Future.
-func (g *ledger) setBack(account uint64, by int64, now time.Time) {
-	g.change(func(b *book) {
+// moveToFuture moves an account's horizons that lie in the future, because the time has gone back, to
+// manifestData.Future.
+func (m *manifest) moveToFuture(account uint64, by int64, now time.Time) {
+	m.change(func(b *manifestData) {
 		f := b.Future[account]
 		if shown := b.Gone[account]; timeline.Leads(timeOf(shown.Payloads), now) {
 			f.Gone = f.Gone.with(shown)
@@ -100,18 +102,19 @@ func (g *ledger) setBack(account uint64, by int64, now time.Time) {
 	})
 }
 
-// shownGone notes what a read has left out. Options.GoneBy may be a moment short of that.
-func (g *ledger) shownGone(account uint64, h horizon, now time.Time) {
-	g.view(func(b *book) {
+// noteHidden stores the horizon up to which a read has hidden payloads. Options.GoneBy may be slightly earlier.
+func (m *manifest) noteHidden(account uint64, h horizon, now time.Time) {
+	m.view(func(b *manifestData) {
 		if f := b.Future[account]; timeline.Leads(timeOf(h.Payloads), now) {
-			b.Future[account], g.dirty = futureHorizon{h.with(f.Gone), f.GoneBy}, true
+			b.Future[account], m.dirty = futureHorizon{h.with(f.Gone), f.GoneBy}, true
 		} else if h = h.with(b.Gone[account]); h != b.Gone[account] {
-			b.Gone[account], g.dirty = h, true
+			b.Gone[account], m.dirty = h, true
 		}
 	})
 }
 
-// retain erases what is past a horizon, and returns the least one that erases as much.
+// retain erases the payload and response of a record if they are past h. It returns the earliest horizon that
+// would erase as much.
 func (s *stored) retain(h horizon) (lost horizon) {
 	if s.made > h.Payloads {
 		return lost
@@ -163,7 +166,7 @@ func (u *upkeep) learnNames() {
 	}
 }
 
-// horizons are those of all accounts at one time.
+// horizons caches the expiry of each account at one point in time.
 type horizons struct {
 	l     *Log
 	now   time.Time
@@ -179,12 +182,13 @@ func (hs horizons) of(account string, made int64) horizon {
 	return x.of(made)
 }
 
-// retainOne looks at a segment that may have something past its retention, and reports whether
-// there was one. The caller holds tidyMu.
+// retainOne processes one segment that may have expired payloads, and reports whether there was such a segment.
+// The caller holds tidyMu.
 //
-// INV attemptlog-retention-removes: that leaves the files within retainPause and retainInterval.
+// INV attemptlog-retention-removes: expired payloads leave the files within retainPause plus retainInterval, and
+// the time to rewrite them.
 func (u *upkeep) retainOne() (bool, error) {
-	ages, now := u.ages(), u.l.opts.Now()
+	ages, now := u.mayExpire(), u.l.opts.Now()
 	if !ages || now.Sub(u.retained).Abs() < retainInterval {
 		return false, nil
 	}
@@ -195,7 +199,7 @@ func (u *upkeep) retainOne() (bool, error) {
 			return true, unlessDamaged(u.retain(p, hs))
 		}
 	}
-	u.l.ledger.view(func(b *book) {
+	u.l.manifest.view(func(b *manifestData) {
 		maps.DeleteFunc(b.Gone, func(_ uint64, h horizon) bool { return now.Sub(timeOf(h.Payloads)) > 2*u.l.opts.MaxAge })
 		maps.DeleteFunc(b.Future, func(_ uint64, f futureHorizon) bool { return now.Sub(timeOf(f.Gone.Payloads)) > 2*u.l.opts.MaxAge })
 	})
@@ -203,7 +207,8 @@ func (u *upkeep) retainOne() (bool, error) {
 	return false, nil
 }
 
-// mayBeDue reads no record. The index of a segment that still grows does not list its accounts.
+// mayBeDue reports whether a segment may have expired payloads, without reading a record. A segment that still
+// grows is due by time alone, because its index does not list its accounts.
 func (u *upkeep) mayBeDue(p *part, hs horizons) (due bool) {
 	sum, since := p.Summary(), hs.now.Sub(p.retained).Abs()
 	if !sum.Sealed {
@@ -221,10 +226,10 @@ func (u *upkeep) mayBeDue(p *part, hs horizons) (due bool) {
 	})
 }
 
-// errFound ends a walk over records.
+// errFound stops an iteration over records at the first match.
 var errFound = errors.New("found")
 
-// retain rewrites a segment if it has something past its retention.
+// retain rewrites a segment if it has payloads or responses that are past their retention.
 func (u *upkeep) retain(p *part, hs horizons) error {
 	err := each(p.Segment, p.Summary().Records, nil, func(s *stored) error {
 		if s.retain(hs.of(s.event.Account, s.made)) != (horizon{}) {

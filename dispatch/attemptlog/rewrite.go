@@ -51,7 +51,7 @@ func (l *Log) draft(id uint64, sum *segment.Summary, fill func(*writer) error) (
 	if err != nil {
 		return nil, errors.Join(err, d.Remove())
 	}
-	return l.newPart(d.Segment, l.ledger.erased()), nil
+	return l.newPart(d.Segment, l.manifest.erased()), nil
 }
 
 // replace puts a new part in the place of those that it was made of. The caller holds tidyMu,
@@ -103,21 +103,21 @@ func (l *Log) rewritten(old *part, keep func(*stored) bool) (*part, error) {
 		return nil, err
 	}
 	if left := p.Summary(); from.Broken() && !sum.Sealed && left.Records > 0 { // it had no index to tell its events' times
-		l.ledger.change(func(b *book) {
+		l.manifest.change(func(b *manifestData) {
 			if gap, ok := b.Damaged[p.ID]; ok && left.Oldest <= instant(gap.To) {
 				gap.From = timeOf(left.Oldest).Add(-nearLoss)
 				b.Damaged[p.ID] = gap
 			}
 		})
 	}
-	p.rest.Store(old.rest.Load())
+	p.extraAccounts.Store(old.extraAccounts.Load())
 	return p, l.replace(p, old)
 }
 
 func keepAll(*stored) bool { return true }
 
-// split replaces a version by a segment with a new id and the records of some accounts, so that
-// they get a copy of their own.
+// split replaces the segment version old with a segment that has a new id and only the records of the given
+// accounts, so that these records get their own copy on another node.
 func (u *upkeep) split(old *part, accounts map[uint64]bool) error {
 	sum := old.Summary()
 	p, err := u.l.draft(segment.Random(), &sum, func(w *writer) error {

@@ -88,16 +88,16 @@ func TestLog_failedWrite(t *testing.T) {
 	}
 }
 
-// INV attemptlog-gaps-told: also if the ledger cannot be saved, and the node is killed.
+// INV attemptlog-gaps-told: also if the manifest cannot be saved, and the node is killed.
 func TestLog_evict_fullDisk(t *testing.T) {
 	t.Parallel()
 	l := open(t, Options{})
 	fill(t, l, 0, 10)
 	must(t, l.Sync())
-	l.ledger.path = filepath.Join(filepath.Dir(l.ledger.path), strings.Repeat("x", 300)) // no file can have that name
+	l.manifest.path = filepath.Join(filepath.Dir(l.manifest.path), strings.Repeat("x", 300)) // no file can have that name
 	must(t, l.upkeep.evict(l.table.all()[0]))
 	restarted := killed(t, l)
-	l.ledger.close()
+	l.manifest.close()
 	wantGap(t, restarted, "acme", accepted, event.GapNoRoom)
 	must(t, restarted.Sync())
 	if files, err := os.ReadDir(restarted.opts.Path + FolderSuffix); err != nil || len(files) != 1 || inFiles(t, l, "acme") {

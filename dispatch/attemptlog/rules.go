@@ -9,11 +9,12 @@ import (
 )
 
 const (
-	// hideFor is how long an erasure is still applied to new records when it is finished: an attempt
-	// that was under way may end after it. That holds for the last maxEnded.
+	// hideFor is how long a finished erasure is still applied to new records, because an attempt in flight may end
+	// later. Only the last maxEnded finished erasures are kept for that.
 	hideFor  = 15 * time.Minute
 	maxEnded = 10_000
-	// maxVerdicts is for how many requests reads remember whether a member is selected.
+	// maxVerdicts limits the cache of batch requests for which reads have decided whether an erasure selects one of
+	// their events.
 	maxVerdicts = 1024
 )
 
@@ -25,7 +26,7 @@ type rules struct {
 	known   time.Time // the newest erasure that Hide was told of
 	running []*event.Erasure
 	ended   []ended // oldest first
-	// By account: reads apply the running ones, and writes the ended ones too.
+	// reads has the running erasures by account, and writes the recently finished ones too.
 	reads, writes map[string]*rule
 }
 
@@ -35,7 +36,7 @@ type ended struct {
 	at time.Time
 }
 
-// rule is some erasures of one account.
+// rule combines the erasures of one account.
 type rule struct {
 	*event.Selection
 
@@ -48,25 +49,25 @@ type rule struct {
 func (r *rules) set(xs []*event.Erasure, now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, x := range lacking(xs, r.running) {
+	for _, x := range notIn(xs, r.running) {
 		r.ended = append(r.ended, ended{x, now})
 	}
 	r.running, r.ended = slices.Clone(xs), slices.Delete(r.ended, 0, max(0, len(r.ended)-maxEnded))
 	r.regroup()
 }
 
-// add makes xs running erasures too.
+// add adds xs to the running erasures.
 func (r *rules) add(xs []*event.Erasure) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if news := lacking(r.running, xs); len(news) > 0 {
+	if news := notIn(r.running, xs); len(news) > 0 {
 		r.running = append(r.running, news...)
 		r.regroup()
 	}
 }
 
-// lacking returns those of xs that are not in a list.
-func lacking(list, xs []*event.Erasure) []*event.Erasure {
+// notIn returns the erasures of xs that are not in list.
+func notIn(list, xs []*event.Erasure) []*event.Erasure {
 	has := make(map[*event.Erasure]bool, len(list))
 	for _, x := range list {
 		has[x] = true
@@ -84,7 +85,7 @@ func (r *rules) prune(now time.Time) {
 	}
 }
 
-// regroup follows a change. The caller holds mu.
+// regroup rebuilds reads and writes after the erasures have changed. The caller holds mu.
 func (r *rules) regroup() {
 	all := make([]*event.Erasure, 0, len(r.ended)+len(r.running))
 	for _, x := range r.ended {
@@ -93,7 +94,8 @@ func (r *rules) regroup() {
 	r.reads, r.writes = r.grouped(r.running, r.reads), r.grouped(append(all, r.running...), r.writes)
 }
 
-// grouped keeps the rules that have not changed, with the indexes of their terms.
+// grouped returns one rule for each account in xs. It reuses unchanged rules from old, with the indexes of their
+// terms.
 func (r *rules) grouped(xs []*event.Erasure, old map[string]*rule) map[string]*rule {
 	out := map[string]*rule{}
 	for account, own := range byAccount(xs) {
@@ -112,7 +114,7 @@ func byAccount(xs []*event.Erasure) map[string][]*event.Erasure {
 	return out
 }
 
-// learn reports whether upto is new.
+// learn stores upto as the newest known erasure, and reports whether it is newer than the previous one.
 func (r *rules) learn(upto time.Time) (news bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -128,14 +130,14 @@ func (r *rules) upto() time.Time {
 	return r.known
 }
 
-// now returns the present rules, which do not change.
+// now returns the current rules. The maps are never modified.
 func (r *rules) now() (reads, writes map[string]*rule) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.reads, r.writes
 }
 
-// quotes reports whether the attempt of a record has a term, or may be of a selected event whose
+// quotes reports whether the attempt of a record contains a search term, or may belong to a selected event whose
 // payload was not stored.
 func (s *stored) quotes(sel *event.Selection) bool {
 	account, at := s.event.Account, s.entry.AcceptedAt
@@ -173,7 +175,8 @@ type marks struct {
 	requests map[request]bool
 }
 
-// see returns the erasures that cover an event which it has not seen.
+// see marks the event and the request of a record if sel selects them. It returns the indexes of the erasures that
+// cover the event, unless the event was already marked.
 func (m *marks) see(s *stored, sel *event.Selection) (by []int) {
 	if m.events == nil {
 		m.events, m.requests = map[identity]bool{}, map[request]bool{}
@@ -202,9 +205,9 @@ func (m *marks) apply(s *stored) {
 	}
 }
 
-// answerGoes reports whether a rule erases the attempt of a record whose event it spares. The
-// other members of a request are its neighbours.
-func (r *reading) answerGoes(f *found, rule *rule) bool {
+// erasesResponse reports whether a rule erases the attempt of a record whose own event it does not select. For a
+// batch request it checks the other events, which are the neighbouring records.
+func (r *reading) erasesResponse(f *found, rule *rule) bool {
 	if !f.answered() || !f.batched() {
 		return f.quotes(rule.Selection)
 	}
@@ -235,7 +238,8 @@ func (r *reading) answerGoes(f *found, rule *rule) bool {
 	return m.any()
 }
 
-// Censors reports whether an erasure, which may have ended, would erase the records of a new event with that date.
+// Censors reports whether a running or recently finished erasure would erase the records of a new event that is
+// accepted at the given time.
 func (l *Log) Censors(e *event.Event, acceptedAt time.Time) (selected bool) {
 	if _, rules := l.rules.now(); rules[e.Account] != nil {
 		_, selected = rules[e.Account].Selects(e, acceptedAt)

@@ -32,7 +32,7 @@ func (l *Log) Scan(account string, f *event.Filter, after event.Ref, limit int) 
 	err = l.read(context.Background(), account, func(r *reading) error {
 		out = event.Scan{}
 		if f.EventID != "" {
-			out.Refs, out.Upto = timeline.Merge([]event.Scan{r.uses(account, f, after)}, cmp.Or(max(0, limit), MaxScan))
+			out.Refs, out.Upto = timeline.Merge([]event.Scan{r.scanID(account, f, after)}, cmp.Or(max(0, limit), MaxScan))
 			return nil
 		}
 		out.Upto = w.run(r, func(c *found) bool { return r.fits(f, c) }, func(hits []event.Hit) bool {
@@ -47,8 +47,8 @@ func (l *Log) Scan(account string, f *event.Filter, after event.Ref, limit int) 
 	return out, unlessClosed(err)
 }
 
-// uses is Scan for a filter with an event id, in no order and with repeats.
-func (r *reading) uses(account string, f *event.Filter, after event.Ref) event.Scan {
+// scanID implements Scan for a filter with an event id. The result is unsorted and may have duplicates.
+func (r *reading) scanID(account string, f *event.Filter, after event.Ref) event.Scan {
 	out, all := event.Scan{Done: true}, r.records(account, f.EventID, r.parts)
 	for i := range all {
 		ref := event.Ref{AcceptedAt: all[i].entry.AcceptedAt, EventID: f.EventID}
@@ -88,10 +88,10 @@ type walk struct {
 	account  string
 	filter   *event.Filter
 	after    event.Ref
-	values   []uint32 // their block must have one; nil: any will do
-	unfolded []uint32 // unless nil, the values for an index without foldedValue
-	mask     uint16   // the parts of their tag that must be the filter's
-	most     int      // records to read, plus the rest of an instant
+	values   []uint32 // hashes of which a record's block must have one; nil: any block
+	unfolded []uint32 // unless nil, replaces values for an index without foldedValue
+	mask     uint16   // the bits of a record's tag that must equal the filter's
+	most     int      // limit of records to read; those with the same timestamp as the last are read too
 }
 
 // pick is a record to be read.

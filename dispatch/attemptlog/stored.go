@@ -162,10 +162,12 @@ func tagOf(status event.Status, profileID string) (tag uint16) {
 	return tag | uint16(event.ValueHash([]byte(profileID))&tagProfile)
 }
 
-// noticeValue marks the blocks with notices, which an erasure reads whatever their time and id.
+// noticeValue returns the index value that marks blocks with notices. An erasure reads these blocks whatever their
+// times and ids.
 func noticeValue() uint32 { return event.ValueHash([]byte(event.ChannelOperator)) }
 
-// foldedValue marks an index that has values as a search compares them. Those of release 0.3 lack it.
+// foldedValue returns the index value that marks an index whose values are normalized as a search compares them.
+// Indexes of release 0.3 lack it.
 func foldedValue() uint32 { return event.ValueHash([]byte("\x00folded")) }
 
 // index sets what the index keeps of a record.

@@ -13,24 +13,24 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// eraseTurn is how long an account's erasures go on to the next segment before others have a turn.
+// eraseTurn is how long an account's erasures keep starting on further segments before other accounts have a turn.
 const eraseTurn = 200 * time.Millisecond
 
-// sweep is some erasures on their way through the segments.
+// sweep is one pass of some erasures over the segments, newest first.
 type sweep struct {
 	*event.Selection
 
 	xs       []*event.Erasure
 	accounts map[string][]*event.Erasure
 	found    func(x int, ref event.Ref)
-	below    uint64 // the segments that were born before this are left
+	below    uint64 // the segments whose part.born is lower remain to be done
 }
 
 func newSweep(xs []*event.Erasure, held event.Held, found func(x int, ref event.Ref)) *sweep {
 	return &sweep{Selection: event.NewSelection(xs, held), xs: xs, accounts: byAccount(xs), found: found}
 }
 
-// see marks what goes of a record, and counts its event.
+// see marks the parts of a record that must be erased, and reports its event to found.
 func (s *sweep) see(m *marks, rec *stored) {
 	for _, x := range m.see(rec, s.Selection) {
 		if s.found != nil {
@@ -88,10 +88,10 @@ func (s *sweep) candidates(p *part, o *Options, visit func(*stored) error) error
 //
 // INV attemptlog-erasures-take-turns: a sweep waits for one turn of each other account, not for its end.
 type eraser struct {
-	l      *Log
-	turns  *model.Turns // guards rested
-	rested time.Time    // when the pause after the last turn is over
-	sweeps sync.Map     // of *sweep, as keys
+	l          *Log
+	turns      *model.Turns // guards pauseUntil
+	pauseUntil time.Time    // when the pause after the last turn is over
+	sweeps     sync.Map     // of *sweep, as keys
 }
 
 func (e *eraser) run(ctx context.Context, s *sweep, upto time.Time) error {
@@ -113,7 +113,8 @@ func (e *eraser) run(ctx context.Context, s *sweep, upto time.Time) error {
 	return l.dir.Sync()
 }
 
-// turn rests for as long as the last one has worked, and then works.
+// turn waits for the account's turn, pauses for as long as the previous turn has worked, and then processes
+// segments for eraseTurn.
 func (e *eraser) turn(ctx context.Context, s *sweep, upto time.Time) (err error) {
 	if err := e.turns.Take(ctx, s.xs[0].Account); err != nil {
 		return err
@@ -122,17 +123,17 @@ func (e *eraser) turn(ctx context.Context, s *sweep, upto time.Time) (err error)
 	select {
 	case <-ctx.Done():
 		return ctx.Err()
-	case <-time.After(time.Until(e.rested)):
+	case <-time.After(time.Until(e.pauseUntil)):
 	}
 	from := time.Now()
 	for s.below > 0 && err == nil && time.Since(from) < eraseTurn {
 		err = unlessGone(unlessDamaged(e.step(s, upto)))
 	}
-	e.rested = time.Now().Add(time.Since(from))
+	e.pauseUntil = time.Now().Add(time.Since(from))
 	return err
 }
 
-// step deals with the youngest segment that is left.
+// step erases in the newest segment that the sweep has not yet processed.
 func (e *eraser) step(s *sweep, upto time.Time) error {
 	l := e.l
 	l.tidyMu.Lock()
@@ -181,7 +182,7 @@ func (e *eraser) step(s *sweep, upto time.Time) error {
 	return nil
 }
 
-// rewrite erases in a segment for all sweeps, so that they need not each write it again.
+// rewrite rewrites a segment once for all running sweeps, so that each need not write it again.
 func (e *eraser) rewrite(p *part) (*part, error) {
 	sweeps := map[string][]*sweep{}
 	for key := range e.sweeps.Range {

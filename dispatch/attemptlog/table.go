@@ -16,17 +16,17 @@ import (
 type part struct {
 	*segment.Segment
 
-	// writing: this log's writer has begun it. received: Import has.
+	// writing is set if this log's writer created the segment, and received if Import did.
 	writing, received bool
-	// merged has the ids of the segments that it was made of.
+	// merged has the ids of the segments that were merged into this one.
 	merged []uint64
 	// accounts is Segment.Accounts.
 	accounts atomic.Uint64
-	// rest has the accounts that a better version lacks; see settle.
-	rest atomic.Pointer[map[uint64]bool]
+	// extraAccounts has the accounts that a better version of the segment lacks; see settle.
+	extraAccounts atomic.Pointer[map[uint64]bool]
 	// stale: it is not sealed, and nothing more will be added.
 	stale, removed atomic.Bool
-	// folded: its index is known to have foldedValue.
+	// folded is set once the index is known to have foldedValue.
 	folded atomic.Bool
 	// changed is when it last grew or was sealed, and clean the last erasure that is known
 	// to have left nothing in it.
@@ -35,15 +35,15 @@ type part struct {
 	// The log's tidyMu guards these once it is in the table.
 	born     uint64 // rises; a rewrite inherits it
 	verified time.Time
-	retained time.Time // when it was last cleared of what is past its retention
+	retained time.Time // when expired payloads were last removed from it
 
 	// The table's mu guards these.
 	from    int64
 	counted bool // in uses
 }
 
-// foldsValues reports whether the index has values as a search compares them. One that is not
-// sealed was made by this process.
+// foldsValues reports whether the index has values normalized as a search compares them. The index of an unsealed
+// segment always has, because this process built it.
 func (p *part) foldsValues() bool {
 	if p.folded.Load() || !p.Summary().Sealed {
 		return true
@@ -236,19 +236,20 @@ func (l *Log) settle(id uint64) error {
 		if len(rest) == 0 || p.Damaged() {
 			return false
 		}
-		p.rest.Store(&rest)
+		p.extraAccounts.Store(&rest)
 		return true
 	})...)
 }
 
-// compare orders the versions of a segment by how much they have, and then by age.
+// compare orders two versions of a segment by how many records they cover, and then by age.
 func (p *part) compare(other *part) int {
 	a, b := p.Summary(), other.Summary()
 	return cmp.Or(cmp.Compare(a.Whole, b.Whole), cmp.Compare(a.Records, b.Records),
 		cmp.Compare(p.accounts.Load(), other.accounts.Load()), cmp.Compare(p.changed.Load(), other.changed.Load()))
 }
 
-// accountsBeyond returns the accounts of a sealed part that another lacks. One that is gone or damaged has none.
+// accountsBeyond returns the accounts that the sealed part p has and other lacks. A removed or damaged part has no
+// accounts.
 func (p *part) accountsBeyond(other *part) map[uint64]bool {
 	rest := map[uint64]bool{}
 	_ = p.Uses(func(u segment.Use) { rest[u.Account] = true })

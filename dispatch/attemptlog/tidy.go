@@ -88,8 +88,8 @@ func (u *upkeep) tidyOne(now time.Time) (bool, error) {
 			return true, u.l.table.remove(p)
 		case stale, loose, p.Damaged():
 			return true, errors.Join(unlessDamaged(u.l.rewrite(p, keepAll)), u.l.settle(p.ID))
-		case p.rest.Load() != nil:
-			return true, unlessDamaged(u.split(p, *p.rest.Load()))
+		case p.extraAccounts.Load() != nil:
+			return true, unlessDamaged(u.split(p, *p.extraAccounts.Load()))
 		}
 	}
 	if more, err := u.l.migrateOne(); more || err != nil {
@@ -111,14 +111,15 @@ func unlessDamaged(err error) error {
 	return err
 }
 
-// CheckFiles marks the segments as damaged whose files another program has deleted or spoiled.
+// CheckFiles marks segments as damaged if another program has deleted or modified their files.
 func (l *Log) CheckFiles() {
 	for _, p := range l.table.all() {
 		_ = p.Check() // the upkeep reports the damage
 	}
 }
 
-// verifySome checks about as much as a full segment has, so that damage is mended while another node has a copy.
+// verifySome verifies the checksums of about one full segment's worth of data, so that damage is repaired while
+// another node still has a copy.
 func (u *upkeep) verifySome(now time.Time) (err error) {
 	u.l.tidyMu.Lock()
 	defer u.l.tidyMu.Unlock()

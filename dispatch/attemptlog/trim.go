@@ -69,30 +69,30 @@ func (l *Log) GiveBack() (all bool, err error) { return true, nil }
 // now is shorter while there was no room for everything within that time.
 func (l *Log) Window() (promised, now time.Duration) {
 	var ago time.Duration
-	l.ledger.view(func(b *book) { ago = l.opts.Now().Sub(b.Cut) })
+	l.manifest.view(func(b *manifestData) { ago = l.opts.Now().Sub(b.Cut) })
 	if ago < l.opts.MaxAge && len(l.table.all()) == 0 {
 		ago = 0
 	}
 	return l.opts.MaxAge, min(l.opts.MaxAge, max(0, ago))
 }
 
-// startHold is the time for a machine that has just booted to set its clock. A single node has no
-// other to compare it with.
+// startHold is how long after a start nothing is deleted for its age. A machine that has just booted needs time to
+// set its clock, and a single node has no other clock to compare with.
 const startHold = time.Minute
 
 func (o *Options) agreed() bool { return o.Agreed == nil || o.Agreed() }
 
-// ages reports whether anything may be deleted for its age. Ask before reading the time.
+// mayExpire reports whether records may be deleted for their age. Call it before reading the time.
 //
 // INV attemptlog-ages-by-agreed-time: a clock that is wrong at the start deletes nothing.
-func (u *upkeep) ages() bool {
+func (u *upkeep) mayExpire() bool {
 	o := &u.l.opts
 	return o.Agreed == nil || o.Agreed() && time.Since(u.l.opened) >= min(startHold, o.MaxAge)
 }
 
 // expire removes the segments whose last record is too old.
 func (l *Log) expire() (err error) {
-	if !l.upkeep.ages() {
+	if !l.upkeep.mayExpire() {
 		return nil
 	}
 	limit := instant(l.opts.Now().Add(-l.opts.MaxAge))
@@ -134,7 +134,7 @@ func (l *Log) makeRoom(slack int64) (err error) {
 			err = l.upkeep.evict(p)
 		}
 	}
-	return errors.Join(err, l.ledger.save())
+	return errors.Join(err, l.manifest.save())
 }
 
 const (
@@ -145,8 +145,9 @@ const (
 	leastOver  = 1.0 / 16
 )
 
-// choose returns the segment to remove for room: the oldest with enoughOver, else the one with
-// the largest such part. all: nothing of it is to be kept.
+// choose returns the segment to trim for space. That is the oldest in which accounts over their share take
+// enoughOver of the bytes, or else the one in which they take the largest part. all reports that the whole segment
+// is to be removed.
 func (t *table) choose(over func(account uint64) bool) (chosen *part, all bool) {
 	parts, most := t.all(), 0.0
 	for _, p := range parts {
@@ -169,23 +170,23 @@ func (t *table) choose(over func(account uint64) bool) (chosen *part, all bool) 
 	return chosen, all
 }
 
-// thin removes the records of some accounts from a segment.
+// thin removes from a segment the records of the accounts for which over returns true.
 func (u *upkeep) thin(p *part, over func(account uint64) bool) error {
 	u.noteUncopied(p, over)
-	u.l.ledger.noteCut(p, over)
-	if err := u.l.ledger.save(); err != nil {
+	u.l.manifest.noteCut(p, over)
+	if err := u.l.manifest.save(); err != nil {
 		return err
 	}
 	return unlessGone(u.l.rewrite(p, func(s *stored) bool { return !over(accountHash(s.event.Account)) }))
 }
 
-// evict removes a segment before its time. Its gap is on the disk first, also if that is full.
+// evict removes a segment that has not expired. It first stores the gap durably, even on a full disk.
 func (u *upkeep) evict(p *part) error {
 	all := func(uint64) bool { return true }
 	u.noteUncopied(p, all)
-	u.l.ledger.noteCut(p, all)
-	if sum := p.Summary(); u.l.ledger.save() != nil && sum.Records > 0 {
-		p.Leave(u.l.ledger.grave(sum.To))
+	u.l.manifest.noteCut(p, all)
+	if sum := p.Summary(); u.l.manifest.save() != nil && sum.Records > 0 {
+		p.LeaveMarker(u.l.manifest.cutMarker(sum.To))
 	}
 	return u.l.table.remove(p)
 }
@@ -193,8 +194,8 @@ func (u *upkeep) evict(p *part) error {
 // copyDelay is how long a new record may be on this node alone.
 const copyDelay = 3 * time.Second
 
-// noteUncopied reports the newest own records that a full disk takes as dropped. Other nodes have
-// the earlier records of their events, which would otherwise look complete.
+// noteUncopied adds a GapDropped for this node's newest records in p, if a full disk removes them before they may
+// have been copied. Other nodes have the earlier records of these events, which would otherwise look complete.
 func (u *upkeep) noteUncopied(p *part, loses func(account uint64) bool) {
 	sum, since := p.Summary(), instant(u.l.opts.Now().Add(-copyDelay))
 	if u.l.limit.Load() >= u.l.opts.MaxBytes || sum.Origin.Log != u.l.ID() || sum.To <= since {
@@ -213,12 +214,12 @@ func (u *upkeep) noteUncopied(p *part, loses func(account uint64) bool) {
 	}
 }
 
-func (g *ledger) noteCut(p *part, loses func(account uint64) bool) {
+func (m *manifest) noteCut(p *part, loses func(account uint64) bool) {
 	sum := p.Summary()
 	if sum.Records == 0 {
 		return
 	}
-	g.change(func(b *book) {
+	m.change(func(b *manifestData) {
 		err := p.Uses(func(u segment.Use) {
 			if loses(u.Account) {
 				b.Cuts[u.Account] = max(b.Cuts[u.Account], u.Newest.At)

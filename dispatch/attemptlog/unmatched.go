@@ -30,7 +30,8 @@ func (u Unmatched) Keep(e *event.Event) {
 	u.Record(e, Entry{AcceptedAt: e.ReceivedAt})
 }
 
-// Discard is Keep for a node without room for such events: the account's history of them begins after it.
+// Discard replaces Keep on a node that does not store unmatched events. It records that the account's history of
+// such events begins after e.
 func (u Unmatched) Discard(e *event.Event) {
 	u.AddLosses(Loss{Hash: accountHash(e.Account), Gap: event.Gap{Reason: event.GapNoRoom, To: e.ReceivedAt}})
 }

@@ -88,7 +88,7 @@ func (l *Log) write() error {
 	if l.closed.Load() {
 		return nil
 	}
-	defer func() { l.ledger.add(l.buffer.losses()) }()
+	defer func() { l.manifest.add(l.buffer.losses()) }()
 	items := l.buffer.take()
 	if len(items) == 0 {
 		return nil

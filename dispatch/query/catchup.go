@@ -23,8 +23,8 @@ import (
 // catchUpVersion is the UUID version of the ids that a catch-up gives its deliveries.
 const catchUpVersion = 8
 
-// catchUp decides which events the subscriptions of a profile have missed, and makes their deliveries.
-// Only a recovery has more than one.
+// catchUp decides which events the subscriptions of a profile have missed, and creates deliveries for these
+// events. A catch-up job has one subscription, and a recovery has all subscriptions of the profile.
 type catchUp struct {
 	account string // its EventName
 	subs    []subscriber
@@ -32,22 +32,24 @@ type catchUp struct {
 	table   *index.Table
 	// founded is when the account was created, if its events may share their name with those of a
 	// deleted one, as under release 0.1.
-	founded time.Time
-	window  time.Time // the outbox remembers the deliveries of catch-ups since then
-	had     int       // matching events that the profile has a delivery of
+	founded     time.Time
+	window      time.Time // the outbox remembers the ids of catch-up deliveries made since this time
+	alreadySent int       // number of matching events that already have a delivery to the profile
 }
 
-// subscriber is a subscription that catches up.
+// subscriber is a subscription whose missed events a job sends.
 type subscriber struct {
 	model.Subscription
 
-	competes bool // see routing.Group
-	// steady is since when it has matched the same events, and taking is since when its profile has
-	// also taken them for certain. Zero: a rival may have won them.
-	steady, taking model.Moment
+	competes bool // it is in a routing group, where only one subscription wins an event
+	// matchingSince is the last change of the subscription. receivingSince is the last change of the subscription, its
+	// profile or its account, after which the profile has certainly received the matching events. Both are zero if
+	// another subscription of a group may have won the events.
+	matchingSince, receivingSince model.Moment
 }
 
-// newCatchUp reads the subscriptions of a job as they are now. CodeNotFound: what it is for does not exist.
+// newCatchUp reads the current subscriptions of a job. It returns CodeNotFound if the job's subscription or
+// profile does not exist.
 func (s *Service) newCatchUp(job *event.ReplayJob) (c *catchUp, err error) {
 	o := &s.o
 	c = &catchUp{account: job.Account, window: o.Now().Add(-o.IdempotencyWindow)}
@@ -71,7 +73,7 @@ func (s *Service) newCatchUp(job *event.ReplayJob) (c *catchUp, err error) {
 		sub := subscriber{Subscription: subs[i]}
 		_, sub.competes = routing.Group(&sub.Subscription, a.Routing)
 		if sub.GroupID == "" && a.Routing != model.RoutingBest {
-			sub.steady, sub.taking = lastChange(&sub.Meta), lastChange(&sub.Meta, &c.profile.Meta, &a.Meta)
+			sub.matchingSince, sub.receivingSince = lastChange(&sub.Meta), lastChange(&sub.Meta, &c.profile.Meta, &a.Meta)
 		}
 		c.subs = append(c.subs, sub)
 	}
@@ -79,8 +81,9 @@ func (s *Service) newCatchUp(job *event.ReplayJob) (c *catchUp, err error) {
 	return c, nil
 }
 
-// pin ties a job that is about to start to the subscriptions as they are. A recovery can be counted
-// before its profile is enabled.
+// pin stores the profile and the current config index of the subscriptions in a job that is about to start, so
+// that whyStop notices later changes. It accepts a disabled profile for a recovery, which can be counted before
+// the profile is enabled.
 func (c *catchUp) pin(job *event.ReplayJob) error {
 	if job.Filter.Recover {
 		job.ConfigIndex = c.profile.CreatedIndex
@@ -94,7 +97,8 @@ func (c *catchUp) pin(job *event.ReplayJob) error {
 	return nil
 }
 
-// whyStop returns why a catch-up or a recovery must end; empty: it goes on, or the job is neither.
+// whyStop returns the reason why a catch-up or a recovery must end. It returns "" if the job can continue or is of
+// another kind.
 //
 // INV query-catch-up-as-confirmed: a catch-up sends only for the subscription as it was at the start.
 func (s *Service) whyStop(job *event.ReplayJob) (string, error) {
@@ -115,8 +119,9 @@ func (s *Service) whyStop(job *event.ReplayJob) (string, error) {
 	return "", nil
 }
 
-// missed returns an event of the list with the one delivery that it needs, or with none. listed
-// has the time of its place, and may lack its payload. If it is erased, skipped counts it.
+// missed returns a listed event with the delivery that the profile lacks, or an event without deliveries if none
+// is needed. listed has the AcceptedAt of its position in the list, and may lack its payload. An erased event is
+// counted in skipped.
 func (c *catchUp) missed(ctx context.Context, w *walk, listed *event.Record, skipped *event.Skipped) (e outbox.ResentEvent, err error) {
 	rec := *listed
 	if !c.takes(&rec) {
@@ -126,20 +131,21 @@ func (c *catchUp) missed(ctx context.Context, w *walk, listed *event.Record, ski
 	if len(subs) == 0 || err != nil {
 		return e, err
 	}
-	return c.give(ctx, w, &rec, subs, skipped)
+	return c.newDelivery(ctx, w, &rec, subs, skipped)
 }
 
-// give is missed for an event that is for some of the subscriptions.
-func (c *catchUp) give(ctx context.Context, w *walk, rec *event.Record, subs []*subscriber, skipped *event.Skipped) (e outbox.ResentEvent, err error) {
+// newDelivery returns rec with a new delivery for subs, the subscriptions that match it. The result has no
+// delivery if the profile already has one, or if the event is erased, which is counted in skipped.
+func (c *catchUp) newDelivery(ctx context.Context, w *walk, rec *event.Record, subs []*subscriber, skipped *event.Skipped) (e outbox.ResentEvent, err error) {
 	t := outbox.Target{ProfileID: c.profile.ID}
 	t.Partition = partition.Of(c.account, t.Destination())
 	if t.DeliveryID, err = c.nextID(&w.s.o, rec); err != nil {
 		return e, err
 	}
-	given := func(s *subscriber) bool { return c.wasGiven(ctx, &w.s.o, s, rec) }
+	given := func(s *subscriber) bool { return c.wasSent(ctx, &w.s.o, s, rec) }
 	switch unsure := w.inGap(rec, c.hiddenBy); {
 	case t.DeliveryID == "", unsure && !rec.Erased && slices.ContainsFunc(subs, given):
-		c.had++
+		c.alreadySent++
 		return e, nil
 	case rec.Erased:
 		w.skip(rec, skipped)
@@ -158,7 +164,7 @@ func (c *catchUp) give(ctx context.Context, w *walk, rec *event.Record, subs []*
 	if len(rec.Deliveries) == 0 { // no outbox has seen it
 		e.Event.Counted = !rec.Declared && event.HasCounts(rec.Channel, rec.Name)
 	}
-	if w.level() >= model.LevelFive && !bare(rec) {
+	if w.level() >= model.LevelFive && !lacksPayload(rec) {
 		if t.Outranked, err = c.outranked(ctx, &w.s.o, &rec.Event, t.SubscriptionIDs); len(t.Outranked) > 0 {
 			e.ConfigIndex = max(e.ConfigIndex, c.table.ConfigIndex())
 		}
@@ -170,10 +176,13 @@ func (c *catchUp) give(ctx context.Context, w *walk, rec *event.Record, subs []*
 	return e, err
 }
 
-// bare reports whether an event was read without its payload.
-func bare(rec *event.Record) bool { return len(rec.Payload) == 0 || string(rec.Payload) == "null" }
+// lacksPayload reports whether an event was read without its payload.
+func lacksPayload(rec *event.Record) bool {
+	return len(rec.Payload) == 0 || string(rec.Payload) == "null"
+}
 
-// outranked returns the subscriptions of the profile that match an event, besides those for which a job sends it.
+// outranked returns the ids of the profile's subscriptions that match an event and are not in given, the
+// subscriptions for which the job sends the event.
 func (c *catchUp) outranked(ctx context.Context, o *Options, e *event.Event, given []string) (ids []string, _ error) {
 	filters := index.Filters{Work: o.Processors.Begin(ctx, c.account, expr.ForPeople)}
 	for _, t := range c.table.MatchWith(nil, e, &filters) {
@@ -185,15 +194,17 @@ func (c *catchUp) outranked(ctx context.Context, o *Options, e *event.Event, giv
 	return ids, filters.Work.End()
 }
 
-// takes reports whether an event is one that subscriptions can get.
+// takes reports whether an event can be routed to the account's subscriptions: it exists, is not suppressed, has
+// no URL of its own, and does not belong to a deleted account with the same id.
 func (c *catchUp) takes(rec *event.Record) bool {
 	// An erased event has lost its URL, which its delivery tells of.
 	ownURL := rec.Webhook != nil && rec.Webhook.URL != "" || rec.Erased && len(rec.Deliveries) == 1 && rec.Deliveries[0].ProfileID == ""
 	return rec.Channel != "" && !rec.Suppressed() && !ownURL && !rec.AcceptedAt.Before(c.founded)
 }
 
-// subscribers returns the subscriptions in the channel of an event, but for those deleted meanwhile.
-// INV index-platform-apart, also where the index is not asked.
+// subscribers returns the job's subscriptions that are in the channel of an event and still exist. It keeps
+// notices to the platform apart from an account's own (INV index-platform-apart), because the index is not asked
+// about every event.
 func (c *catchUp) subscribers(o *Options, rec *event.Record) (subs []*subscriber) {
 	forPlatform := rec.Channel == event.ChannelOperator && strings.HasPrefix(rec.ID, index.PlatformPrefix)
 	for i := range c.subs {
@@ -204,8 +215,9 @@ func (c *catchUp) subscribers(o *Options, rec *event.Record) (subs []*subscriber
 	return subs
 }
 
-// matching returns the subscriptions that get an event, and reads its payload if they depend on that. Of an
-// erased one only the type is left, so that may match, unless a subscription was as it is now and did not get it.
+// matching returns the job's subscriptions that match an event. It loads the payload into rec if a filter needs
+// it. An erased event has only its type left, so it counts as a match unless the configuration proves that the
+// subscription did not match it.
 func (c *catchUp) matching(ctx context.Context, w *walk, rec *event.Record) (subs []*subscriber, err error) {
 	all := c.subscribers(&w.s.o, rec)
 	if w.job.Filter.Recover {
@@ -216,7 +228,7 @@ func (c *catchUp) matching(ctx context.Context, w *walk, rec *event.Record) (sub
 		all = slices.DeleteFunc(all, func(s *subscriber) bool { return c.wentElsewhere(s, rec, others) })
 	}
 	reads := func(s *subscriber) bool { return c.table.ReadsPayload(s.ID, &rec.Event) }
-	if bare(rec) && !rec.Erased && slices.ContainsFunc(all, reads) {
+	if lacksPayload(rec) && !rec.Erased && slices.ContainsFunc(all, reads) {
 		if *rec, err = w.event(ctx, refOf(rec)); err != nil || !c.takes(rec) {
 			return nil, err
 		}
@@ -240,7 +252,7 @@ func (c *catchUp) matching(ctx context.Context, w *walk, rec *event.Record) (sub
 	return subs, nil
 }
 
-// selects reports whether the subscription is for a type of event.
+// selects reports whether the subscription covers the event type with this name.
 func (s *subscriber) selects(name string) bool {
 	return len(s.Events) == 0 || slices.ContainsFunc(s.Events, func(e model.EventRef) bool {
 		prefix, open := model.EventPrefix(e.Event)
@@ -248,32 +260,33 @@ func (s *subscriber) selects(name string) bool {
 	})
 }
 
-// knows reports whether a delivery of an event to the profile is on record.
-func (c *catchUp) knows(rec *event.Record) bool { return goesTo(rec, c.profile.ID) }
+// hasDelivery reports whether the record of an event has a delivery to the job's profile.
+func (c *catchUp) hasDelivery(rec *event.Record) bool { return goesTo(rec, c.profile.ID) }
 
 func goesTo(rec *event.Record, profileID string) bool {
 	return slices.ContainsFunc(rec.Deliveries, func(d event.Delivery) bool { return d.ProfileID == profileID })
 }
 
-// hiddenBy reports whether a gap can hide a delivery to the profile. To one that is younger than the
-// gap's events, only a catch-up can have sent them.
+// hiddenBy reports whether a gap in the history can hide a delivery to the profile. If the profile was created
+// after the gap's events, only an earlier catch-up can have sent them to it.
 func (c *catchUp) hiddenBy(g event.Gap) bool {
 	return !c.profile.CreatedAt.After(g.To) || !g.Horizon() && c.profile.CreatedAt.Before(c.window)
 }
 
-// wasGiven reports whether a matching event got a delivery to the profile when it was accepted, although
-// none is on record. The configuration tells, if it has not changed since. A profile that has may have
-// been disabled at the time: then the receipt of the event's id must count all the targets that it has now.
+// wasSent reports whether a matching event is known to have got a delivery to the profile when it was accepted,
+// although no delivery is on record. That is certain if the configuration has not changed since then. A profile
+// that has changed may have been disabled at the time, so the event's idempotency receipt must then count as many
+// deliveries as the event has targets now.
 //
-// INV query-no-record-no-proof: in a gap, a catch-up sends no event that is known to have been sent, and
-// says of the others that they may be repeated.
-func (c *catchUp) wasGiven(ctx context.Context, o *Options, s *subscriber, rec *event.Record) bool {
+// INV query-no-record-no-proof: in a gap, a catch-up sends no event that is known to have been sent, and reports
+// that the other events may be duplicates.
+func (c *catchUp) wasSent(ctx context.Context, o *Options, s *subscriber, rec *event.Record) bool {
 	// A wrong yes loses the event, so the clocks must agree: in the outbox a resent delivery has a later index.
-	after := func(m model.Moment) bool { return since(m, rec) && rec.ReceivedAt.After(m.At) }
-	if rec.Unmatched != nil || c.knows(rec) || !after(s.steady) {
+	after := func(m model.Moment) bool { return matchedAfter(m, rec) && rec.ReceivedAt.After(m.At) }
+	if rec.Unmatched != nil || c.hasDelivery(rec) || !after(s.matchingSince) {
 		return false
 	}
-	if after(s.taking) {
+	if after(s.receivingSince) {
 		return true
 	}
 	_, made, remembered := o.Outbox.RememberedBefore(model.MaxEventGroups, c.account, rec.ID, time.Time{})

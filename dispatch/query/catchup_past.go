@@ -10,8 +10,9 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// This file tells how an event was routed when it was accepted.
+// This file reconstructs how an event was routed when it was accepted.
 
+// lastChange returns the latest config index and time at which one of the objects was changed.
 func lastChange(of ...*model.Meta) (c model.Moment) {
 	for _, m := range of {
 		if c.Index = max(c.Index, m.UpdatedIndex); m.UpdatedAt.After(c.At) {
@@ -21,7 +22,7 @@ func lastChange(of ...*model.Meta) (c model.Moment) {
 	return c
 }
 
-// matchedAt returns the lowest config index at which an event was matched; 0: unknown.
+// matchedAt returns the lowest config index at which an event was matched, or 0 if that is unknown.
 func matchedAt(rec *event.Record) (index uint64) {
 	if rec.Unmatched != nil {
 		index = rec.Unmatched.ConfigIndex
@@ -34,20 +35,20 @@ func matchedAt(rec *event.Record) (index uint64) {
 	return index
 }
 
-// since reports whether an event was matched after a change that is not zero. The clocks decide only
-// if a config index is unknown.
-func since(c model.Moment, rec *event.Record) bool {
+// matchedAfter reports whether an event was matched after the config change c. It is false for a zero c. Times are
+// compared only if a config index is unknown.
+func matchedAfter(c model.Moment, rec *event.Record) bool {
 	if index := matchedAt(rec); index != 0 && c.Index != 0 {
 		return index >= c.Index
 	}
 	return !c.At.IsZero() && rec.ReceivedAt.After(c.At)
 }
 
-// skipped reports whether a person may have had the profile disabled when an event was matched.
+// skipped reports whether a user may have had the profile disabled when an event was matched.
 func (c *catchUp) skipped(rec *event.Record) bool {
 	x := c.profile.Skipped()
 	switch {
-	case !x.From.At.IsZero() && !since(x.From, rec):
+	case !x.From.At.IsZero() && !matchedAfter(x.From, rec):
 		return false
 	case c.profile.Intake() == model.IntakeSkip:
 		return true
@@ -56,23 +57,25 @@ func (c *catchUp) skipped(rec *event.Record) bool {
 	case x.To.Index == 0: // nothing overrules a clock that was ahead
 		x.To.At = x.To.At.Add(timeline.MaxLead)
 	}
-	return !since(x.To, rec)
+	return !matchedAfter(x.To, rec)
 }
 
-// passedOver reports whether a subscription was as it is now when an event was matched, and did not get it.
-// Then it did not match, or lost to a rival.
+// passedOver reports whether an event has no delivery to the profile, although the subscription already had its
+// current routing when the event was matched. The subscription then did not match, or lost to another subscription
+// of its group.
 func (c *catchUp) passedOver(s *subscriber, rec *event.Record) bool {
-	return !c.knows(rec) && since(s.RoutesSince(), rec) && !c.skipped(rec)
+	return !c.hasDelivery(rec) && matchedAfter(s.RoutesSince(), rec) && !c.skipped(rec)
 }
 
-// otherDelivery is a delivery to another profile.
+// otherDelivery is a delivery of an event to a profile other than the job's.
 type otherDelivery struct {
 	*event.Delivery
 
-	subs []model.Subscription // its winners that still exist; read only for subscribers that compete
+	subs []model.Subscription // the winning subscriptions that still exist; read only if a subscriber competes
 }
 
-// otherDeliveries returns the deliveries of an event that may have been for rivals of the subscribers.
+// otherDeliveries returns the deliveries of an event to other profiles. They may have been for rivals of the
+// subscribers, that is, for other subscriptions of the same routing groups.
 func (c *catchUp) otherDeliveries(w *walk, rec *event.Record, of []*subscriber) (others []otherDelivery, err error) {
 	competing := slices.ContainsFunc(of, func(s *subscriber) bool { return s.competes })
 	for i := range rec.Deliveries {
@@ -81,7 +84,7 @@ func (c *catchUp) otherDeliveries(w *walk, rec *event.Record, of []*subscriber) 
 			continue
 		}
 		if competing {
-			if d.subs, err = w.s.remaining(rec, d.Delivery, winners(d.Delivery)); err != nil {
+			if d.subs, err = w.s.existingSubscriptions(rec, d.Delivery, winners(d.Delivery)); err != nil {
 				return nil, err
 			}
 		}
@@ -90,7 +93,7 @@ func (c *catchUp) otherDeliveries(w *walk, rec *event.Record, of []*subscriber) 
 	return others, nil
 }
 
-// ofRival reports whether a delivery is for a subscription that was in the group of s, or is now.
+// ofRival reports whether a delivery is for a subscription that was in the routing group of s, or is in it now.
 func (c *catchUp) ofRival(s *subscriber, rec *event.Record, d otherDelivery) bool {
 	was := slices.Contains(d.Groups, s.GroupID)
 	if !s.competes { // it may have lost in the default group, while the account had one
@@ -99,10 +102,11 @@ func (c *catchUp) ofRival(s *subscriber, rec *event.Record, d otherDelivery) boo
 	return was || slices.ContainsFunc(d.subs, func(other model.Subscription) bool { return other.GroupID == s.GroupID })
 }
 
-// wentElsewhere reports whether the group of a subscription has delivered an event to another profile, or is
-// about to. A pending delivery with a reason is about to be dropped.
+// wentElsewhere reports whether the routing group of s has delivered an event to another profile, or is about to.
+// A pending delivery with a Reason does not count, because it is about to be dropped.
 //
-// INV query-recovery-only-missed: a recovery leaves such an event out.
+// INV query-recovery-only-missed: a recovery makes no delivery of an event that a rival in the group is known to
+// have received.
 func (c *catchUp) wentElsewhere(s *subscriber, rec *event.Record, others []otherDelivery) bool {
 	return slices.ContainsFunc(others, func(d otherDelivery) bool {
 		arrives := !d.Status.Final() && d.Reason == "" || d.SelectedBy(event.StatusDelivered)
@@ -110,11 +114,11 @@ func (c *catchUp) wentElsewhere(s *subscriber, rec *event.Record, others []other
 	})
 }
 
-// mayHaveMatched is matching for an erased event. A subscription that was passed over may win it now, if
-// the winner of its group has changed.
+// mayHaveMatched reports whether an erased event, whose payload is gone, may match s. A subscription that was
+// passed over may win the event now, if the winner of its group has changed.
 func (c *catchUp) mayHaveMatched(s *subscriber, rec *event.Record, others []otherDelivery) bool {
 	stands := func(other model.Subscription) bool {
-		return other.GroupID == s.GroupID && since(other.RoutesSince(), rec)
+		return other.GroupID == s.GroupID && matchedAfter(other.RoutesSince(), rec)
 	}
 	mayWinNow := func(d otherDelivery) bool {
 		return c.ofRival(s, rec, d) && (!s.competes || !slices.ContainsFunc(d.subs, stands))
@@ -122,9 +126,9 @@ func (c *catchUp) mayHaveMatched(s *subscriber, rec *event.Record, others []othe
 	return s.selects(rec.Name) && (!c.passedOver(s, rec) || slices.ContainsFunc(others, mayWinNow))
 }
 
-// noteUnkept adds a gap if the subscriptions may have missed events in the range of f that matched nothing
-// and are not kept. An account's own notices never are.
-func (w *walk) noteUnkept(ctx context.Context, f event.Filter) {
+// addUnmatchedGaps adds a gap to the job's coverage if its subscriptions may have missed unmatched events in the
+// range of f that the history no longer has. Unmatched notices to an account are never stored.
+func (w *walk) addUnmatchedGaps(ctx context.Context, f event.Filter) {
 	c := w.catchUp
 	off := c.profile.Skipped()
 	if c.profile.Intake() == model.IntakeSkip {

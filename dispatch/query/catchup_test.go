@@ -252,7 +252,7 @@ func TestCatchUp_logTimeAhead(t *testing.T) {
 			if n, err := c.CountReplay(t.Context(), "a", c.job.Filter); err != nil || n.Count != 1 {
 				t.Errorf("%s ahead: %+v, %v", lead, n, err)
 			}
-			if got := time.Until(c.present()); got != stamped {
+			if got := time.Until(c.replayCutoff()); got != stamped {
 				t.Errorf("%s ahead: the job is stamped %s ahead", lead, got)
 			}
 		})

@@ -10,7 +10,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// DeadLetters lists from this node's replica, which catches up first.
+// DeadLetters lists the dead letters of an account from this node's replica of the outbox, which catches up first.
 func (s *Service) DeadLetters(ctx context.Context, account string, f event.DeadFilter, before time.Time, limit int) (event.DeadPage, error) {
 	current := s.replicasCurrent(ctx, account, catchUpTime)
 	profile, err := s.currentProfile(account, f.ProfileID)
@@ -33,7 +33,8 @@ func (s *Service) DeadLetters(ctx context.Context, account string, f event.DeadF
 	return page, err
 }
 
-// DeadLetter reads from this node's replica, which catches up if it has none.
+// DeadLetter reads a dead letter from this node's replica of the outbox. If the replica lacks it, the replica
+// catches up and is read again.
 func (s *Service) DeadLetter(ctx context.Context, account, deliveryID string) (event.DeadLetter, error) {
 	d, _, err := s.o.Outbox.DeadLetter(account, deliveryID)
 	_, isID := timeInID(deliveryID) // a search asks with any text
@@ -49,7 +50,8 @@ func (s *Service) DeadLetter(ctx context.Context, account, deliveryID string) (e
 	return d, nil
 }
 
-// judge says whether a replay of d would be sent. CodeNotFound: it is being erased.
+// judge sets d.Unwanted to the reason why a replay of d would be dropped, if there is one. It returns CodeNotFound
+// if the event is being erased.
 func (s *Service) judge(d *event.DeadLetter) error {
 	if hidden, err := s.hidden(&d.Event, d.AcceptedAt); hidden || err != nil {
 		return cmp.Or(err, noDeadLetter(d.DeliveryID))

@@ -35,8 +35,9 @@ func (s *Service) Destinations(ctx context.Context, account string, profileIDs [
 	return st, nil
 }
 
-// serveDestinations returns this node's states. Its dispatcher knows only the failures that it has seen at the
-// present URL, so an incident gets its beginning from where Activity has it.
+// serveDestinations returns the states of the webhooks that this node delivers to. The dispatcher knows only the
+// failures that it has seen at the current URL, so the start of an incident is taken from the statistics, as in
+// Activity.
 func (s *Service) serveDestinations(ctx context.Context, q destinationsQuery) ([]event.DestinationState, error) {
 	states, err := s.o.Deliveries.Destinations(ctx, q.Account, q.ProfileIDs)
 	for i := range states {

@@ -22,8 +22,8 @@ func (s *Service) Event(ctx context.Context, account, eventID string) (event.Rec
 	return s.EventAt(ctx, account, event.Ref{EventID: eventID})
 }
 
-// EventAt is Event for the event that was accepted at a time. Without a time, a reused id shows one
-// of its events with the deliveries of all.
+// EventAt returns the event with an id that was accepted at a given time. If at has no time and the id was reused,
+// it returns one of these events with the deliveries of all of them.
 func (s *Service) EventAt(ctx context.Context, account string, at event.Ref) (event.Record, error) {
 	q := s.inquiry()
 	q.catchUp(ctx, account)
@@ -31,7 +31,7 @@ func (s *Service) EventAt(ctx context.Context, account string, at event.Ref) (ev
 	rec.IDReused = slices.ContainsFunc(rec.Deliveries, func(d event.Delivery) bool { return !hasPayloadOf(&rec, &d) })
 	if err == nil && !at.AcceptedAt.IsZero() && mayMix(&rec, at) {
 		rec, err = q.eventAt(ctx, &rec, at)
-		rec = q.shown(rec)
+		rec = q.forClient(rec)
 	}
 	if err != nil {
 		return event.Record{}, err
@@ -54,7 +54,7 @@ func (q *inquiry) event(ctx context.Context, account, eventID string) (event.Rec
 	if err != nil {
 		return event.Record{}, err
 	}
-	return q.shown(*byID[eventID]), nil
+	return q.forClient(*byID[eventID]), nil
 }
 
 // records gathers events for a list.
@@ -70,8 +70,8 @@ func (q *inquiry) records(ctx context.Context, account string, ids []string) (ma
 	})
 }
 
-// shown returns a record without what nodes only tell each other, unless the inquiry is internal.
-func (q *inquiry) shown(rec event.Record) event.Record {
+// forClient returns a record without the fields that only nodes exchange. An internal inquiry keeps these fields.
+func (q *inquiry) forClient(rec event.Record) event.Record {
 	if q.internal {
 		return rec
 	}
@@ -92,15 +92,16 @@ func (s *Service) serveLookup(_ context.Context, q lookupQuery) (event.Record, e
 	if err == nil && !ok {
 		return rec, model.Errorf(model.CodeNotFound, "not known here")
 	}
-	tellEnds(&rec)
+	exposeFinalStatus(&rec)
 	return rec, err
 }
 
-// tellEnds prepares a record for another node, which asks its own outbox what is pending.
+// exposeFinalStatus replaces the status from this node's outbox with the final status from its history, in a
+// record for another node. That node asks its own outbox which deliveries are pending.
 //
-// INV query-ends-told: a peer's outbox hides no end that its history has. That outbox may be behind, and a
-// resent delivery would then seem to have ended as it did before.
-func tellEnds(rec *event.Record) {
+// INV query-ends-told: a peer's outbox hides no final status that its history has. That outbox may be behind, and
+// a resent delivery would then seem to have ended as it did the time before.
+func exposeFinalStatus(rec *event.Record) {
 	for i := range rec.Deliveries {
 		if d := &rec.Deliveries[i]; d.EndedAs != "" {
 			d.Status, d.Reason, d.WaitReason, d.NextAttemptAt = d.EndedAs, d.EndedWhy, "", nil
@@ -146,11 +147,12 @@ func takeEvent(dst, src *event.Record) {
 	dst.Account = account
 }
 
-// mergePayload is for two holders of an event. It reports whether only one of them has applied an erasure:
-// each does so at its own pace.
+// mergePayload merges the payloads that two nodes have of one event. It reports whether only one of the nodes has
+// applied an erasure, which each does at its own pace.
 //
-// INV query-holders-agree: a retention counts from an event's last record, wherever that is, and spares
-// what the outbox holds.
+// INV query-holders-agree: whether an event has its payload does not depend on which node has which of its
+// records. Payload retention counts from the event's last record on any node, and spares an event that the outbox
+// holds.
 func mergePayload(dst, src *event.Record) (erased bool) {
 	switch {
 	case dst.Erased == src.Erased:
@@ -165,7 +167,8 @@ func mergePayload(dst, src *event.Record) (erased bool) {
 	return false
 }
 
-// endedLater compares two ends of a delivery that was resent. Those of release 0.3 have no time.
+// endedLater reports whether d ended after other, where both are records of one delivery that was resent. Records
+// of release 0.3 have no end time, so their attempts are compared.
 func endedLater(d, other *event.Delivery) bool {
 	if !d.EndedAt.IsZero() && !other.EndedAt.IsZero() {
 		return d.EndedAt.After(other.EndedAt) || d.EndedAt.Equal(other.EndedAt) && d.RemovedByErasure()
@@ -173,7 +176,10 @@ func endedLater(d, other *event.Delivery) bool {
 	return d.RemovedByErasure() || !other.RemovedByErasure() && (unrecorded(d) || !unrecorded(other) && attemptsOf(d) > attemptsOf(other))
 }
 
-// mergeDelivery keeps the outbox's status, or else a final one. INV query-final-status-kept.
+// mergeDelivery keeps the outbox's status, or else a final one.
+//
+// INV query-final-status-kept: among the records of the history, a final status is never replaced by a
+// non-final one.
 func mergeDelivery(dst *event.Delivery, src event.Delivery) {
 	switch {
 	case dst.Held:

@@ -53,7 +53,7 @@ func (s *Service) Stats(ctx context.Context, account string, window time.Duratio
 	}
 	addHeld(&st, lanes, s.o.Outbox.DeadByDestination(account))
 	for i := range st.Profiles {
-		if err := s.disinherit(account, &st.Profiles[i]); err != nil {
+		if err := s.subtractNamesakes(account, &st.Profiles[i]); err != nil {
 			return st, err
 		}
 	}
@@ -130,7 +130,7 @@ func (s *Service) serveSeries(_ context.Context, q seriesQuery) (seriesAnswer, e
 	return seriesAnswer{s.o.Stats.Series(q.Account, q.Profile, q.Window), s.o.Stats.RunID()}, nil
 }
 
-// addHeld adds the pending deliveries, and the dead letters by destination, to the figures of attempts.
+// addHeld adds the numbers of pending deliveries, and of dead letters by destination, to the statistics st.
 func addHeld(st *event.Stats, lanes []outbox.LaneBacklog, dead map[string]int) {
 	places := make(map[string]int, len(st.Profiles))
 	for i := range st.Profiles {

@@ -177,7 +177,7 @@ func (b *backlog) addByID() error {
 	return err
 }
 
-// addByDelivery finds an event by the id of a dead letter, which may have outlived its history.
+// addByDelivery finds an event by the delivery id of a dead letter, whose history may have expired.
 func (b *backlog) addByDelivery(after event.Ref) error {
 	d, err := b.store.DeadLetter(b.account, event.NewTerm(b.filter.Search).String())
 	if ref := (event.Ref{AcceptedAt: d.AcceptedAt, EventID: d.Event.ID}); err == nil && ref.After(after) {

@@ -80,7 +80,8 @@ func (s *Service) switches() uint64 {
 	return s.o.Index.Snapshot().Switches()
 }
 
-// Missed is outbox.Set.Missed of this node's replicas, which catch up first if they can within a second.
+// Missed counts the events that a profile has missed, as outbox.Set.Missed does. It first waits up to a second for
+// this node's replicas to catch up.
 func (s *Service) Missed(account, profileID string, since time.Time) event.Missed {
 	s.replicasCurrent(context.Background(), account, catchUpTime)
 	return s.o.Outbox.Missed(account, profileID, since)

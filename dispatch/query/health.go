@@ -113,7 +113,7 @@ type suspect struct {
 	stats.Webhook
 	latest  stats.Latest
 	failing bool
-	lost    bool // see losses.has
+	lost    bool // it has recent dead letters that are not known to be recovered
 	pending int
 	lane    outbox.LaneSurvey // its worst
 	rank    int               // in troubles
@@ -121,33 +121,33 @@ type suspect struct {
 	account standing
 }
 
-// losses reads the dead letters of each account once.
-type losses struct {
+// deadLetterCache reads the numbers of dead letters once for each account.
+type deadLetterCache struct {
 	s    *Service
 	now  time.Time
 	held map[string]map[string]int // by account and destination
 }
 
-// has reports false if the deliveries that a webhook has lost lately are known to be recovered.
-func (l losses) has(w stats.Webhook) bool {
+// hasUnrecovered reports false only if the recent dead letters of a webhook are known to be recovered.
+func (c deadLetterCache) hasUnrecovered(w stats.Webhook) bool {
 	if w.ProfileID == "" { // it stands for many destinations
 		return true
 	}
-	if l.held[w.Account] == nil {
-		l.held[w.Account] = l.s.o.Outbox.DeadByDestination(w.Account)
+	if c.held[w.Account] == nil {
+		c.held[w.Account] = c.s.o.Outbox.DeadByDestination(w.Account)
 	}
-	p := event.ProfileStats{ProfileID: w.ProfileID, DeadLetters: l.held[w.Account][profileLane(w.Account, w.ProfileID).Destination]}
-	err := l.s.disinherit(w.Account, &p)
-	return err != nil || p.DeadLetters > 0 || l.s.o.Outbox.DeadCut(w.Account, l.now.Add(-event.HealthWindow))
+	p := event.ProfileStats{ProfileID: w.ProfileID, DeadLetters: c.held[w.Account][profileLane(w.Account, w.ProfileID).Destination]}
+	err := c.s.subtractNamesakes(w.Account, &p)
+	return err != nil || p.DeadLetters > 0 || c.s.o.Outbox.DeadCut(w.Account, c.now.Add(-event.HealthWindow))
 }
 
 // suspects returns them worst first.
 func (s *Service) suspects(account string) []*suspect {
 	latest, found := s.o.Stats.Latest(account), map[stats.Webhook]*suspect{}
-	dead := losses{s, s.o.Now(), map[string]map[string]int{}}
+	dead := deadLetterCache{s, s.o.Now(), map[string]map[string]int{}}
 	decided := outboxDecides(s.o.Outbox)
 	for k, l := range latest {
-		if lost := l.Dead > 0 && dead.has(k); lost || !decided && l.Failing() {
+		if lost := l.Dead > 0 && dead.hasUnrecovered(k); lost || !decided && l.Failing() {
 			found[k] = &suspect{Webhook: k, latest: l, lost: lost}
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"example.com/belfry/dispatch/event"
 )
 
-// addRefusals sums up the refusals and rejections of all nodes.
+// addRefusals adds to h the refused posts and rejected events that all nodes have counted.
 func (s *Service) addRefusals(h *event.Health, account string) {
 	peers := s.heard.Load()
 	if peers == nil {

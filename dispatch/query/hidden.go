@@ -6,7 +6,8 @@ import (
 	"example.com/belfry/dispatch/event"
 )
 
-// hide erases a record that is hidden. Its holder does so, and the node that asks: either may be behind.
+// hide erases the contents of a record if a running erasure selects its event. Both the node that has the record
+// and the node that asks for it call hide, because either may be behind.
 func (s *Service) hide(rec *event.Record) error {
 	if rec.Channel == "" {
 		return nil

@@ -16,13 +16,13 @@ import (
 // for no node twice, and says at the end what its answer may lack.
 type inquiry struct {
 	s        *Service
-	silent   []string // in order
+	silent   []string // nodes that are down or did not answer, sorted
 	behind   bool     // this node's outbox may lack events
-	internal bool     // its records keep what nodes only tell each other, since no client sees them
-	// matchesFor is the profile of a catch-up or recovery, which leaves out an event that only repeats
-	// another with its id.
+	internal bool     // no client sees the records, so they keep the fields that only nodes exchange
+	// matchesFor is the profile id of a catch-up or recovery. Such a job leaves out an event that has the same id and
+	// content as another.
 	matchesFor string
-	// uncopied are the gaps of Options.Uncopied at the time of its reads.
+	// uncopied holds the gaps that Options.Uncopied returned during the inquiry's reads.
 	uncopied []event.Gap
 }
 
@@ -54,11 +54,11 @@ func ask[T any](ctx context.Context, q *inquiry, method string, question any, ta
 	q.silent = union(q.silent, Gather(ctx, q.s.o.Caller, peers, method, question, take))
 }
 
-// read calls pass, which reads the outbox and the history, and again if the last records of a silent node
-// were made up for meanwhile. A third call needs a further silent node.
+// read calls pass, which reads the outbox and the history. It calls pass again if the last records of an
+// unreachable node were recreated in the meantime, and a third time only if a further node has become unreachable.
 //
-// INV query-reads-add-up: a pass adds to the earlier ones. What was pending then, or on a node that
-// answered, may now be on a silent node alone.
+// INV query-reads-add-up: each pass adds to the results of the earlier ones. A delivery that was pending during an
+// earlier pass, or on a node that answered, may now be only on an unreachable node.
 func (q *inquiry) read(ctx context.Context, account string, pass func() error) error {
 	o := &q.s.o
 	q.behind = q.behind || o.Recovered(ctx) != nil
@@ -74,8 +74,8 @@ func (q *inquiry) read(ctx context.Context, account string, pass func() error) e
 	}
 }
 
-// catchUp comes before an answer that says which events or deliveries there are. A delivery that has
-// had no attempt is in the outbox alone.
+// catchUp waits for this node's replicas, and marks the inquiry as behind if they do not catch up. It must precede
+// any answer that lists events or deliveries, because a delivery without attempts is only in the outbox.
 func (q *inquiry) catchUp(ctx context.Context, account string) {
 	q.behind = q.behind || !q.s.replicasCurrent(ctx, account, catchUpTime)
 }
@@ -195,7 +195,8 @@ func (q *inquiry) coverageOf(ctx context.Context, rec *event.Record) event.Cover
 	return c
 }
 
-// withUnknownEnds adds a gap for the shown deliveries whose end is unknown, unless c gives a reason already.
+// withUnknownEnds adds a gap for each shown event that has a delivery with an unknown outcome, unless c is already
+// incomplete.
 func withUnknownEnds(c event.Coverage, shown ...event.Record) event.Coverage {
 	if c.Incomplete {
 		return c

@@ -6,8 +6,10 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// namesake reports whether a profile or subscription was created after a delivery that names it. Without a
-// config index the clocks decide: the targets of a catch-up were checked before its first attempt.
+// namesake reports whether a profile or subscription only has the same id as the one that a delivery names,
+// because it was created later. Config indexes decide. A record from below feature level 4 has none, so times are
+// compared: that of the event's acceptance or, for a catch-up, that of the first attempt, before which its targets
+// were checked.
 func namesake(of *model.Meta, rec *event.Record, d *event.Delivery) bool {
 	switch {
 	case d.ConfigIndex != 0:
@@ -18,9 +20,9 @@ func namesake(of *model.Meta, rec *event.Record, d *event.Delivery) bool {
 	return of.CreatedAt.After(rec.AcceptedAt)
 }
 
-// currentProfile returns the profile that has an id now; zero: none has.
+// currentProfile returns the metadata of the profile that has an id now, or the zero value if none has.
 //
-// INV query-not-inherited: what is asked by a profile's id leaves out earlier profiles with that id.
+// INV query-not-inherited: a query by a profile's id leaves out earlier profiles with that id.
 func (s *Service) currentProfile(account, id string) (model.Meta, error) {
 	if id == "" || s.o.Profile == nil {
 		return model.Meta{}, nil
@@ -29,8 +31,8 @@ func (s *Service) currentProfile(account, id string) (model.Meta, error) {
 	return p.Meta, unless(err, model.CodeNotFound)
 }
 
-// disinherit takes the dead letters of earlier profiles with the same id out of a profile's figures.
-func (s *Service) disinherit(account string, p *event.ProfileStats) error {
+// subtractNamesakes subtracts from a profile's statistics the dead letters of deleted profiles with the same id.
+func (s *Service) subtractNamesakes(account string, p *event.ProfileStats) error {
 	if p.DeadLetters == 0 {
 		return nil
 	}

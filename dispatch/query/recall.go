@@ -9,21 +9,23 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// This file has the nodes check what another node did last. Each does that from its own memory,
-// which is empty after a restart or a snapshot, so no node relies on its own alone.
+// This file has all nodes check that the history has the last records of an unreachable node, and recreate the
+// missing ones. Each node checks from its own memory, which is empty after a restart or a snapshot, so no node
+// relies on its own memory alone.
 
-// recallQuery is the question of methodRecall.
+// recallQuery is the request of methodRecall.
 type recallQuery struct {
-	// Account is the one whose gaps are wanted while the nodes in Away are unreachable.
+	// Account is the account whose gaps are wanted, given that the nodes in Away are unreachable.
 	Account string   `json:"account,omitempty"`
 	Away    []string `json:"away,omitempty"`
-	// Started says that the caller has just started. The peer catches up to learn that its previous process has ended.
+	// Started reports that the caller has just started. The peer first catches up, and so learns that the caller's
+	// previous process has ended.
 	Started bool `json:"started,omitempty"`
 }
 
 // recallAnswer is the result of Options.Recall and Options.Uncopied on one node.
 type recallAnswer struct {
-	// CheckedAgo is how long ago the history may last have got a record that way.
+	// CheckedAgo is the time since the node's last check, which may have added records to the history.
 	CheckedAgo time.Duration `json:"checkedAgo"`
 	Uncopied   []event.Gap   `json:"uncopied,omitempty"`
 }
@@ -44,9 +46,11 @@ func (s *Service) serveRecall(ctx context.Context, q recallQuery) (recallAnswer,
 	return a, nil
 }
 
-// recall has the last records of the silent nodes checked. It reports whether a read that began at some time may lack any.
+// recall has the nodes check, and if necessary recreate, the last records of the unreachable nodes. It reports
+// whether a read that started at began may have missed a recreated record.
 //
-// INV query-all-recall: every node that answers checks them, since only one may remember them.
+// INV query-all-recall: every node that answers checks the last records of the unreachable nodes, since only one
+// node may remember them.
 func (q *inquiry) recall(ctx context.Context, account string, began time.Time) (stale bool) {
 	take := func(a recallAnswer) {
 		stale = stale || a.CheckedAgo <= time.Since(began)
@@ -61,17 +65,17 @@ func (q *inquiry) recall(ctx context.Context, account string, began time.Time) (
 	return stale
 }
 
-// AnnounceStart has the peers check the last records of this node's previous process, and waits for that
-// within Timeout. The event groups must have committed that this process has begun. A peer that
-// does not answer checks them when it has applied that.
+// AnnounceStart has the peers check the last records of this node's previous process, and waits up to Timeout for
+// them. The event groups must already have committed the start of this process. A peer that does not answer does
+// the check when it applies that command.
 func AnnounceStart(ctx context.Context, c Caller, peers []string) {
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
 	Gather(ctx, c, peers, methodRecall, recallQuery{Started: true}, func(recallAnswer) {})
 }
 
-// whenRecovered refuses to read the history for a peer until this node has made up for its previous process.
-// The peer then does that from its own memory, as for a node that is down.
+// whenRecovered wraps a peer handler so that it fails until this node has recreated the last records of its
+// previous process. The peer then recreates them from its own memory, as it does for a node that is down.
 func whenRecovered[Q, A any](o *Options, serve func(context.Context, Q) (A, error)) func(context.Context, Q) (A, error) {
 	return func(ctx context.Context, question Q) (none A, _ error) {
 		// Checks pass, or two nodes that recover would wait for each other. Release 0.4 marks them with History alone.

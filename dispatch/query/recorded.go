@@ -17,9 +17,10 @@ type Recorded struct {
 	Whole bool
 }
 
-// Recorded looks for deliveries that have ended with their Status and Attempt at NextAt, without waiting for
-// nodes that are away. One without the id of its event is searched for, which takes longer.
-// If all have the Status event.OnlyUnmatched, their events are looked for instead.
+// Recorded reports which of the ended deliveries have a record in the history. Each delivery has its final Status
+// and Attempt, and the time of its end in NextAt. The nodes in away are not asked. A delivery without an event id
+// is searched for, which takes longer. If all have the Status event.OnlyUnmatched, Recorded looks for their events
+// instead.
 func (s *Service) Recorded(ctx context.Context, ends []outbox.Delivery, away []string) (Recorded, error) {
 	q, has := s.inquiry(), map[string]bool{}
 	q.silent = union(q.silent, away)
@@ -62,7 +63,8 @@ func (s *Service) Recorded(ctx context.Context, ends []outbox.Delivery, away []s
 	return Recorded{has, q.silent, !q.absence().Incomplete}, context.Cause(ctx)
 }
 
-// hasEnd reports whether the history of a delivery has one of its ends.
+// hasEnd reports whether d, a delivery from the history, includes the given end. A resent delivery ends more than
+// once.
 func hasEnd(d *event.Delivery, end *outbox.Delivery) bool {
 	switch {
 	case d == nil || !d.Status.Final():

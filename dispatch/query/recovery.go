@@ -11,17 +11,19 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// recovery decides what a profile has missed. It is a catch-up of all its subscriptions that also
-// replays its dead letters, and first makes its waiting deliveries due.
+// recovery decides which events a profile has missed. It is a catch-up of all the profile's subscriptions that
+// also replays the profile's dead letters, and first makes its pending deliveries due.
 type recovery struct {
 	*catchUp
-	earlier int // dead letters from before the job's range
+	earlier int // number of dead letters from before the job's range
 }
 
-// released is the position of a recovery that has made the waiting deliveries due: before all events.
+// released is the position of a recovery after its first step, which makes the pending deliveries due. It sorts
+// before all events.
 var released = event.Ref{AcceptedAt: time.Unix(0, 1).UTC()}
 
-// subscriptionsOf reads the profile of a recovery with its subscriptions. CodeNotFound: there is none.
+// subscriptionsOf reads the profile of a recovery and its subscriptions. It returns CodeNotFound if the profile
+// does not exist.
 func (s *Service) subscriptionsOf(job *event.ReplayJob) (p model.Profile, subs []model.Subscription, err error) {
 	if p, err = s.o.Profile(job.Account, job.Filter.ProfileID); err != nil {
 		return p, nil, err
@@ -37,7 +39,8 @@ func (s *Service) subscriptionsOf(job *event.ReplayJob) (p model.Profile, subs [
 	return p, subs, nil
 }
 
-// whyStopRecovery is whyStop for a recovery. It goes on without a subscription that was deleted.
+// whyStopRecovery returns the reason why a recovery must end, or "". A deleted subscription is no reason: the
+// recovery continues without it.
 func (s *Service) whyStopRecovery(job *event.ReplayJob) (string, error) {
 	switch p, subs, err := s.subscriptionsOf(job); {
 	case model.CodeOf(err) == model.CodeNotFound, err == nil && p.CreatedIndex > job.ConfigIndex:
@@ -50,15 +53,17 @@ func (s *Service) whyStopRecovery(job *event.ReplayJob) (string, error) {
 	return "", nil
 }
 
-// newRecovery completes a walk whose catch-up is read.
+// newRecovery returns the recovery of a walk whose catchUp is set, and widens the walk's gaps to the whole
+// history.
 func newRecovery(ctx context.Context, w *walk) *recovery {
 	// Events from before the range may have failed within it.
 	all := event.Filter{Status: event.StatusDelivered, From: released.AcceptedAt}
-	w.holes = slices.DeleteFunc(w.s.coverage(ctx, w.job.Account, &all).Gaps, func(g event.Gap) bool { return g.Reason == event.GapUnreachable })
+	w.historyGaps = slices.DeleteFunc(w.s.coverage(ctx, w.job.Account, &all).Gaps, func(g event.Gap) bool { return g.Reason == event.GapUnreachable })
 	return &recovery{catchUp: w.catchUp}
 }
 
-// A count checks so many pending deliveries of each event group, or bytes of them, for deleted subscriptions.
+// These limit how many pending deliveries of each event group, and how many bytes of them, recovery.waiting checks
+// for deleted subscriptions.
 const waitingChecked, waitingCheckedBytes = 2000, 8 << 20
 
 // waiting counts the pending deliveries of the profile, without those that are about to be dropped.
@@ -79,8 +84,8 @@ func (c *recovery) waiting(o *Options) (wanted int, _ error) {
 	return wanted + max(0, pending[0]-checked), nil
 }
 
-// page lists all events of the range that f has, and after them the older ones whose delivery to the
-// profile has failed.
+// page returns a page of the recovery's event list. The list has all events in the range of f, followed by the
+// older events whose delivery to the profile has failed.
 func (c *recovery) page(ctx context.Context, w *walk, q *inquiry, f event.Filter, after event.Ref) (page event.Page, err error) {
 	border := event.Ref{AcceptedAt: slices.MinFunc([]time.Time{w.job.Filter.From, f.To}, time.Time.Compare)}
 	if border.After(after) {
@@ -95,8 +100,8 @@ func (c *recovery) page(ctx context.Context, w *walk, q *inquiry, f event.Filter
 	return page, err
 }
 
-// failures lists the events with a dead or dropped delivery that fits f. The gaps of the history among
-// them are outside the job's range.
+// failures returns a page of the events with a dead or dropped delivery that matches f. It does not report gaps in
+// the history, because these events are outside the job's range.
 func (c *recovery) failures(ctx context.Context, q *inquiry, f event.Filter, after event.Ref) (page event.Page, _ error) {
 	q.catchUp(ctx, c.account)
 	for _, f.Status = range []event.Status{event.StatusDead, event.StatusDropped} {
@@ -104,7 +109,7 @@ func (c *recovery) failures(ctx context.Context, q *inquiry, f event.Filter, aft
 		if err != nil {
 			return page, err
 		}
-		join(&page, &more)
+		mergePages(&page, &more)
 	}
 	page.Coverage, page.Unreachable = q.absence(), q.unreachable()
 	return page, nil
@@ -114,14 +119,15 @@ func refOf(rec *event.Record) event.Ref {
 	return event.Ref{AcceptedAt: rec.AcceptedAt, EventID: rec.ID}
 }
 
-func lists(page *event.Page, r event.Ref) bool {
+func pageHas(page *event.Page, r event.Ref) bool {
 	return slices.ContainsFunc(page.Records, func(rec event.Record) bool { return rec.ID == r.EventID && rec.AcceptedAt.Equal(r.AcceptedAt) })
 }
 
-// join adds a page that begins at the same place, and ends both where the shorter does.
-func join(page, more *event.Page) {
+// mergePages adds the records of more to page. Both start at the same position, and the result ends where the
+// shorter one does.
+func mergePages(page, more *event.Page) {
 	for i := range more.Records {
-		if !lists(page, refOf(&more.Records[i])) {
+		if !pageHas(page, refOf(&more.Records[i])) {
 			page.Records = append(page.Records, more.Records[i])
 		}
 	}
@@ -133,37 +139,37 @@ func join(page, more *event.Page) {
 	}
 }
 
-// need is what a recovery does about an event. Zero: nothing.
-type need struct {
-	letter  *outbox.Delivery   // to replay; or else
-	event   outbox.ResentEvent // with a new delivery, or none
-	failed  bool               // else it was never sent
-	removed bool               // the new delivery stands in for a dead letter that is gone
+// action is what a recovery does about one event. The zero value does nothing.
+type action struct {
+	letter  *outbox.Delivery   // the dead letter to replay, or nil
+	event   outbox.ResentEvent // if letter is nil, the event with a new delivery, if it needs one
+	failed  bool               // an earlier delivery failed; false if the event was never sent
+	removed bool               // the new delivery replaces a dead letter that the outbox has removed
 	// unwanted are the dead letters of the event whose profile or subscriptions were deleted.
 	unwanted []outbox.Delivery
-	// stale: the dead letter has left the outbox since the event was read.
+	// stale reports that the dead letter has left the outbox since the event was read.
 	stale   bool
 	skipped event.Skipped
 }
 
-func (n *need) match() (m match) {
+func (a *action) match() (m match) {
 	switch {
-	case n.letter != nil:
-		m.deliveryIDs = []string{n.letter.ID}
-	case len(n.event.Copies) > 0:
-		m.deliveryIDs = []string{n.event.Copies[0].Target.DeliveryID}
+	case a.letter != nil:
+		m.deliveryIDs = []string{a.letter.ID}
+	case len(a.event.Copies) > 0:
+		m.deliveryIDs = []string{a.event.Copies[0].Target.DeliveryID}
 	}
-	if m.skipped = n.skipped; n.failed {
+	if m.skipped = a.skipped; a.failed {
 		m.failed = len(m.deliveryIDs)
 	}
 	return m
 }
 
-// need decides about an event of the list, which has the time of its place.
+// actionFor decides what to do about a listed event, which has the AcceptedAt of its position in the list.
 //
 // INV query-recovery-once: a recovery makes at most one delivery of an event pending, and none while
 // the profile has one that is pending or delivered.
-func (c *recovery) need(ctx context.Context, w *walk, listed *event.Record) (need, error) {
+func (c *recovery) actionFor(ctx context.Context, w *walk, listed *event.Record) (action, error) {
 	o := &w.s.o
 	var unwanted []outbox.Delivery
 	for i := range listed.Deliveries {
@@ -173,23 +179,23 @@ func (c *recovery) need(ctx context.Context, w *walk, listed *event.Record) (nee
 		}
 		switch held, ok, err := o.Outbox.Delivery(c.account, d.DeliveryID); {
 		case err != nil:
-			return need{}, err
+			return action{}, err
 		case !ok && d.Held && d.Status == event.StatusDead && !listed.Erased:
-			return need{letter: &outbox.Delivery{ID: d.DeliveryID}, failed: true, stale: true}, nil
+			return action{letter: &outbox.Delivery{ID: d.DeliveryID}, failed: true, stale: true}, nil
 		case !ok || held.Status != event.StatusDead || !held.AcceptedAt.Equal(listed.AcceptedAt):
 		case o.Deliveries.Orphaned(&held) == "":
-			return c.replay(w, listed, d, &held)
+			return c.replayAction(w, listed, d, &held)
 		default:
 			unwanted = append(unwanted, held)
 		}
 	}
-	n, err := c.anew(ctx, w, listed)
+	n, err := c.deliveryAction(ctx, w, listed)
 	n.unwanted = unwanted
 	return n, err
 }
 
-// replay is need for an event with a dead letter that can be replayed.
-func (c *recovery) replay(w *walk, rec *event.Record, d *event.Delivery, held *outbox.Delivery) (n need, _ error) {
+// replayAction returns the action for an event with a dead letter that can be replayed.
+func (c *recovery) replayAction(w *walk, rec *event.Record, d *event.Delivery, held *outbox.Delivery) (n action, _ error) {
 	o := &w.s.o
 	for i := range rec.Deliveries {
 		// Two deliveries that no job has made belong to two events with one id.
@@ -202,7 +208,7 @@ func (c *recovery) replay(w *walk, rec *event.Record, d *event.Delivery, held *o
 	letter, err := o.Outbox.Store(held.Group).DeadLetter(c.account, held.ID)
 	switch {
 	case model.CodeOf(err) == model.CodeNotFound:
-		return need{letter: held, failed: true, stale: true}, nil
+		return action{letter: held, failed: true, stale: true}, nil
 	case err != nil, w.startedBefore(letter.DeadAt):
 		return n, err
 	case !w.covers(rec, letter.DeadAt):
@@ -210,11 +216,12 @@ func (c *recovery) replay(w *walk, rec *event.Record, d *event.Delivery, held *o
 		return n, nil
 	}
 	w.mayRepeat = w.mayRepeat || w.inGap(rec, func(g event.Gap) bool { return g.Reason == event.GapRestored && lastTried(rec, d).Before(g.To) })
-	return need{letter: held, failed: true}, nil
+	return action{letter: held, failed: true}, nil
 }
 
-// anew is need for any other event. Like a catch-up, it makes a delivery whose id every job arrives at.
-func (c *recovery) anew(ctx context.Context, w *walk, listed *event.Record) (n need, err error) {
+// deliveryAction returns the action for an event without a dead letter to replay. Like a catch-up, it creates a
+// delivery whose id is the same for every job.
+func (c *recovery) deliveryAction(ctx context.Context, w *walk, listed *event.Record) (n action, err error) {
 	o, rec := &w.s.o, *listed
 	if !c.takes(&rec) {
 		return n, nil
@@ -239,14 +246,15 @@ func (c *recovery) anew(ctx context.Context, w *walk, listed *event.Record) (n n
 	switch {
 	case len(subs) == 0 || err != nil:
 	case covered:
-		n.event, err = c.give(ctx, w, &rec, subs, &n.skipped)
+		n.event, err = c.newDelivery(ctx, w, &rec, subs, &n.skipped)
 	default:
 		c.earlier++
 	}
 	return n, err
 }
 
-// lastEnded returns the delivery of an event to the profile that came to nothing last, and when; zero: none did.
+// lastEnded returns the event's most recently failed delivery to the profile and the time of its end, or zero
+// values if there is none.
 func (c *recovery) lastEnded(rec *event.Record) (last event.Delivery, at time.Time) {
 	for i := range rec.Deliveries {
 		d := &rec.Deliveries[i]
@@ -257,21 +265,22 @@ func (c *recovery) lastEnded(rec *event.Record) (last event.Delivery, at time.Ti
 	return last, at
 }
 
-// covers reports whether a recovery is for an event that failed at a time, which is zero if it did not.
+// covers reports whether an event was accepted or failed within the range of a recovery. failed is zero if the
+// event did not fail.
 func (w *walk) covers(rec *event.Record, failed time.Time) bool {
 	from := w.job.Filter.From
 	//mutant:recovery-by-acceptance
 	return !rec.AcceptedAt.Before(from) || !failed.Before(from)
 }
 
-// startedBefore reports whether the job was running at a time. A count never is. What has failed since
-// then was waiting at the start, or another job has tried it.
+// startedBefore reports whether the job was already running at a time. It is false for a mere count. A delivery
+// that has failed since the start was pending at the start, or another job has tried it.
 func (w *walk) startedBefore(at time.Time) bool {
 	return w.job.State != "" && at.After(w.job.CreatedAt)
 }
 
-// release is the first step of a recovery: all that waits for the profile becomes due, and a circuit breaker
-// or a Retry-After holds nothing back. These deliveries are ahead of the others in any case.
+// release is the first step of a recovery. It makes all pending deliveries of the profile due, overriding the
+// circuit breaker and Retry-After. They are ahead of the recovered deliveries in any case.
 func (r *runner) release(ctx context.Context) error {
 	if r.recovery == nil || r.at != (event.Ref{}) {
 		return nil
@@ -288,9 +297,10 @@ func (r *runner) release(ctx context.Context) error {
 	return r.propose(ctx, &outbox.Resend{Step: outbox.Step{To: released}})
 }
 
-// addMissed is fill for a recovery.
+// addMissed adds the recovery's action for an event to a step, and reports false if the event must wait for a
+// later step.
 func (r *runner) addMissed(ctx context.Context, x *step, rec *event.Record) (fits bool, _ error) {
-	n, err := r.recovery.need(ctx, &r.walk, rec)
+	n, err := r.recovery.actionFor(ctx, &r.walk, rec)
 	switch {
 	case err != nil:
 		return false, err
@@ -302,8 +312,8 @@ func (r *runner) addMissed(ctx context.Context, x *step, rec *event.Record) (fit
 	case len(n.event.Copies) == 0:
 		x.Step.Skipped.Add(n.skipped)
 		return true, nil
-	case n.removed && x.rivalled:
-		x.wait = waitRival
+	case n.removed && x.conflict:
+		x.wait = waitConflict
 		return false, nil
 	}
 	if t := &n.event.Copies[0].Target; r.addNew(x, &n.event) {
@@ -315,7 +325,8 @@ func (r *runner) addMissed(ctx context.Context, x *step, rec *event.Record) (fit
 	return true, nil
 }
 
-// addLetter puts a dead letter into a step, unless it would overtake the delivery of an older event.
+// addLetter adds a dead letter to a step. It reports false if the dead letter would overtake the delivery of an
+// older event.
 func (r *runner) addLetter(x *step, rec *event.Record, held *outbox.Delivery) (fits bool, _ error) {
 	if len(x.Events) > 0 {
 		return false, nil
@@ -333,8 +344,8 @@ func (r *runner) addLetter(x *step, rec *event.Record, held *outbox.Delivery) (f
 	return true, nil
 }
 
-// dropUnwanted replays the dead letters for which a committed step has made new deliveries. Nothing wants
-// them any more, so they are dropped and no longer count as failed.
+// dropUnwanted replays the dead letters that a committed step has replaced with new deliveries. Their profile or
+// subscriptions were deleted, so the dispatcher drops them, and they no longer count as failed.
 func (r *runner) dropUnwanted(ctx context.Context, x *step) error {
 	byGroup := map[int][]string{}
 	for i := range x.unwanted {
@@ -349,16 +360,18 @@ func (r *runner) dropUnwanted(ctx context.Context, x *step) error {
 	return nil
 }
 
-// countRevived counts the dead letters of another event group that the step has replayed.
+// countRevived adds to the step the number of dead letters that another event group has replayed for it. answer is
+// that group's response to the Revive command.
 func (x *step) countRevived(answer []byte) error {
 	vs, err := outbox.DecodeVerdicts(answer)
 	x.Step.Recovery.Elsewhere.Failed += len(slices.DeleteFunc(vs, func(v outbox.Verdict) bool { return v != outbox.Settled }))
 	return err
 }
 
-// rivalled reports whether an earlier job may send a dead letter that is gone under another id than this
-// one: a replay keeps the old id, and a recovery makes a new one. The outbox cannot tell that they are the same.
-func (r *runner) rivalled() bool {
+// hasConflict reports whether an earlier running job may send a removed dead letter under another delivery id than
+// this job would. A replay keeps the old id and a recovery makes a new one, so the outbox could not detect the
+// duplicate.
+func (r *runner) hasConflict() bool {
 	rivals := func(recovers, replays *event.DeadFilter) bool {
 		return recovers.Recover && replays.Walks() && replays.Status.Includes(event.StatusDead) && cmp.Or(replays.ProfileID, recovers.ProfileID) == recovers.ProfileID
 	}

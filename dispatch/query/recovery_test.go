@@ -263,7 +263,7 @@ func TestRecovery_afterReplay(t *testing.T) {
 		}
 		c.groups.Must(0, &outbox.StartReplay{At: time.Now(), Job: event.ReplayJob{ID: "replay", Account: "a", Rate: 1, Filter: event.DeadFilter{Status: event.StatusUndelivered}}})
 		c.start("j")
-		if c.lead(t, 0, 1500*time.Millisecond); c.state("j").WaitReason != waitRival {
+		if c.lead(t, 0, 1500*time.Millisecond); c.state("j").WaitReason != waitConflict {
 			t.Errorf("meanwhile: %+v", c.state("j"))
 		}
 		if c.lead(t, 0, time.Minute); len(c.made) != 5 || c.state("replay").Replayed != 5 || c.state("j").State != event.ReplayDone {

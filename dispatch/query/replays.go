@@ -32,7 +32,7 @@ func (s *Service) StartReplay(ctx context.Context, job event.ReplayJob) (whole e
 	for group, store := range s.o.Outbox.Of(job.Account) {
 		job, at := job, s.o.Now()
 		if group == w.group { // it counts what is gone from all groups
-			job, at = last, s.present()
+			job, at = last, s.replayCutoff()
 		}
 		if store.Level() < model.LevelTwo {
 			job.Filter.Status = "" // means the same, and every node can read it
@@ -105,13 +105,13 @@ func (s *Service) job(ctx context.Context, group int, c outbox.Command) (event.R
 	return outbox.DecodeReplay(resp)
 }
 
-// Replays lists from this node's replicas, which catch up first if they can.
+// Replays lists the replay jobs of an account from this node's replicas, which catch up first if they can.
 func (s *Service) Replays(ctx context.Context, account string) ([]event.ReplayJob, error) {
 	s.replicasCurrent(ctx, account, catchUpTime)
 	return s.jobs(account), nil
 }
 
-// ReplayJob reads from this node's replicas, which catch up if they have none.
+// ReplayJob reads a replay job from this node's replicas. If they lack it, they catch up and are read again.
 func (s *Service) ReplayJob(ctx context.Context, account, id string) (event.ReplayJob, error) {
 	jobs, named := s.jobs(account), func(j event.ReplayJob) bool { return j.ID == id }
 	_, isID := timeInID(id) // a search asks with any text

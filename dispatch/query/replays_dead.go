@@ -9,7 +9,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// countDead is count for a job of dead letters. parts divides the result by event group.
+// countDead counts the deliveries that a job of dead letters would send. parts has the count of each event group.
 func (w *walk) countDead(ctx context.Context, most time.Duration) (n event.ReplayCount, parts map[int]int, err error) {
 	n, parts = w.countGone(ctx, most), map[int]int{}
 	account, f, deleted := w.job.Account, w.job.Filter, 0
@@ -39,21 +39,21 @@ func (w *walk) countDead(ctx context.Context, most time.Duration) (n event.Repla
 	return n, parts, nil
 }
 
-// countGone is what a job of dead letters would lack. The outbox has all that it sends, so a history
-// that cannot be read does not stand in its way.
+// countGone counts the dead letters that a job of dead letters would skip, because only the history still has
+// them. It ignores errors of the history, since everything that the job sends is in the outbox.
 func (w *walk) countGone(ctx context.Context, most time.Duration) (n event.ReplayCount) {
 	if w.s.o.Attempts == nil {
 		return n
 	}
 	n, err := w.count(ctx, most)
-	if (n.More || err != nil) && w.cut { // the oldest go first, and are counted last
+	if (n.More || err != nil) && w.deadTrimmed { // the oldest go first, and are counted last
 		w.lacks.Add(event.Gap{Reason: event.GapNotKept, To: w.job.CreatedAt.UTC()})
 	}
 	return event.ReplayCount{Skipped: n.Skipped, MayRepeat: n.MayRepeat, Coverage: w.lacks}
 }
 
-// lastPart returns the part of a job of dead letters that tells what it lacks, as far as the feature
-// level allows.
+// lastPart returns the part of a job of dead letters for the account's last event group. That part stores the
+// skipped counts and the gaps of the whole job, as far as the feature level allows.
 func (w *walk) lastPart(gone event.ReplayCount) event.ReplayJob {
 	job, level := w.job, w.level()
 	if job.Skipped = w.storable(gone.Skipped); level >= model.LevelFour {

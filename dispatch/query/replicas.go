@@ -8,8 +8,9 @@ import (
 	"example.com/belfry/dispatch/event"
 )
 
-// replicasCurrent reports whether this node's replicas have got, within some time, what is committed of an account,
-// which may be event.AnyAccount. A new group has nothing before a fence leads to it, and no leader at first.
+// replicasCurrent waits up to within for this node's replicas to apply all committed commands of an account, which
+// may be event.AnyAccount, and reports whether they have. It skips a new event group until a fence refers to it,
+// because the group is empty until then and has no leader at first.
 func (s *Service) replicasCurrent(ctx context.Context, account string, within time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
@@ -25,7 +26,8 @@ func (s *Service) replicasCurrent(ctx context.Context, account string, within ti
 	return true
 }
 
-// serveSync answers methodSync.
+// serveSync answers methodSync. It waits for this node's replicas, so that the node knows a job that has just
+// started.
 func (s *Service) serveSync(ctx context.Context, account string) (bool, error) {
 	return s.replicasCurrent(ctx, account, catchUpTime), nil
 }

@@ -41,9 +41,9 @@ func (s *Service) Resend(ctx context.Context, account, deliveryID, eventID strin
 	}
 }
 
-// resend returns the status on which it has acted, which may be newer than that of d. It reports false if the
-// outbox has the delivery in another state than d says.
-// patient: also if it only lacks the last attempt, which for a split batch it always will.
+// resend sends one delivery again, and returns the status that the delivery had, which may be newer than that of
+// d. done is false if the outbox and d disagree about the delivery's state. With patient, done is also false if
+// the outbox only lacks the last attempt, which for a split batch it always will.
 func (s *Service) resend(ctx context.Context, rec *event.Record, d *event.Delivery, erasures outbox.Erasures, patient bool) (was event.Status, done bool, err error) {
 	held, ok, err := s.o.Outbox.Delivery(rec.Account, d.DeliveryID)
 	switch {
@@ -136,7 +136,8 @@ func (s *Service) addCopy(e *outbox.ResentEvent, rec *event.Record, d *event.Del
 	return nil
 }
 
-// targetOf returns where a delivery of the history would go. CodeConflict: that was deleted.
+// targetOf returns the target to which a delivery from the history would be resent. It returns CodeConflict if the
+// profile or the subscriptions were deleted.
 //
 // INV query-resend-same-profile: nothing is resent to a profile, or for a subscription, that
 // was created after the event was matched, although it has the same id.
@@ -167,10 +168,11 @@ func (s *Service) targetOf(rec *event.Record, d *event.Delivery) (t outbox.Targe
 	return t, err
 }
 
-// sameSubscriptions returns those of a delivery that are still what the event was matched with. The
-// copy names no others, or a namesake would keep it alive. CodeConflict: there is none.
+// sameSubscriptions returns the ids of a delivery's subscriptions that still exist and were not recreated. The
+// resent delivery names only these, or a new subscription with an old id would keep it alive. It returns
+// CodeConflict if none is left.
 func (s *Service) sameSubscriptions(rec *event.Record, d *event.Delivery) (same, outranked []string, err error) {
-	subs, err := s.remaining(rec, d, slices.Concat(winners(d), d.Outranked))
+	subs, err := s.existingSubscriptions(rec, d, slices.Concat(winners(d), d.Outranked))
 	if err != nil {
 		return nil, nil, err
 	}
@@ -190,13 +192,15 @@ func (s *Service) sameSubscriptions(rec *event.Record, d *event.Delivery) (same,
 	return same, outranked, nil
 }
 
-// winners returns the subscriptions of a delivery, without one that only stands in for deleted ones.
+// winners returns the subscriptions that won a delivery, without an outranked one that only replaces deleted
+// winners.
 func winners(d *event.Delivery) []string {
 	return slices.DeleteFunc(slices.Clone(d.SubscriptionIDs), func(id string) bool { return slices.Contains(d.Outranked, id) })
 }
 
-// remaining reads subscriptions that a delivery names. It leaves out those that were deleted, or made again.
-func (s *Service) remaining(rec *event.Record, d *event.Delivery, ids []string) (subs []model.Subscription, _ error) {
+// existingSubscriptions reads the subscriptions with the given ids of a delivery. It leaves out any that was
+// deleted, or recreated with the same id.
+func (s *Service) existingSubscriptions(rec *event.Record, d *event.Delivery, ids []string) (subs []model.Subscription, _ error) {
 	for _, id := range ids {
 		switch sub, err := s.o.Subscription(model.AccountOf(rec.Account), rec.Channel, id); {
 		case model.CodeOf(err) == model.CodeNotFound, err == nil && namesake(&sub.Meta, rec, d):

@@ -9,12 +9,12 @@ import (
 	"example.com/belfry/dispatch/event"
 )
 
-// reuseAfter is how long after the event that a record shows another with its id can be accepted, at the earliest.
+// reuseAfter is the shortest time between two events with the same id.
 const reuseAfter = time.Second
 
-// listedAt returns the event at a place of the list. all is the record of its id, which shows one of
-// the events that have had it, with the deliveries of all. The result's Channel is empty if nothing is
-// listed there.
+// listedAt returns the event at a position of the event list. all is the record of its id, which shows one of the
+// events with that id and the deliveries of all of them. The result's Channel is empty if no event is listed at
+// that position.
 //
 // INV query-each-use-listed: each event of a reused id is listed with its own fields and deliveries.
 func (q *inquiry) listedAt(ctx context.Context, all *event.Record, at event.Ref) (rec event.Record, err error) {
@@ -38,7 +38,7 @@ func (q *inquiry) listedAt(ctx context.Context, all *event.Record, at event.Ref)
 	return rec, nil
 }
 
-// mayMix reports whether the record of an id may have something of another event than the one at a place.
+// mayMix reports whether all, the record of an id, may have data of another event than the one at the position at.
 func mayMix(all *event.Record, at event.Ref) bool {
 	return !all.AcceptedAt.Equal(at.AcceptedAt) || slices.ContainsFunc(all.Deliveries, func(d event.Delivery) bool {
 		made, ok := timeInID(d.DeliveryID)
@@ -46,8 +46,8 @@ func mayMix(all *event.Record, at event.Ref) bool {
 	})
 }
 
-// eventAt gathers the event at a place of the list, with its payload, and with its own of the deliveries
-// in the record of its id. Its Channel is empty if nobody knows it.
+// eventAt asks all nodes for the event at a position of the list, with its payload. Of the deliveries in all, the
+// record of its id, it keeps the event's own. The result's Channel is empty if no node knows the event.
 func (q *inquiry) eventAt(ctx context.Context, all *event.Record, at event.Ref) (event.Record, error) {
 	x := occurrenceQuery{all.Account, at}
 	rec, err := q.s.serveOccurrence(ctx, x)
@@ -62,11 +62,12 @@ func (q *inquiry) eventAt(ctx context.Context, all *event.Record, at event.Ref) 
 	return rec, err
 }
 
-// eventOf returns the event of a delivery in the record of a reused id, or that record if no node knows it.
+// eventOf returns the event to which a delivery in all, the record of a reused id, belongs. It returns all if no
+// node knows that event.
 func (q *inquiry) eventOf(ctx context.Context, all *event.Record, deliveryID string) (event.Record, error) {
 	made, _ := timeInID(deliveryID)
 	span := locateSpans[len(locateSpans)-1]
-	refs, err := q.uses(ctx, scanQuery{Account: all.Account, Filter: event.Filter{EventID: all.ID, From: made.Add(-span), To: made.Add(span)}, Limit: walkPage})
+	refs, err := q.positionsOf(ctx, scanQuery{Account: all.Account, Filter: event.Filter{EventID: all.ID, From: made.Add(-span), To: made.Add(span)}, Limit: walkPage})
 	if refs = slices.DeleteFunc(refs, func(r event.Ref) bool { return r.EventID != all.ID }); len(refs) == 0 || err != nil {
 		return *all, err
 	}
@@ -80,9 +81,9 @@ func (q *inquiry) eventOf(ctx context.Context, all *event.Record, deliveryID str
 	return rec, err
 }
 
-// uses returns the places of the events with the id that x asks for: all, or more than its limit. Nodes of
-// earlier releases look only among their newest records, and may name other ids.
-func (q *inquiry) uses(ctx context.Context, x scanQuery) (refs []event.Ref, _ error) {
+// positionsOf returns the list positions of the events with the id in x: all of them, or more than x.Limit. Nodes
+// of earlier releases search only their newest records, and may return other ids.
+func (q *inquiry) positionsOf(ctx context.Context, x scanQuery) (refs []event.Ref, _ error) {
 	if q.s.o.Outbox == nil {
 		return nil, nil
 	}
@@ -110,7 +111,8 @@ type DatedLog interface {
 	LookupAt(account, eventID string, acceptedAt time.Time) (event.Record, bool, error)
 }
 
-// serveOccurrence answers methodOccurrence. Of deliveries in the outbox it tells only the ids.
+// serveOccurrence answers methodOccurrence with the event that has an id and a time. For deliveries in the outbox
+// it returns only their ids.
 func (s *Service) serveOccurrence(_ context.Context, q occurrenceQuery) (rec event.Record, _ error) {
 	held, err := s.o.Outbox.Event(q.Account, q.At.EventID)
 	for i := range held {

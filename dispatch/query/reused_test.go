@@ -210,11 +210,11 @@ func TestService_recreatedProfile(t *testing.T) {
 		if err != nil || len(page.DeadLetters) != tc.dead {
 			t.Errorf("created at %d: %d dead letters, want %d: %v", tc.created, len(page.DeadLetters), tc.dead, err)
 		}
-		if lost := (losses{l.Service, time.Now(), map[string]map[string]int{}}).has(stats.Webhook{Account: "a", ProfileID: "p"}); lost != (tc.dead > 0) {
+		if lost := (deadLetterCache{l.Service, time.Now(), map[string]map[string]int{}}).hasUnrecovered(stats.Webhook{Account: "a", ProfileID: "p"}); lost != (tc.dead > 0) {
 			t.Errorf("created at %d: health finds dead letters: %t", tc.created, lost)
 		}
 		figures := event.ProfileStats{ProfileID: "p", DeadLetters: 3}
-		if err := l.disinherit("a", &figures); err != nil || figures.DeadLetters != tc.dead {
+		if err := l.subtractNamesakes("a", &figures); err != nil || figures.DeadLetters != tc.dead {
 			t.Errorf("created at %d: %d are counted, want %d: %v", tc.created, figures.DeadLetters, tc.dead, err)
 		}
 	}

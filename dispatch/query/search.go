@@ -18,9 +18,10 @@ type scanQuery struct {
 type lookupsQuery struct {
 	Account string   `json:"account"`
 	IDs     []string `json:"eventIds"`
-	// History: without what the outbox says. Nodes of 0.3 ignore it.
+	// History asks for the records of the history alone, without the outbox's state. Nodes of 0.3 ignore it.
 	History bool `json:"history,omitempty"`
-	// Check: it is for Recorded, which a node answers even while it makes up for its previous process.
+	// Check marks a request of Recorded, which a node answers even while it recreates the records of its previous
+	// process.
 	Check bool `json:"check,omitempty"`
 }
 
@@ -38,8 +39,8 @@ func (s *Service) Search(ctx context.Context, account string, f event.Filter, af
 	return page, err
 }
 
-// fits reports whether an event fits a filter. It first takes out the deliveries to earlier profiles
-// with the id that the filter asks for.
+// fits reports whether an event matches a filter. If the filter names a profile, fits first removes from rec the
+// deliveries to earlier profiles with that id.
 func (s *Service) fits(f *event.Filter, rec *event.Record) (bool, error) {
 	if f.ProfileIndex != 0 {
 		profile, err := s.currentProfile(rec.Account, f.ProfileID)
@@ -87,7 +88,7 @@ func (q *inquiry) search(ctx context.Context, x scanQuery) (page event.Page, err
 	return event.Page{Records: records, Next: next}, err
 }
 
-// readAll returns what all passes of a read have found.
+// readAll runs pass through inquiry.read, and returns the results of all its calls.
 func readAll[T any](ctx context.Context, q *inquiry, x scanQuery, pass func(context.Context, scanQuery) ([]T, error)) (all []T, err error) {
 	err = q.read(ctx, x.Account, func() error {
 		found, err := pass(ctx, x)
@@ -130,7 +131,7 @@ func (q *inquiry) fitting(ctx context.Context, account string, f *event.Filter, 
 	return q.pick(ctx, f, refs, byID)
 }
 
-// pick is fitting for records that have been gathered.
+// pick returns the events at refs that match f. byID has their records as gathered from all nodes.
 func (q *inquiry) pick(ctx context.Context, f *event.Filter, refs []event.Ref, byID map[string]*event.Record) (records []event.Record, _ error) {
 	for _, r := range refs {
 		rec, err := q.listedAt(ctx, byID[r.EventID], r)
@@ -140,20 +141,20 @@ func (q *inquiry) pick(ctx context.Context, f *event.Filter, refs []event.Ref, b
 		if ok, err := q.s.fits(f, &rec); err != nil {
 			return nil, err
 		} else if ok {
-			records = append(records, q.shown(rec))
+			records = append(records, q.forClient(rec))
 		}
 	}
 	return records, nil
 }
 
-// searchID finds the events that have an id, without looking through lists.
+// searchID finds the events with the id in x through the index of ids, without scanning the event list.
 func (q *inquiry) searchID(ctx context.Context, x scanQuery) (page event.Page, err error) {
 	id := x.Filter.EventID
 	byID, err := q.records(ctx, x.Account, []string{id})
 	if err != nil || byID[id].Channel == "" {
 		return page, err
 	}
-	refs, err := q.uses(ctx, x)
+	refs, err := q.positionsOf(ctx, x)
 	if err != nil {
 		return page, err
 	}
@@ -201,7 +202,7 @@ func (s *Service) serveLookups(_ context.Context, q lookupsQuery) ([]event.Recor
 			continue
 		}
 		rec.Payload = nil
-		tellEnds(&rec)
+		exposeFinalStatus(&rec)
 		for i := range rec.Deliveries {
 			for j := range rec.Deliveries[i].Attempts {
 				a := &rec.Deliveries[i].Attempts[j]

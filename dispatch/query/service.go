@@ -78,17 +78,17 @@ type Options struct {
 	// never have. Down names the peers that are known to be down; it may be nil.
 	Whole func(away []string) bool
 	Down  func() []string
-	// Recall puts into the history what nodes that are away did last and had not passed on. It
-	// returns when the history may last have got something that way, by time.Now. It may be nil.
+	// Recall recreates the last history records of the nodes in away, which they may not have copied to others. It
+	// returns the time, by time.Now, of its last check, which may have added records. It may be nil.
 	Recall func(ctx context.Context, away []string) time.Time
-	// Uncopied returns the gaps of an account's events without deliveries that the last Recall found
-	// missing, or that may be on nodes alone which are away. It may be nil.
+	// Uncopied returns the gaps in an account's unmatched events that the last Recall found, or that may exist because
+	// only the nodes in away have the events. It may be nil.
 	Uncopied func(account string, away []string) []event.Gap
-	// Recovered fails while this node's history may lack the last records of its previous process, after a
-	// short wait. It may be nil.
+	// Recovered returns an error, after a short wait, while this node's history may lack the last records of its
+	// previous process. It may be nil.
 	Recovered func(ctx context.Context) error
-	// Serves returns nil once this node hides what the erasures select. A tail outlasts its request's check,
-	// so it asks before each read. It may be nil.
+	// Serves returns nil once this node hides the events that running erasures select. A live tail outlasts the check
+	// of its request, so it calls Serves before each read. It may be nil.
 	Serves func(ctx context.Context) error
 	// CatchUp returns when this node has applied what an event group has committed. It may be nil.
 	CatchUp func(ctx context.Context, group int) error
@@ -102,8 +102,8 @@ type Options struct {
 	Index      *index.Index
 	Config     Config
 
-	// LookupHistory reads an event from Attempts alone, for Recorded. nil: Deliveries is asked,
-	// which adds what the outbox holds.
+	// LookupHistory reads an event from Attempts alone, for Recorded. If it is nil, Deliveries is asked, which adds
+	// the state of the outbox.
 	LookupHistory func(account, eventID string) (event.Record, bool, error)
 	// Attempted finds the events of Attempts by a value. nil: none are found.
 	Attempted Finder
@@ -121,9 +121,9 @@ type Options struct {
 	IdempotencyWindow time.Duration
 	// Account reads an account by its id, for the EventName of disabled and paused profiles. nil: the id is that name.
 	Account func(id string) (model.Account, error)
-	// HadNamesake reports whether an account with this id was deleted. nil: one may have been.
+	// HadNamesake reports whether an account with this id was deleted. If it is nil, one may have been.
 	HadNamesake func(id string) bool
-	// HasErasures reports whether the account with this id has started any. nil: it may have.
+	// HasErasures reports whether the account with this id has started an erasure. If it is nil, the account may have.
 	HasErasures func(id string) bool
 	// EndIncident tells this node's dispatcher that a webhook has passed a test. It may be nil.
 	EndIncident func(ctx context.Context, account, profileID string) error

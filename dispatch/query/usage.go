@@ -8,8 +8,8 @@ import (
 	"example.com/belfry/dispatch/event"
 )
 
-// Usage gives what an account, or each for event.AnyAccount, has used in the days from first to last:
-// what the event groups have counted, and what the nodes have.
+// Usage returns the daily usage of an account, or of every account for event.AnyAccount, from the day first to the
+// day last. It adds the counts of the event groups to the statistics of the nodes.
 func (s *Service) Usage(ctx context.Context, account string, first, last time.Time) event.Usage {
 	current := make(chan bool, 1)
 	go func() { current <- s.replicasCurrent(ctx, event.AnyAccount, Timeout) }()

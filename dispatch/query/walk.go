@@ -23,41 +23,41 @@ const (
 // job has to run from the oldest. So a survey notes where the pages with matches begin
 // and end, and these are read again in reverse.
 type walk struct {
-	s     *Service // without the nodes that were given up on
+	s     *Service // does not ask the nodes that the walk has given up on
 	job   event.ReplayJob
-	group int // that has the job
-	// at is the place of the last event that the job has dealt with; zero: none.
+	group int // the event group that stores the job
+	// at is the position of the last event that the job has processed, or zero.
 	at       event.Ref
-	catchUp  *catchUp      // nil: the job resends
-	recovery *recovery     // nil: the job is none; else it has catchUp
-	grace    time.Duration // for nodes that are needed and do not answer
-	place    place
+	catchUp  *catchUp      // nil unless the job is a catch-up or a recovery
+	recovery *recovery     // nil unless the job is a recovery
+	grace    time.Duration // how long to wait for needed nodes that do not answer
+	slot     slot
 
-	// begin sets these.
-	holes []event.Gap // of the attempt logs in the job's range, whether or not the job needs these
-	cut   bool        // the limits are known to have removed dead letters of the account
+	// begin sets the following fields.
+	historyGaps []event.Gap // of the attempt logs in the job's range, whether or not the job needs these
+	deadTrimmed bool        // retention limits are known to have removed dead letters of the account
 
 	lacks     event.Coverage
 	mayRepeat bool
 }
 
 func (s *Service) newWalk(group int, job event.ReplayJob) walk {
-	return walk{s: s, job: job, group: group, place: place{turns: s.walkers, account: job.Account}}
+	return walk{s: s, job: job, group: group, slot: slot{turns: s.walkers, account: job.Account}}
 }
 
 func (w *walk) level() uint64 { return w.s.o.Outbox.Store(w.group).Level() }
 
-// begin reads what holds for the whole walk.
+// begin reads the gaps of the history and the job's subscriptions, which stay fixed for the whole walk.
 func (w *walk) begin(ctx context.Context) (err error) {
 	o, f := &w.s.o, &w.job.Filter
-	w.cut = o.Outbox.DeadCut(w.job.Account, f.From)
+	w.deadTrimmed = o.Outbox.DeadCut(w.job.Account, f.From)
 	rest := event.Filter{Status: event.StatusDelivered, From: cmp.Or(f.From, time.Unix(0, 0)), To: f.To} // with a From, horizons count
 	if w.at.AcceptedAt.After(rest.From) {
 		rest.From = w.at.AcceptedAt
 	}
-	w.holes = slices.DeleteFunc(w.s.coverage(ctx, w.job.Account, &rest).Gaps, func(g event.Gap) bool { return g.Reason == event.GapUnreachable })
+	w.historyGaps = slices.DeleteFunc(w.s.coverage(ctx, w.job.Account, &rest).Gaps, func(g event.Gap) bool { return g.Reason == event.GapUnreachable })
 	if f.EventID == "" { // a count may not get to the pages that they concern
-		w.note(event.Coverage{Gaps: w.holes})
+		w.note(event.Coverage{Gaps: w.historyGaps})
 	}
 	if !f.Matching() {
 		return nil
@@ -65,7 +65,7 @@ func (w *walk) begin(ctx context.Context) (err error) {
 	if w.catchUp, err = w.s.newCatchUp(&w.job); err != nil {
 		return err
 	}
-	if w.noteUnkept(ctx, rest); f.Recover {
+	if w.addUnmatchedGaps(ctx, rest); f.Recover {
 		w.recovery = newRecovery(ctx, w)
 	}
 	return nil
@@ -76,24 +76,25 @@ func (w *walk) begin(ctx context.Context) (err error) {
 // of one in another order than a job.
 type stretch struct {
 	after, upto time.Time
-	amount
+	workload
 }
 
-// amount is what a job has to do for some events.
-type amount struct {
+// workload counts the deliveries that a job has to send or skip for some events.
+type workload struct {
 	deliveries int
-	failed     int // of these, in a recovery
+	failed     int // in a recovery, how many of the deliveries had failed
 	skipped    event.Skipped
 }
 
-func (a *amount) add(more amount) {
+func (a *workload) add(more workload) {
 	a.deliveries, a.failed = a.deliveries+more.deliveries, a.failed+more.failed
 	a.skipped.Add(more.skipped)
 }
 
-// survey returns the stretches with matches, newest first; with an error, those so far.
-func (w *walk) survey(ctx context.Context) (all []stretch, total amount, err error) {
-	var open amount // of the instant in which the last page ended
+// survey scans the event list and returns the stretches that have matches, newest first. With an error it returns
+// the stretches found so far.
+func (w *walk) survey(ctx context.Context) (all []stretch, total workload, err error) {
+	var open workload // of the instant in which the last page ended
 	for after := (event.Ref{}); ; {
 		page, err := w.page(ctx, after)
 		if err != nil {
@@ -101,7 +102,7 @@ func (w *walk) survey(ctx context.Context) (all []stretch, total amount, err err
 		}
 		x := stretch{after: page.Next.AcceptedAt, upto: after.AcceptedAt}
 		if x.upto.After(x.after) {
-			x.amount, open = open, amount{}
+			x.workload, open = open, workload{}
 		}
 		for i := range page.Records {
 			rec := &page.Records[i]
@@ -109,13 +110,13 @@ func (w *walk) survey(ctx context.Context) (all []stretch, total amount, err err
 			if err != nil {
 				return all, total, err
 			}
-			if total.add(m.amount()); rec.AcceptedAt.After(x.after) {
-				x.add(m.amount())
+			if total.add(m.workload()); rec.AcceptedAt.After(x.after) {
+				x.add(m.workload())
 			} else {
-				open.add(m.amount())
+				open.add(m.workload())
 			}
 		}
-		if x.amount != (amount{}) {
+		if x.workload != (workload{}) {
 			all = append(all, x)
 		}
 		if after = page.Next; after == (event.Ref{}) {
@@ -142,7 +143,7 @@ func (w *walk) read(ctx context.Context, x stretch) (found []match, err error) {
 			}
 			if m, err := w.selected(ctx, rec); err != nil {
 				return nil, err
-			} else if m.amount() != (amount{}) {
+			} else if m.workload() != (workload{}) {
 				m.place, m.eventID = w.placeOf(rec), rec.ID
 				found = append(found, m)
 			}
@@ -161,11 +162,11 @@ type match struct {
 	place       event.Ref
 	eventID     string
 	deliveryIDs []string
-	failed      int           // of these, in a recovery
-	skipped     event.Skipped // beside these
+	failed      int           // in a recovery, how many of the deliveries had failed
+	skipped     event.Skipped // selected deliveries that cannot be sent
 }
 
-func (m *match) amount() amount { return amount{len(m.deliveryIDs), m.failed, m.skipped} }
+func (m *match) workload() workload { return workload{len(m.deliveryIDs), m.failed, m.skipped} }
 
 // byDelivery begins a place that has the id of a delivery before that of its event.
 // It sorts before event ids, so a release that knows only those skips nothing when it takes
@@ -191,13 +192,14 @@ func (w *walk) placeOf(rec *event.Record) event.Ref {
 	return event.Ref{AcceptedAt: rec.AcceptedAt, EventID: byDelivery + first + rec.ID}
 }
 
-// selected returns what the job still has to do about an event, without its place and id.
+// selected returns the deliveries of an event that the job still has to send or skip. The result lacks place and
+// eventID.
 func (w *walk) selected(ctx context.Context, rec *event.Record) (m match, _ error) {
 	if w.at != (event.Ref{}) && !w.at.After(w.placeOf(rec)) {
 		return m, nil
 	}
 	if w.recovery != nil {
-		n, err := w.recovery.need(ctx, w, rec)
+		n, err := w.recovery.actionFor(ctx, w, rec)
 		return n.match(), err
 	}
 	if w.catchUp != nil {
@@ -232,16 +234,16 @@ func (w *walk) selected(ctx context.Context, rec *event.Record) (m match, _ erro
 	return m, nil
 }
 
-// selects reports whether a job that resends is for a delivery.
+// selects reports whether the filter of a job that resends deliveries selects d.
 func (w *walk) selects(rec *event.Record, d *event.Delivery) bool {
 	f := &w.job.Filter
 	return d.SelectedBy(cmp.Or(f.Status, event.StatusDead)) && cmp.Or(f.ProfileID, d.ProfileID) == d.ProfileID &&
-		!madeUpFor(rec, d) && (f.Walks() || diedWithin(&w.job, rec, d))
+		!redelivered(rec, d) && (f.Walks() || diedWithin(&w.job, rec, d))
 }
 
 // page searches the events that were accepted between the job's position and its start.
 func (w *walk) page(ctx context.Context, after event.Ref) (page event.Page, err error) {
-	if err := w.place.next(ctx); err != nil {
+	if err := w.slot.acquire(ctx); err != nil {
 		return page, err
 	}
 	of := &w.job.Filter
@@ -279,7 +281,8 @@ func (w *walk) inquiry() *inquiry {
 	return q
 }
 
-// event gathers the event at a place of the list, with its payload. Its Channel is empty if it is gone.
+// event asks all nodes for the event at a position of the list, with its payload. The result's Channel is empty if
+// the event is gone.
 func (w *walk) event(ctx context.Context, at event.Ref) (rec event.Record, err error) {
 	err = w.insist(ctx, func() (event.Coverage, []string, error) {
 		q := w.inquiry()
@@ -303,8 +306,8 @@ func (w *walk) insist(ctx context.Context, ask func() (c event.Coverage, unreach
 			w.note(c)
 			return nil
 		case w.needsHistory() && time.Since(began) < w.grace:
-			if w.place.rest(ctx, waitNodes, time.Second) {
-				_ = w.place.next(ctx) // it fails only when ctx ends
+			if w.slot.sleep(ctx, waitNodes, time.Second) {
+				_ = w.slot.acquire(ctx) // it fails only when ctx ends
 			}
 		default:
 			w.s = w.s.without(unreachable)
@@ -313,11 +316,11 @@ func (w *walk) insist(ctx context.Context, ask func() (c event.Coverage, unreach
 	return model.Errorf(model.CodeUnavailable, "the replay was interrupted").WithCause(context.Cause(ctx))
 }
 
-// needsHistory is false for a job that selects only what is undelivered, which is replicated, unless
-// dead letters were removed.
+// needsHistory reports whether the job depends on the history. A job that selects only undelivered events does
+// not, because the outbox replicates them, unless dead letters were removed.
 func (w *walk) needsHistory() bool {
 	f := &w.job.Filter
-	return f.Matching() || f.Status.Includes(event.StatusDelivered) || w.cut && cmp.Or(f.Status, event.StatusDead).Includes(event.StatusDead)
+	return f.Matching() || f.Status.Includes(event.StatusDelivered) || w.deadTrimmed && cmp.Or(f.Status, event.StatusDead).Includes(event.StatusDead)
 }
 
 // note records what an answer lacked. A job without a range is for what is kept, however much that is.

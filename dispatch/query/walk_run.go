@@ -42,7 +42,7 @@ func (s *Service) startWalk(ctx context.Context, job event.ReplayJob) (event.Rep
 	w.job.Total = n.Count // its first step corrects the total
 	w.job.Recovered.Waiting = n.Kinds.Waiting
 	w.job.MayRepeat = n.MayRepeat && w.level() >= model.LevelFour
-	job, err = s.job(ctx, w.group, &outbox.StartReplay{At: s.present(), Job: w.job})
+	job, err = s.job(ctx, w.group, &outbox.StartReplay{At: s.replayCutoff(), Job: w.job})
 	if err == nil && job.Total > 0 {
 		// The caller may resume the profile next. Its owner must know the job by then, or lets the
 		// deliveries expire. A node that cannot catch up loses its partitions.
@@ -52,9 +52,10 @@ func (s *Service) startWalk(ctx context.Context, job event.ReplayJob) (event.Rep
 	return job, err
 }
 
-// present is the time up to which a job takes events. Another event group may have dated some after this
-// node's clock. A leader refuses a time that is further ahead.
-func (s *Service) present() time.Time {
+// replayCutoff returns the time up to which a new job takes events. That is the outbox's log time if it is
+// slightly ahead of this node's clock, because another event group may have dated events later. A leader rejects a
+// time that is further ahead.
+func (s *Service) replayCutoff() time.Time {
 	now := s.o.Now()
 	if logged := s.o.Outbox.LogTime(); logged.After(now) && !timeline.Leads(logged, now) {
 		return logged
@@ -64,7 +65,7 @@ func (s *Service) present() time.Time {
 
 // count checks that the job can start, and counts its deliveries for a while.
 func (w *walk) count(ctx context.Context, most time.Duration) (n event.ReplayCount, err error) {
-	defer w.place.leave()
+	defer w.slot.release()
 	o := &w.s.o
 	switch level, err := o.Outbox.Levels.Raise(ctx, w.group); {
 	case err != nil:
@@ -93,7 +94,7 @@ func (w *walk) count(ctx context.Context, most time.Duration) (n event.ReplayCou
 	n = event.ReplayCount{Count: total.deliveries, More: err != nil, Skipped: total.skipped, MayRepeat: w.mayRepeat, Coverage: w.lacks}
 	if c := w.catchUp; c != nil { // gaps tend to be among the oldest events, which it counts last
 		hides := func(g event.Gap) bool { return !g.To.Before(w.job.Filter.From) && c.hiddenBy(g) }
-		n.AlreadySent, n.MayRepeat = c.had, n.MayRepeat || n.More && slices.ContainsFunc(w.holes, hides)
+		n.AlreadySent, n.MayRepeat = c.alreadySent, n.MayRepeat || n.More && slices.ContainsFunc(w.historyGaps, hides)
 	}
 	if c := w.recovery; c != nil {
 		n.Kinds = event.Recovery{Failed: total.failed, NeverSent: total.deliveries - total.failed}
@@ -105,8 +106,8 @@ func (w *walk) count(ctx context.Context, most time.Duration) (n event.ReplayCou
 	return n, nil
 }
 
-// RunReplays drives the jobs of an event group that need the history, until ctx ends. It is a
-// duty of the group's leader.
+// RunReplays runs the replay jobs of an event group that need the history, until ctx ends. It is a duty of the
+// group's leader.
 func (s *Service) RunReplays(ctx context.Context, group int, log hclog.Logger) {
 	var walks sync.WaitGroup
 	defer walks.Wait()
@@ -136,14 +137,14 @@ func (s *Service) RunReplays(ctx context.Context, group int, log hclog.Logger) {
 func (s *Service) drive(ctx context.Context, group int, job event.ReplayJob, log hclog.Logger) {
 	for logged := false; ; logged = true {
 		r := runner{walk: s.newWalk(group, job)}
-		if r.grace, r.place.waits = absenceGrace, r.waitsFor; job.Filter.Walks() {
+		if r.grace, r.slot.onWait = absenceGrace, r.publishWait; job.Filter.Walks() {
 			r.at = s.o.Outbox.Store(group).ReplayPosition(job.Account, job.ID)
 		}
 		err := r.run(ctx)
 		if why, _ := s.whyStop(&job); err != nil && why != "" { // else the error stands
 			err = r.propose(ctx, &outbox.Resend{Step: outbox.Step{To: r.at, Stop: why}})
 		}
-		if err == nil || !r.place.rest(ctx, waitRetry, walkBackoff) {
+		if err == nil || !r.slot.sleep(ctx, waitRetry, walkBackoff) {
 			return
 		}
 		if !logged {
@@ -165,15 +166,15 @@ type step struct {
 	outbox.Resend
 	dead     map[int][]string // by event group
 	waiting  map[outbox.LaneKey][]string
-	unwanted []outbox.Delivery // see need.unwanted
+	unwanted []outbox.Delivery // see action.unwanted
 	bytes    int
 	first    *outbox.Target
-	rivalled bool   // see runner.rivalled; from before its events were read
-	wait     string // why its first event does not fit
+	conflict bool   // the result of runner.hasConflict before the step's events were read
+	wait     string // the reason to report if the first event does not fit
 }
 
 func (r *runner) run(ctx context.Context) error {
-	defer r.place.leave()
+	defer r.slot.release()
 	if err := cmp.Or(r.running(), r.begin(ctx)); err != nil {
 		return err
 	}
@@ -207,10 +208,10 @@ func (r *runner) run(ctx context.Context) error {
 // remaining matches.
 func (r *runner) advance(ctx context.Context, found []match) (rest []match, err error) {
 	began := time.Now()
-	if err := r.place.next(ctx); err != nil {
+	if err := r.slot.acquire(ctx); err != nil {
 		return nil, err
 	}
-	x := step{dead: map[int][]string{}, waiting: map[outbox.LaneKey][]string{}, rivalled: r.rivalled(), wait: waitOrder}
+	x := step{dead: map[int][]string{}, waiting: map[outbox.LaneKey][]string{}, conflict: r.hasConflict(), wait: waitOrder}
 	x.Erasures = r.s.o.Outbox.ErasuresOf(r.job.Account)[r.group]
 	for rest = found; len(rest) > 0 && x.Step.Replayed < max(1, r.job.Rate/stepsPerSecond) && x.bytes < maxStepBytes; rest = rest[1:] {
 		if fits, err := r.fill(ctx, &x, &rest[0]); err != nil {
@@ -223,10 +224,10 @@ func (r *runner) advance(ctx context.Context, found []match) (rest []match, err 
 	}
 	switch {
 	case len(rest) == len(found):
-		r.place.rest(ctx, x.wait, walkInterval)
+		r.slot.sleep(ctx, x.wait, walkInterval)
 		return found, context.Cause(ctx)
 	case len(x.Events) > 0 && r.s.o.Room(r.job.Account) != nil:
-		return found, r.awaitRoom(ctx)
+		return found, r.awaitBacklog(ctx)
 	case len(x.Events) > 0 && x.Erasures != r.s.o.Outbox.ErasuresOf(r.job.Account)[r.group]:
 		return found, nil // even a command that is refused puts its payloads into the log
 	}
@@ -236,11 +237,12 @@ func (r *runner) advance(ctx context.Context, found []match) (rest []match, err 
 	if err := r.commit(ctx, &x); err != nil {
 		return nil, err
 	}
-	r.place.rest(ctx, "", time.Duration(x.Step.Replayed)*time.Second/time.Duration(r.job.Rate)-time.Since(began))
+	r.slot.sleep(ctx, "", time.Duration(x.Step.Replayed)*time.Second/time.Duration(r.job.Rate)-time.Since(began))
 	return rest, nil
 }
 
-// fill puts the deliveries of a match into a step. It reports false if they would overtake others.
+// fill adds the deliveries of a match to a step. It reports false if they would overtake the deliveries of older
+// events.
 func (r *runner) fill(ctx context.Context, x *step, m *match) (fits bool, _ error) {
 	if len(m.deliveryIDs) == 0 {
 		return true, nil
@@ -259,10 +261,10 @@ func (r *runner) fill(ctx context.Context, x *step, m *match) (fits bool, _ erro
 		return r.addMissed(ctx, x, &rec)
 	}
 	ds := slices.DeleteFunc(slices.Clone(rec.Deliveries), func(d event.Delivery) bool {
-		return !slices.Contains(m.deliveryIDs, d.DeliveryID) || madeUpFor(&rec, &d)
+		return !slices.Contains(m.deliveryIDs, d.DeliveryID) || redelivered(&rec, &d)
 	})
-	if x.rivalled && slices.ContainsFunc(ds, func(d event.Delivery) bool { return d.Status == event.StatusDead && !r.revives(d) }) {
-		x.wait = waitRival
+	if x.conflict && slices.ContainsFunc(ds, func(d event.Delivery) bool { return d.Status == event.StatusDead && !r.revives(d) }) {
+		x.wait = waitConflict
 		return false, nil
 	}
 	if len(x.Events) > 0 && slices.ContainsFunc(ds, r.revives) {
@@ -288,9 +290,9 @@ func (r *runner) revives(d event.Delivery) bool {
 	return held || err != nil // add reports the error
 }
 
-// awaitRoom returns when the account's backlog may grow again.
-func (r *runner) awaitRoom(ctx context.Context) error {
-	for r.place.rest(ctx, waitRoom, walkBackoff) {
+// awaitBacklog returns when the account's backlog may grow again.
+func (r *runner) awaitBacklog(ctx context.Context) error {
+	for r.slot.sleep(ctx, waitBacklog, walkBackoff) {
 		if err := r.running(); err != nil || r.s.o.Room(r.job.Account) == nil {
 			return err
 		}
@@ -298,8 +300,9 @@ func (r *runner) awaitRoom(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// waitsFor lets all nodes know why the job waits. If that fails, it waits all the same.
-func (r *runner) waitsFor(ctx context.Context, why string) {
+// publishWait replicates the reason why the job waits, so that every node can show it. Errors are ignored: the job
+// waits either way.
+func (r *runner) publishWait(ctx context.Context, why string) {
 	job, err := r.s.o.Outbox.Store(r.group).ReplayJob(r.job.Account, r.job.ID)
 	if err != nil || job.State != event.ReplayRunning || job.WaitReason == why || r.level() < model.LevelFour || ctx.Err() != nil {
 		return
@@ -349,13 +352,15 @@ func (r *runner) add(x *step, rec *event.Record, ds []event.Delivery) error {
 	return nil
 }
 
-// sentSince reports whether a delivery has had an attempt after a log time. Its end overrules a clock that was ahead.
+// sentSince reports whether a delivery has had an attempt after the log time at. The delivery's end, which is a
+// log time too, overrules an attempt dated by a clock that was ahead.
 func sentSince(d *event.Delivery, at time.Time) bool {
 	n := len(d.Attempts)
 	return n > 0 && d.Attempts[n-1].At.After(at) && (d.Held || d.EndedAt.IsZero() || d.EndedAt.After(at))
 }
 
-// addNew puts the new delivery of an event into a step, and reports false if it needs none or has no payload.
+// addNew adds an event with its new delivery to a step. It reports false if the event needs no delivery or has no
+// payload.
 func (r *runner) addNew(x *step, e *outbox.ResentEvent) bool {
 	switch {
 	case len(e.Copies) == 0:

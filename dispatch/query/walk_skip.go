@@ -8,9 +8,9 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// skip counts something of an event that the job leaves out, because the payload is gone.
+// skip counts, by reason, a delivery that the job leaves out because the event's payload is gone.
 //
-// INV query-skips-counted: what a job selects and cannot send is counted by reason.
+// INV query-skips-counted: deliveries that a job selects and cannot send are counted by reason.
 func (w *walk) skip(rec *event.Record, to *event.Skipped) {
 	gap := event.Gap{Reason: event.GapNotKept, From: rec.AcceptedAt, To: rec.AcceptedAt}
 	switch {
@@ -26,7 +26,8 @@ func (w *walk) skip(rec *event.Record, to *event.Skipped) {
 	w.lacks.Add(gap)
 }
 
-// storable returns the counts as a job can keep them at the feature level. Gaps make up for the rest.
+// storable returns the skipped counts that a job can store at the current feature level, and adds gaps for the
+// others.
 func (w *walk) storable(s event.Skipped) event.Skipped {
 	if s.Deleted > 0 && w.level() < model.LevelFive {
 		s.NotKept, s.Deleted = s.NotKept+s.Deleted, 0
@@ -41,13 +42,14 @@ func (w *walk) storable(s event.Skipped) event.Skipped {
 	return event.Skipped{}
 }
 
-// ErasedOnRequest reports whether an erasure has removed the payload of an event, and not its account's payload retention.
+// ErasedOnRequest reports whether the payload of an event was removed by an erasure, rather than by its account's
+// payload retention.
 func (o *Options) ErasedOnRequest(account string, rec *event.Record) bool {
 	return rec.Erased && (slices.ContainsFunc(rec.Deliveries, event.Delivery.RemovedByErasure) || !o.outlived(account, rec))
 }
 
-// outlived reports whether an event is past its account's payload retention, or was past an earlier one.
-// The history does not say so if it is of release 0.3, or has erased the event before its last attempt.
+// outlived reports whether an event is past its account's current or an earlier payload retention. Record.Outlived
+// is not enough: release 0.3 does not set it, nor does a history that erased the event before its last attempt.
 func (o *Options) outlived(account string, rec *event.Record) bool {
 	if rec.Outlived { // by the clock of its records: log time may make it look young
 		return true
@@ -63,7 +65,7 @@ func (o *Options) outlived(account string, rec *event.Record) bool {
 	return !rec.AcceptedAt.After(a.PayloadsGoneBy) || keep != nil && (*keep == 0 || o.Now().Sub(rec.AcceptedAt) >= time.Duration(*keep)*time.Second)
 }
 
-// accountOf reads an account by its EventName; without Options.Account it has no settings.
+// accountOf reads an account by its EventName. It returns the zero value if Options.Account is nil.
 func accountOf(o *Options, name string) (model.Account, error) {
 	if o.Account == nil {
 		return model.Account{}, nil
@@ -71,7 +73,7 @@ func accountOf(o *Options, name string) (model.Account, error) {
 	return o.Account(model.AccountOf(name))
 }
 
-// lastTried is when the last attempt of a delivery began, or its event was accepted.
+// lastTried returns when the last attempt of a delivery began or, without an attempt, when its event was accepted.
 func lastTried(rec *event.Record, d *event.Delivery) time.Time {
 	if n := len(d.Attempts); n > 0 && d.Attempts[n-1].At.After(rec.AcceptedAt) {
 		return d.Attempts[n-1].At
@@ -103,22 +105,24 @@ func (s *Service) targetDeleted(rec *event.Record, d *event.Delivery) (bool, err
 	return err != nil, unless(unless(err, model.CodeConflict), model.CodeNotFound)
 }
 
-// skipDeleted counts such a delivery, unless the job is for one profile, and it for an earlier one with that id.
+// skipDeleted counts a delivery whose profile or subscriptions were deleted. A job for one profile does not count
+// deliveries to an earlier profile with the same id.
 func (w *walk) skipDeleted(rec *event.Record, d *event.Delivery, to *event.Skipped) {
 	if p, err := w.s.currentProfile(w.job.Account, w.job.Filter.ProfileID); err != nil || !namesake(&p, rec, d) {
 		to.Deleted++
 	}
 }
 
-// madeUpFor reports whether the event of a dead letter that is gone has reached its profile by a
-// catch-up, or still can.
-func madeUpFor(rec *event.Record, d *event.Delivery) bool {
+// redelivered reports whether d is a dead letter that the outbox has removed, and a catch-up has delivered its
+// event to the same profile, or still can.
+func redelivered(rec *event.Record, d *event.Delivery) bool {
 	return d.Status == event.StatusDead && !d.Held && slices.ContainsFunc(rec.Deliveries, func(other event.Delivery) bool {
 		return other.ProfileID == d.ProfileID && caughtUp(other.DeliveryID) && (other.Held || other.SelectedBy(event.StatusDelivered))
 	})
 }
 
-// endOf is when a delivery ended. The records of release 0.3 do not say, so the end of the last attempt stands for it.
+// endOf returns when a delivery ended. Records of release 0.3 lack that time, so the end of the last attempt is
+// used.
 func endOf(rec *event.Record, d *event.Delivery) time.Time {
 	at := lastTried(rec, d)
 	if n := len(d.Attempts); !d.EndedAt.IsZero() {
@@ -129,16 +133,17 @@ func endOf(rec *event.Record, d *event.Delivery) time.Time {
 	return at
 }
 
-// diedWithin reports whether a job of dead letters is for one of which only the history knows.
+// diedWithin reports whether a dead letter that only the history still has ended within the range of a job of dead
+// letters.
 func diedWithin(job *event.ReplayJob, rec *event.Record, d *event.Delivery) bool {
 	at, f := endOf(rec, d), &job.Filter
 	return !at.After(job.CreatedAt) && !at.Before(f.From) && (f.To.IsZero() || at.Before(f.To))
 }
 
-// inGap reports whether records of an event may be missing for a reason that fits.
+// inGap reports whether records of an event may be missing because of a gap for which fits returns true.
 func (w *walk) inGap(rec *event.Record, fits func(event.Gap) bool) bool {
 	concerns := func(g event.Gap) bool {
 		return !rec.AcceptedAt.Before(g.From) && !rec.AcceptedAt.After(g.To) && fits(g)
 	}
-	return slices.ContainsFunc(w.holes, concerns) || w.lacks.Away() && fits(event.Gap{Reason: event.GapUnreachable, To: w.s.o.Now()})
+	return slices.ContainsFunc(w.historyGaps, concerns) || w.lacks.Away() && fits(event.Gap{Reason: event.GapUnreachable, To: w.s.o.Now()})
 }

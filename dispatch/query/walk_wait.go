@@ -10,23 +10,25 @@ import (
 )
 
 const (
-	// maxWalks is how many jobs and counts of a node read a page or make a step at a time. The others
-	// wait for a place, accounts in turns, and a job says so after placePatience.
-	maxWalks      = 16
-	placePatience = 2 * time.Second
+	// maxWalks is the number of slots: how many jobs and counts on a node may read a page or make a step at a time.
+	// The others wait, and accounts take turns. A job reports its wait after slotWaitNotice.
+	maxWalks       = 16
+	slotWaitNotice = 2 * time.Second
 )
 
-// Why a job waits, as far as only its leader knows. They are replicated with a step of their own.
+// These are the reasons for waiting that only the leader that runs a job knows. They are replicated in a separate
+// step.
 const (
-	waitPlace = "many replays are running, and accounts take turns"
-	waitRoom  = "too many deliveries are pending, or disk space is low"
-	waitOrder = "an earlier event must be delivered first, to keep the order"
-	waitRival = "an earlier replay or recovery of the same events is still running"
-	waitNodes = "part of the history is temporarily unavailable"
-	waitRetry = "an error interrupted it, and it will be retried"
+	waitSlot     = "many replays are running, and accounts take turns"
+	waitBacklog  = "too many deliveries are pending, or disk space is low"
+	waitOrder    = "an earlier event must be delivered first, to keep the order"
+	waitConflict = "an earlier replay or recovery of the same events is still running"
+	waitNodes    = "part of the history is temporarily unavailable"
+	waitRetry    = "an error interrupted it, and it will be retried"
 )
 
-// whyWait returns why a job of an event group cannot go on, as far as every node knows; empty: it can.
+// whyWait returns the reason why a job of an event group cannot continue, or "". It covers the reasons that every
+// node can read from replicated state.
 //
 // INV query-wait-explained: a running job that does not advance says why, on every node.
 func (s *Service) whyWait(group int, job *event.ReplayJob) string {
@@ -62,49 +64,49 @@ func (s *Service) whyWait(group int, job *event.ReplayJob) string {
 	return ""
 }
 
-// place is a walk's hold on one of maxWalks.
+// slot is a walk's handle on one of the node's maxWalks slots.
 //
-// INV query-replays-take-turns: a place is held for one page or step, and never while a job rests, so
-// however many jobs other accounts run, an account waits for at most one turn of each.
-type place struct {
+// INV query-replays-take-turns: a slot is held for one page or step, and never while a job sleeps. So however many
+// jobs other accounts run, an account waits for at most one turn of each.
+type slot struct {
 	turns   *model.Turns
 	account string
 	held    bool
-	// waits is told why the walk does not advance. It may be nil.
-	waits func(ctx context.Context, why string)
+	// onWait is called with the reason why the walk does not advance. It may be nil.
+	onWait func(ctx context.Context, why string)
 }
 
-// next ends the turn, if there is one, and waits for another.
-func (p *place) next(ctx context.Context) error {
-	p.leave()
+// acquire releases the slot, if it is held, and waits for the account's next turn.
+func (s *slot) acquire(ctx context.Context) error {
+	s.release()
 	told := make(chan struct{})
-	patience := time.AfterFunc(placePatience, func() {
+	patience := time.AfterFunc(slotWaitNotice, func() {
 		defer close(told)
-		p.tell(ctx, waitPlace)
+		s.reportWait(ctx, waitSlot)
 	})
-	err := p.turns.Take(ctx, p.account)
-	if p.held = err == nil; !patience.Stop() {
+	err := s.turns.Take(ctx, s.account)
+	if s.held = err == nil; !patience.Stop() {
 		<-told
 	}
 	return err
 }
 
-func (p *place) leave() {
-	if p.held {
-		p.held = false
-		p.turns.Give()
+func (s *slot) release() {
+	if s.held {
+		s.held = false
+		s.turns.Give()
 	}
 }
 
-// rest leaves the place for a while, and reports false if ctx ends first.
-func (p *place) rest(ctx context.Context, why string, d time.Duration) bool {
-	p.leave()
-	p.tell(ctx, why)
+// sleep releases the slot, reports the reason why, and sleeps for d. It returns false if ctx ends first.
+func (s *slot) sleep(ctx context.Context, why string, d time.Duration) bool {
+	s.release()
+	s.reportWait(ctx, why)
 	return pause(ctx, d)
 }
 
-func (p *place) tell(ctx context.Context, why string) {
-	if p.waits != nil && why != "" {
-		p.waits(ctx, why)
+func (s *slot) reportWait(ctx context.Context, why string) {
+	if s.onWait != nil && why != "" {
+		s.onWait(ctx, why)
 	}
 }

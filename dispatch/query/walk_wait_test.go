@@ -14,7 +14,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// Jobs that rest for their rate hold no place.
+// Jobs that sleep for their rate hold no slot.
 func TestRunReplays_restingJobs(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -26,7 +26,7 @@ func TestRunReplays_restingJobs(t *testing.T) {
 	})
 }
 
-// INV query-replays-take-turns: a page takes a minute, and two accounts want more places than there are.
+// INV query-replays-take-turns: a page takes a minute, and two accounts want more slots than there are.
 func TestRunReplays_maxWalks(t *testing.T) {
 	t.Parallel()
 	for others, waits := range map[int]bool{maxWalks - 1: false, maxWalks: true, 2 * event.MaxRunningReplays: true} {
@@ -44,8 +44,8 @@ func TestRunReplays_maxWalks(t *testing.T) {
 				time.Sleep(time.Second)
 			}
 			r.groups.Must(0, &outbox.StartReplay{At: time.Now(), Job: r.job})
-			time.Sleep(walkInterval + placePatience + 1)
-			if job, _ := r.ReplayJob(t.Context(), "late", "j"); (job.WaitReason == waitPlace) != waits {
+			time.Sleep(walkInterval + slotWaitNotice + 1)
+			if job, _ := r.ReplayJob(t.Context(), "late", "j"); (job.WaitReason == waitSlot) != waits {
 				t.Errorf("beside %d jobs: %+v", others, job)
 			}
 			time.Sleep(2 * time.Minute)
@@ -62,7 +62,7 @@ func TestRunReplays_maxWalks(t *testing.T) {
 // INV query-wait-explained: the reason is read from the replica, and goes when the job goes on.
 func TestReplays_waitReason(t *testing.T) {
 	t.Parallel()
-	for _, why := range []string{"the account is disabled", "the endpoint is disabled", waitRoom, waitNodes, waitRetry} {
+	for _, why := range []string{"the account is disabled", "the endpoint is disabled", waitBacklog, waitNodes, waitRetry} {
 		synctest.Test(t, func(t *testing.T) {
 			c := newCatcher(t, "a")
 			c.groups.Must(0, &outbox.Raise{Level: model.LevelFour})
@@ -81,7 +81,7 @@ func TestReplays_waitReason(t *testing.T) {
 				return model.Profile{ID: id, Disabled: holds("the endpoint is disabled")}, nil
 			}
 			c.o.Room = func(string) error {
-				if holds(waitRoom) {
+				if holds(waitBacklog) {
 					return model.Errorf(model.CodeLimit, "too many")
 				}
 				return nil

@@ -61,7 +61,7 @@ const (
 	atOutcomes
 	atTook          = atOutcomes + len(classes)
 	atPassedInstant = atTook + buckets
-	atBilled        = atPassedInstant + 1 // accepted, and in the usage of the outbox
+	atBilled        = atPassedInstant + 1 // accepted events that the outbox also counts as usage
 	places          = atBilled + 1
 )
 

@@ -30,10 +30,10 @@ const (
 	frameHead  = len(frameMagic) + 8
 	// maxFrame is well above a Page, whose last pair may have cells of all runs.
 	maxFrame = 8 * pageBytes
-	// sector is the least that a disk writes whole or not at all.
+	// sector is the smallest unit that a disk writes atomically.
 	sector = 512
 
-	// writeEvery is what a killed process or a machine without power loses at most.
+	// writeEvery is the time between two writes, and so the most that a killed process or a power failure loses.
 	writeEvery = 2 * time.Second
 	// retryEvery is the pause after a write has failed.
 	retryEvery = 30 * time.Second
@@ -177,8 +177,8 @@ func interrupted(file io.ReaderAt, end int64) bool {
 	return ok && written < frameHead+size && len(tail) <= frameHead+size
 }
 
-// beforeHole counts the bytes of b, which is at offset in its file, before the first sector in
-// which it has only zeros.
+// beforeHole returns the number of bytes in b before the first sector that has only zeros. offset is the position
+// of b in its file.
 func beforeHole(b []byte, offset int64) int {
 	for from, to := 0, sector-int(offset%sector); from < len(b); from, to = to, to+sector {
 		if len(bytes.TrimLeft(b[from:min(to, len(b))], "\x00")) == 0 {
@@ -188,7 +188,8 @@ func beforeHole(b []byte, offset int64) int {
 	return len(b)
 }
 
-// readHead returns the length and checksum of the frame that b begins with, if it does.
+// readHead returns the length and checksum of the frame at the start of b. ok is false if b does not start with a
+// frame.
 func readHead(b []byte) (size int, sum uint32, ok bool) {
 	length, sum := binary.BigEndian.Uint32(b[len(frameMagic):]), binary.BigEndian.Uint32(b[len(frameMagic)+4:])
 	return int(length), sum, string(b[:len(frameMagic)]) == frameMagic && length <= maxFrame
@@ -200,7 +201,7 @@ type frameReader struct {
 	body    bytes.Buffer
 	end     int64 // of the last frame, unless damaged
 	skipped bool
-	damaged bool // a whole frame has followed bytes that are none
+	damaged bool // a valid frame has followed invalid bytes
 }
 
 func (fr *frameReader) next() (p Page, err error) {
@@ -283,9 +284,9 @@ func (f *File) rewrite(bytes int64) (err error) {
 	return datafile.SyncDir(filepath.Dir(f.path))
 }
 
-// pass appends what the file lacks. The last frame has the versions and gaps that hold with it.
-// In a live file each frame is synced before the next is written, so that a power failure can tear
-// only the last. A rewrite is not read before its rename, and is synced once.
+// pass appends the changes that the file lacks. The last frame has the versions and gaps that are valid once it is
+// written. In a live file each frame is synced before the next is written, so that a power failure can tear only
+// the last. A rewrite is not read before its rename, and is synced once.
 func (f *File) pass(live bool) error {
 	for done, first := false, true; !done; first = false {
 		ask := f.at.ask

@@ -16,7 +16,7 @@ type delta struct {
 	before  int  // the place of the pair's previous delta, from 1
 	orphan  bool // its profile was deleted since: it counts only as usage
 	marks   marks
-	billed  [atDropped + 1]uint32 // those of its ends that the outbox has in its usage
+	billed  [atDropped + 1]uint32 // the finished deliveries that the outbox also counts as usage
 	figures [places]uint32
 }
 

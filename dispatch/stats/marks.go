@@ -48,8 +48,8 @@ func (m *marks) merge(o marks) {
 	}
 }
 
-// mark merges marks into those of a pair. Those in the future, from before the clocks went back,
-// are left out: they would overrule all that happens until then.
+// mark merges m into the marks of a pair. It drops marks in the future, which date from before the clocks went
+// back, because they would overrule everything that happens until then.
 func (t *table) mark(p *pair, m marks) {
 	if t.agreed {
 		p.marks.forgetFuture(t.now)
@@ -67,10 +67,10 @@ func (m *marks) forgetFuture(now time.Time) {
 	}
 }
 
-// marked is a pair with its marks.
+// marked is a profile with its marks.
 type marked struct {
 	profile string
-	counted bool // there is such a pair
+	counted bool // the recorder has a pair for the profile
 	marks
 }
 
@@ -108,8 +108,9 @@ func (r *Recorder) marksOf(account string, profileIDs []string) (out []marked) {
 
 func (r *Recorder) decided() bool { return r.opts.Decided != nil && r.opts.Decided() }
 
-// correct takes the first failure from a record, since a killed node may have lost it, or the success before it.
-// The marks know better of a success that the record has yet to get, and of failures from before it was kept.
+// correct sets the first failure to since, the value of Options.FailingSince, because a killed node may have lost
+// that failure or the success before it. The marks stay if they have a later success, or failures from before
+// keptFrom, which the outbox cannot know.
 func (m *marks) correct(since, keptFrom time.Time) {
 	if at := microsOf(since); !since.IsZero() && at > m.well() && (m.failing == 0 || m.failing >= microsOf(keptFrom)) {
 		m.failing, m.failed = at, max(m.failed, at)
@@ -118,8 +119,8 @@ func (m *marks) correct(since, keptFrom time.Time) {
 
 func (m *marked) isProfile() bool { return m.profile != "" && m.profile != ofAccount }
 
-// Activity returns the last delivery and failure of the given profiles, or of all of
-// the account's if none is given, on any node. Unlike the counts they do not expire.
+// Activity returns the last delivery and failure on any node for the given profiles, or for all profiles of the
+// account if none is given. Unlike the counts, these times do not expire.
 func (r *Recorder) Activity(account string, profileIDs []string) (out []event.Activity) {
 	for _, m := range r.marksOf(account, profileIDs) {
 		if m.isProfile() && (m.counted || m.failing != 0) {
@@ -129,8 +130,7 @@ func (r *Recorder) Activity(account string, profileIDs []string) (out []event.Ac
 	return out
 }
 
-// mark gives figures the last delivery and the beginning of the failures of a pair, if they
-// are later and earlier than what they have.
+// mark copies the last delivery to st if it is later than st's, and the first failure if it is earlier.
 func (m *marked) mark(st *event.ProfileStats) {
 	if at := m.delivered.time(); at.After(st.LastDeliveredAt) {
 		st.LastDeliveredAt = at

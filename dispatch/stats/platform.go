@@ -46,7 +46,7 @@ func (r *Recorder) Platform(window time.Duration) event.Stats {
 	return st
 }
 
-// Accounts returns those that have figures, in no order.
+// Accounts returns the accounts that have statistics, in no order.
 func (r *Recorder) Accounts() []string {
 	r.t.fold()
 	return r.t.names()

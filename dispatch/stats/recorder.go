@@ -39,13 +39,14 @@ type Options struct {
 	MaxBytes   int                   // memory for the figures of all nodes; 0: by MaxSlots
 	Now        func() time.Time      // nil: time.Now
 	Registerer prometheus.Registerer // nil: none
-	// Agreed reports whether Now is the time that the nodes agree on. Until then nothing expires. nil: it is.
+	// Agreed reports whether Now is the time that the nodes agree on. Until then nothing expires. If it is nil, Now is
+	// trusted.
 	Agreed func() bool
 	// Created returns the config index at which a profile was created; if there is none, the
 	// present index. Figures with a lower one are of a deleted profile. It may be nil.
 	Created func(account, profileID string) uint64
-	// FailingSince returns the first failure of a profile since its last success, from a record that a
-	// killed node does not lose; zero: it has none. The record knows no failures before keptFrom. It may be nil.
+	// FailingSince returns the first failure of a profile since its last success, or zero. Its source must survive a
+	// killed node, and knows no failures before keptFrom. It may be nil.
 	FailingSince func(account, profileID string) (since, keptFrom time.Time)
 	// Decided reports whether FailingSince alone says which profiles are failing. It may be nil.
 	Decided func() bool
@@ -164,13 +165,14 @@ func (t *table) deliveries(account, profileID string, status event.Status, n int
 	})
 }
 
-// Billed counts like its Recorder, but leaves the usage to the outbox, which has counted the same.
+// Billed counts events and deliveries like its Recorder, but does not add them to the usage, because the outbox
+// has already counted them there.
 type Billed struct{ t *table }
 
-// Billed returns the Billed of r.
+// Billed returns a view of r that does not count usage.
 func (r *Recorder) Billed() Billed { return Billed{r.t} }
 
-// Accepted is Recorder.Accepted.
+// Accepted counts n accepted events like Recorder.Accepted, but not as usage.
 func (b Billed) Accepted(account string, n int) { b.t.accepted(account, atBilled, n) }
 
 // Confirmed notes that the receiver of a pull profile has confirmed deliveries.
@@ -178,8 +180,8 @@ func (b Billed) Confirmed(account, profileID string) {
 	b.t.count(account, profileID, func(d *delta, now micros) { d.marks.deliver(now) })
 }
 
-// Deliveries is Recorder.Deliveries, but leaves the time of the last delivery to Recorder.Attempt and
-// Confirmed: an end is counted a little after it, when a failure may have followed.
+// Deliveries counts like Recorder.Deliveries, but leaves the time of the last delivery to Recorder.Attempt and
+// Confirmed. A delivery is counted slightly after it ends, when a failure may already have followed.
 func (b Billed) Deliveries(account, profileID string, status event.Status, n int) {
 	b.t.deliveries(account, profileID, status, n, true)
 }

@@ -13,11 +13,12 @@ import (
 // accounts are counted together.
 const MaxRefused = 1000
 
-// Limits of the rejections that a node tells apart. Further ones are counted together, without a reason.
+// These limit how many kinds of rejections a node tells apart. Further kinds are counted together, without their
+// reason.
 const (
-	// MaxRejections is for all accounts.
+	// MaxRejections is the limit for all accounts together.
 	MaxRejections = 1000
-	// MaxAccountRejections is for one account, so that it cannot crowd out the others.
+	// MaxAccountRejections is the limit for one account, so that it cannot displace the others.
 	MaxAccountRejections = 10
 )
 
@@ -29,7 +30,7 @@ type refusals struct {
 	mu       sync.Mutex
 	of       map[string]event.Refusal
 	rejected map[string][]event.Rejection
-	kinds    int // in rejected
+	kinds    int // number of kinds in rejected
 	swept    time.Time
 }
 
@@ -42,7 +43,7 @@ func (f *refusals) sweep(now time.Time) {
 	}
 }
 
-// forgetRejections drops those that are over. The caller holds mu.
+// forgetRejections drops the rejections for which over returns true. The caller holds mu.
 func (f *refusals) forgetRejections(over func(event.Rejection) bool) {
 	for account, all := range f.rejected {
 		left := slices.DeleteFunc(all, over)
@@ -75,7 +76,7 @@ func (r *Recorder) Refusals() []event.Refusal {
 	return slices.Collect(maps.Values(f.of))
 }
 
-// Rejected counts events that were rejected for good, just now.
+// Rejected counts events that have just been rejected permanently.
 func (r *Recorder) Rejected(x event.Rejection) {
 	f, now := &r.refusals, r.opts.Now().UTC()
 	f.mu.Lock()
@@ -102,7 +103,7 @@ func (r *Recorder) Rejected(x event.Rejection) {
 	f.kinds++
 }
 
-// Rejections returns those of the last event.HealthWindow, in no order.
+// Rejections returns the rejections of the last event.HealthWindow, in no order.
 func (r *Recorder) Rejections() []event.Rejection {
 	f := &r.refusals
 	f.mu.Lock()

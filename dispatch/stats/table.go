@@ -45,8 +45,8 @@ type table struct {
 
 	bytes, profiles int // of all accounts
 
-	now    time.Time // of the change under way
-	agreed bool      // now is good enough to expire by
+	now    time.Time // the time of the change in progress
+	agreed bool      // now is the agreed time, so counts may expire by it
 	clock  micros    // follows now, and rises with every change
 	swept  time.Time
 

@@ -9,9 +9,9 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// sideShare bounds the waits for the archive and the trace collector to a sixth of the drain
-// timeout each. If they hang, the steps after them still have time.
-const sideShare = 6
+// exportWaitDivisor limits the waits for the archive and the trace collector to a sixth of the drain timeout each.
+// If they hang, the shutdown steps after them still have time.
+const exportWaitDivisor = 6
 
 // closers is a stack of named teardown steps. A part registers its step right
 // after it exists, so that a start that fails half-way and a regular stop

@@ -7,10 +7,10 @@ import (
 	"example.com/belfry/cluster"
 )
 
-// clusterTime is the cluster's time for the parts that start before the cluster is open.
+// clusterTime provides the cluster's time to the parts that start before the cluster is open.
 type clusterTime struct{ cluster atomic.Pointer[cluster.Node] }
 
-// Now is that of the cluster, and until it is open that of the machine.
+// Now returns the cluster's time, or the machine's time until the cluster is open.
 func (t *clusterTime) Now() time.Time {
 	if c := t.cluster.Load(); c != nil {
 		return c.Now()

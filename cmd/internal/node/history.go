@@ -10,13 +10,14 @@ import (
 	"example.com/belfry/dispatch/query"
 )
 
-// settledHistory is the attempt log for queries, which wait for the records of commands under way.
+// settledHistory wraps the attempt log for queries. Each read first waits for the records of outbox commands that
+// are still in progress.
 type settledHistory struct {
 	*attemptlog.Log
 	dispatcher *dispatch.Dispatcher
 }
 
-// Lookup is that of the log.
+// Lookup returns an event from the attempt log.
 func (h settledHistory) Lookup(account, eventID string) (event.Record, bool, error) {
 	h.dispatcher.AwaitRecords(account, eventID)
 	return h.Log.Lookup(account, eventID)
@@ -34,10 +35,10 @@ func (h settledHistory) Find(ctx context.Context, account string, f *event.Filte
 	return h.Log.Find(ctx, account, f, after, limit)
 }
 
-// recoverHistory makes up for the last records of this node's previous process, and
-// returns when ctx ends.
+// recoverHistory recreates the history records that this node's previous process lost, and then waits until ctx
+// ends.
 func (n *Node) recoverHistory(ctx context.Context) error {
-	n.recall.Recover(ctx, func(ctx context.Context) error {
+	n.repair.Recover(ctx, func(ctx context.Context) error {
 		if err := n.catchUpAllEvents(ctx); err != nil {
 			return err
 		}

@@ -30,6 +30,7 @@ import (
 	"example.com/belfry/cmd/internal/node/internal/drain"
 	"example.com/belfry/cmd/internal/node/internal/erasure"
 	"example.com/belfry/cmd/internal/node/internal/eventgroup"
+	"example.com/belfry/cmd/internal/node/internal/historyrepair"
 	"example.com/belfry/cmd/internal/node/internal/identity"
 	"example.com/belfry/cmd/internal/node/internal/intake"
 	"example.com/belfry/cmd/internal/node/internal/keyring"
@@ -37,7 +38,6 @@ import (
 	"example.com/belfry/cmd/internal/node/internal/nodetls"
 	"example.com/belfry/cmd/internal/node/internal/observe"
 	"example.com/belfry/cmd/internal/node/internal/preflight"
-	"example.com/belfry/cmd/internal/node/internal/recall"
 	"example.com/belfry/cmd/internal/node/internal/sizing"
 	"example.com/belfry/cmd/internal/node/internal/upkeep"
 	"example.com/belfry/config"
@@ -61,7 +61,7 @@ type Options struct {
 	Config  config.Config
 	Logger  hclog.Logger
 	Version string
-	// DroppedLogLines returns how many lines of Logger have not reached the reader. nil: it drops none.
+	// DroppedLogLines returns how many lines of Logger have not reached the reader. It is nil if Logger drops none.
 	DroppedLogLines func() int
 	// FounderWait is that of cluster.Options.
 	FounderWait time.Duration
@@ -91,7 +91,7 @@ type Node struct {
 	store        *fsm.Store
 	identity     *identity.Cluster
 	outboxes     *outbox.Set
-	recall       *recall.Memory
+	repair       *historyrepair.Buffer
 	attempts     *attemptlog.Log
 	unmatched    attemptlog.Unmatched
 	archive      *archive.Archive     // nil: there is none
@@ -133,7 +133,7 @@ type Node struct {
 	begun              atomic.Bool // bootstrap is over
 }
 
-// machine is how a node reaches its network and its disks. The simulation has its own.
+// machine holds a node's access to the network and the disks, which the simulation replaces.
 type machine struct {
 	listen      func(ctx context.Context, flag, addr string) (net.Listener, error)
 	openCluster func(context.Context, cluster.Options) (*cluster.Node, error)
@@ -356,10 +356,10 @@ func (n *Node) openStores(keyFile keyring.File) error {
 	n.keys = keyring.New(keyring.Options{File: keyFile, Store: store, Changes: accounts, Logger: n.log})
 	n.resolver = &destination.Resolver{Config: fsm.Shared{Store: store}, Secrets: n.keys.Sealer(), Cache: destinations}
 
-	n.recall = recall.New(int(n.cfg.MemoryBudget / 2))
+	n.repair = historyrepair.New(int(n.cfg.MemoryBudget / 2))
 	first, err := outbox.Open(outbox.Options{
 		Path: filepath.Join(n.cfg.DataDir, "outbox.db"), Hooks: n.machine.outbox, MemoryBytes: int(n.cfg.MemoryBudget), IdempotencyWindow: n.cfg.IdempotencyWindow,
-		Witness: n.recall, OnTally: n.recall.Tallied, Now: n.time.Now, Logger: n.log, Registerer: n.reg,
+		Witness: n.repair, OnTally: n.repair.Tallied, Now: n.time.Now, Logger: n.log, Registerer: n.reg,
 	})
 	if err != nil {
 		return err
@@ -443,7 +443,7 @@ func (n *Node) serve(name string, srv *http.Server, accept func() error) {
 	n.closers.add(name+" requests", finishRequests(srv))
 }
 
-// finishRequests returns the closer of a server. It may run twice.
+// finishRequests returns the shutdown step of an HTTP server. The step may run twice.
 func finishRequests(srv *http.Server) func(context.Context) error {
 	return func(ctx context.Context) error {
 		if err := srv.Shutdown(ctx); err != nil {

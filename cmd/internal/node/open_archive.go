@@ -31,7 +31,7 @@ func (n *Node) openArchive() error {
 	}
 	n.archive = archive.New(archive.Options{
 		NodeID: n.cfg.NodeID, Path: filepath.Join(n.cfg.DataDir, archiveFile), Attempts: n.attempts, Unmatched: n.unmatched, KeepsNoUnmatched: n.cfg.UnmatchedBytes == 0,
-		Sink: to, Payloads: n.cfg.HistoryArchivePayloads, Ready: n.servesHistory, StopWithin: n.cfg.DrainTimeout / sideShare, Now: n.cluster.Now,
+		Sink: to, Payloads: n.cfg.HistoryArchivePayloads, Ready: n.servesHistory, StopWithin: n.cfg.DrainTimeout / exportWaitDivisor, Now: n.cluster.Now,
 		Caller: n.cluster.Caller(), Peers: n.members.others, Logger: n.log.Named("archive"), Registerer: n.identity.MetricsUnlessDrill(n.reg),
 	})
 	n.handle(n.archive.Handlers())

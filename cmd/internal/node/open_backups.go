@@ -13,7 +13,8 @@ import (
 	"example.com/belfry/cmd/internal/node/internal/autobackup"
 )
 
-// backupFile has the time of the last scheduled backup, and backupScratch the one being taken.
+// backupFile stores the time of the last scheduled backup. backupScratch is the directory of the backup in
+// progress.
 const backupFile, backupScratch = "backup.json", "backup.tmp"
 
 // openBackups starts the schedule of backups, if there is one.
@@ -49,7 +50,7 @@ func (n *Node) openBackups() error {
 	return nil
 }
 
-// writeBackup writes a backup with all that has been acknowledged.
+// writeBackup writes a backup that includes every acknowledged change.
 func (n *Node) writeBackup(ctx context.Context, w io.Writer) error {
 	if err := n.members.Linearize(ctx); err != nil {
 		return err

@@ -14,8 +14,8 @@ func (n *Node) newCopies() *historycopy.Copies {
 	copies := historycopy.New(historycopy.Options{
 		NodeID: n.cfg.NodeID, Caller: n.cluster.Caller(), Members: members{cluster: n.cluster}.holders,
 		Sources: []historycopy.Source{
-			{Name: "attempts", Log: n.attempts, Ledger: filepath.Join(n.cfg.DataDir, diskguard.AttemptsFile+datadir.HoldersSuffix)},
-			{Name: "unmatched", Log: n.unmatched, Ledger: filepath.Join(n.cfg.DataDir, diskguard.UnmatchedFile+datadir.HoldersSuffix)},
+			{Name: "attempts", Log: n.attempts, StatePath: filepath.Join(n.cfg.DataDir, diskguard.AttemptsFile+datadir.HoldersSuffix)},
+			{Name: "unmatched", Log: n.unmatched, StatePath: filepath.Join(n.cfg.DataDir, diskguard.UnmatchedFile+datadir.HoldersSuffix)},
 		},
 		Enabled: func() bool { return n.levelInForce() >= model.LevelThree },
 		Now:     n.time.Now, Agreed: n.time.Agreed, Logger: n.log.Named("copies"), Registerer: n.reg,

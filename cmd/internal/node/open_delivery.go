@@ -14,11 +14,11 @@ import (
 	"example.com/belfry/cmd/internal/node/internal/destination"
 	"example.com/belfry/cmd/internal/node/internal/drain"
 	"example.com/belfry/cmd/internal/node/internal/eventgroup"
+	"example.com/belfry/cmd/internal/node/internal/historyrepair"
 	"example.com/belfry/cmd/internal/node/internal/identity"
 	"example.com/belfry/cmd/internal/node/internal/keyring"
 	"example.com/belfry/cmd/internal/node/internal/lifecycle"
 	"example.com/belfry/cmd/internal/node/internal/nodetls"
-	"example.com/belfry/cmd/internal/node/internal/recall"
 	"example.com/belfry/dispatch"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/index"
@@ -119,19 +119,19 @@ func (n *Node) openDelivery() (err error) {
 	limits := publish.Admission{AccountRate: n.cfg.AccountEventRate, MaxAccountBacklog: n.cfg.MaxAccountBacklog, MaxBacklog: n.cfg.MaxBacklog, Disk: n.disk.Admit}
 	history := settledHistory{n.attempts, n.dispatcher}
 	querying := query.Options{
-		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Caller: n.cluster.Caller(), Peers: n.members.others, Down: n.members.down, Whole: n.members.copies.Whole, CatchUp: n.members.catchUpEvents, Recall: n.recall.Recall, Recovered: n.recall.Recovered,
+		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Caller: n.cluster.Caller(), Peers: n.members.others, Down: n.members.down, Whole: n.members.copies.Whole, CatchUp: n.members.catchUpEvents, Recall: n.repair.Repair, Recovered: n.repair.Recovered,
 		Deliveries: n.dispatcher, Attempts: wiredHistory(history), LookupHistory: history.Lookup, Outbox: n.outboxes, Serves: n.servesHistory,
 		Stats: n.stats, Tail: n.tail, Index: n.index, Config: n.store, Profile: n.resolver.Profile, Room: eventgroup.AdmitResend(n.outboxes, limits), EndIncident: n.dispatcher.EndIncident,
-		Attempted: history, Unmatched: wiredUnmatched(n.unmatched), Uncopied: n.recall.Gaps, Subscription: n.store.Subscription, ListProfiles: n.store.ListProfiles, Processors: n.processors, Account: n.store.Account,
+		Attempted: history, Unmatched: wiredUnmatched(n.unmatched), Uncopied: n.repair.Gaps, Subscription: n.store.Subscription, ListProfiles: n.store.ListProfiles, Processors: n.processors, Account: n.store.Account,
 		IdempotencyWindow: n.cfg.IdempotencyWindow, HadNamesake: fsm.Shared{Store: n.store}.HadNamesake, HasErasures: fsm.Shared{Store: n.store}.HasErasures,
 	}
 	n.questions = query.New(querying)
-	recalling := recall.Options{NodeID: n.cfg.NodeID, Peers: n.members.others, History: n.attempts, Recorded: n.questions.Recorded, Logger: n.log.Named("attempts")}
+	repairing := historyrepair.Options{NodeID: n.cfg.NodeID, Peers: n.members.others, History: n.attempts, Recorded: n.questions.Recorded, Logger: n.log.Named("attempts")}
 	if n.cfg.UnmatchedBytes > 0 {
-		recalling.Unmatched = n.unmatched
+		repairing.Unmatched = n.unmatched
 	}
-	n.recall.Connect(recalling)
-	n.run("recall", n.recall.Run)
+	n.repair.Connect(repairing)
+	n.run("recall", n.repair.Run)
 	n.openErasures()
 	close(n.canAsk)
 	if n.publisher, err = publish.New(publish.Options{
@@ -151,8 +151,9 @@ func (n *Node) openDelivery() (err error) {
 	return nil
 }
 
-// signingTime is the time that webhooks compare with their own clocks. It is the machine's unless
-// two others can outvote that: a jump that the cluster still ignores may have been a correction.
+// signingTime returns the clock for webhook signatures, which receivers compare with their own clocks. That is the
+// machine's clock unless two other nodes can outvote it, because a jump that the cluster still ignores may have
+// been a correction.
 func signingTime(c *cluster.Node) func() time.Time {
 	return func() time.Time {
 		if ahead, _ := c.ClockAhead(); ahead.Abs() > cluster.MaxClockSkew && len(c.Members()) > 2 {
@@ -186,8 +187,9 @@ func (n *Node) handOver(ctx context.Context) error {
 	return nil
 }
 
-// keepUnmatched leaves out belfry's own notices, to which few accounts subscribe. Those to the platform
-// are made only for a subscriber, whose profile may be disabled for a while.
+// keepUnmatched stores an event that matched no subscription. It leaves out belfry's notices to an account, to
+// which few accounts subscribe. It keeps notices to the platform, which exist only if they have a subscriber,
+// whose profile may be disabled for a while.
 func (n *Node) keepUnmatched(e *event.Event) {
 	switch {
 	case e.Channel == event.ChannelOperator && !strings.HasPrefix(e.ID, index.PlatformPrefix):

@@ -11,14 +11,16 @@ import (
 	"example.com/belfry/dispatch/webhook"
 )
 
-// methodMakeWay is the call of a node that gets no tunnel through the egress proxy.
+// methodMakeWay is the peer call by which a node that gets no tunnel through the egress proxy asks the others to
+// free one.
 const methodMakeWay = "proxy.makeWay"
 
 type makeWayRequest struct {
 	Refused bool `json:"refused"`
 }
 
-// askToMakeWay implements webhook.ProxyOptions.AskPeers. A node that does not know the call says no.
+// askToMakeWay implements webhook.ProxyOptions.AskPeers. A node that does not know the call counts as having freed
+// no tunnel.
 func (m members) askToMakeWay(ctx context.Context, refused bool) (made bool) {
 	down := m.down()
 	live := slices.DeleteFunc(m.others(), func(id string) bool { return slices.Contains(down, id) })
@@ -30,7 +32,8 @@ func makeWay(s *webhook.Sender) query.Handler {
 	return query.Answer(func(ctx context.Context, r makeWayRequest) (bool, error) { return s.MakeWay(ctx, r.Refused), nil })
 }
 
-// readProxy returns the settings of the egress proxy with what its files hold.
+// readProxy returns the settings of the egress proxy, with the CA certificates and credentials read from their
+// files.
 func readProxy(c config.Config) (o webhook.ProxyOptions, err error) {
 	o.URL, o.Resolves = c.EgressProxy, c.EgressProxyResolves
 	if o.ExceptNetworks, o.ExceptDomains, err = c.ProxyExceptions(); err != nil {

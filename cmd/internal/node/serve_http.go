@@ -48,7 +48,7 @@ type quotas struct {
 	*fsm.Writer
 }
 
-// openAPI binds the API's address, unless that is done, and answers probes there.
+// openAPI binds the API's address, unless it is already bound, and answers health probes there.
 func (n *Node) openAPI(ctx context.Context) error {
 	if n.apiServer != nil {
 		return nil
@@ -137,7 +137,7 @@ func (n *Node) serveHTTP() error {
 		Finder: finder{n.store, queries}, AuditPeriods: n.store, Drops: tenant.Drops{Config: queries.Config, Outboxes: n.outboxes, Subscriptions: n.index, CatchUp: n.members.catchUpEvents}, Processors: n.processors, Memory: sizing.Memory(), FeatureLevel: n.levelInForce,
 		Catalogue: n.store.Catalogue, Channels: fsm.Channels{Writer: n.writer}, Defaults: fsm.Defaults{Writer: n.writer},
 		Erasures: n.erasures, DeletedAccounts: n.store, DeletedAuditAge: n.cfg.DeletedAuditAge,
-		Balancer:    []api.Check{{Name: "room for events", Run: all.CheckRoom}},
+		Balancer:    []api.Check{{Name: "room for events", Run: all.CheckDiskSpace}},
 		PortalLinks: portalLinks{n.writer, n.store}, PortalOrigin: n.cfg.PortalURL, Drill: n.identity.Drill,
 	})
 	if err != nil {

@@ -32,7 +32,7 @@ func (n *Node) openTracer(ctx context.Context) tracer {
 	}
 	n.log.Info("exporting traces with OTLP", "protocol", protocol)
 	n.closers.add("traces", func(ctx context.Context) error {
-		ctx, cancel := context.WithTimeout(ctx, n.cfg.DrainTimeout/sideShare)
+		ctx, cancel := context.WithTimeout(ctx, n.cfg.DrainTimeout/exportWaitDivisor)
 		defer cancel()
 		return t.Close(ctx)
 	})

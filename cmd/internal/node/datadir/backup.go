@@ -47,7 +47,7 @@ type Backups struct {
 	Now func() time.Time
 }
 
-// Backup writes the configuration.
+// Backup writes a backup of the configuration to w.
 func (b Backups) Backup(ctx context.Context, w io.Writer) (index uint64, err error) {
 	return fsm.DatedBackup(ctx, b.Store, b.Now(), w)
 }
@@ -231,8 +231,8 @@ func atEnd(r io.Reader) error {
 	return nil
 }
 
-// CheckBackup reads a backup to its end and says what it has. It needs as much room
-// for temporary files as the backup has.
+// CheckBackup verifies a whole backup and describes its contents. It needs as much disk space for temporary files
+// as the backup has.
 func CheckBackup(path string) (Contents, error) {
 	return CheckBackupIn(context.Background(), path, os.TempDir())
 }
@@ -242,18 +242,18 @@ func CheckBackupIn(ctx context.Context, path, dir string) (Contents, error) {
 	return readBackup(ctx, path, dir, nil)
 }
 
-// whileAlive reads from r until ctx ends.
-type whileAlive struct {
+// contextReader reads from r until ctx ends.
+type contextReader struct {
 	ctx context.Context //nolint:containedctx // io.Reader takes none
 	r   io.Reader
 }
 
 // Read implements io.Reader.
-func (a whileAlive) Read(b []byte) (int, error) {
-	if err := a.ctx.Err(); err != nil {
+func (c contextReader) Read(b []byte) (int, error) {
+	if err := c.ctx.Err(); err != nil {
 		return 0, err
 	}
-	return a.r.Read(b)
+	return c.r.Read(b)
 }
 
 // configView is the view that fsm gives of a backup.
@@ -265,8 +265,8 @@ type configView interface {
 	Identity() fsm.Identity
 }
 
-// readBackup is CheckBackupIn, and calls see, unless it is nil, with the configuration
-// of a backup that is whole.
+// readBackup implements CheckBackupIn. If the backup is intact and see is not nil, it calls see with the backup's
+// configuration.
 func readBackup(ctx context.Context, path, dir string, see func(model.WideView) error) (c Contents, err error) {
 	f, groups, err := openBackup(path)
 	if err != nil {
@@ -302,7 +302,7 @@ func readBackup(ctx context.Context, path, dir string, see func(model.WideView) 
 		}
 		err = errors.Join(err, f.Close())
 	}()
-	r := whileAlive{ctx, f}
+	r := contextReader{ctx, f}
 	if groups == 0 {
 		c.ConfigIndex, err = fsm.ReadBackup(r, dir, look)
 		return c, err

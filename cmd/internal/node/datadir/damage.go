@@ -45,8 +45,8 @@ func CheckFiles(dir string) error {
 	return nil
 }
 
-// damaged makes the error over a file that has failed a check. If the check could not run
-// because the machine lacks something, it says only that.
+// damaged returns the error for a file that has failed a check. If the check could not run because the machine
+// lacks a resource, the error says only that.
 func damaged(file string, why error) error {
 	if datafile.Lacking(why) != nil {
 		return fmt.Errorf("%s: %w", file, why)

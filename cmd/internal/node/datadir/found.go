@@ -63,9 +63,9 @@ type Contents struct {
 	Level uint64 `json:"level,omitempty"`
 	// Founded is when the cluster of a backup was created. A restore keeps it, except as a drill.
 	Founded time.Time `json:"founded,omitzero"`
-	// Taken is when a backup was taken. Those of older versions do not say.
+	// Taken is when a backup was taken. It is zero for backups of older versions.
 	Taken time.Time `json:"taken,omitzero"`
-	// Drill says that a backup is one of a drill.
+	// Drill reports that a backup was taken of a drill cluster.
 	Drill bool `json:"drill,omitempty"`
 	// AutoTLS says that a backup has the certificate authority of --auto-tls.
 	AutoTLS bool `json:"autoTls,omitempty"`

@@ -30,7 +30,7 @@ const recoverRoom = 64 << 20
 // copyPart is how much of a file is copied before somebody may end that.
 const copyPart = 64 << 20
 
-// lastNodeAdvice is for damage that a recovery finds: there is no cluster to join.
+// lastNodeAdvice is the advice for damage that a recovery finds, when there is no cluster to join.
 const lastNodeAdvice = "recover another remaining node, or restore a backup: move the data directory aside and keep it, " +
 	`then use "belfry backup restore" with the master key file, by default ` + MasterKeyFile + " in that directory"
 
@@ -98,7 +98,7 @@ func Recover(ctx context.Context, o RecoverOptions) (r Recovered, err error) {
 		return err
 	})
 	if err != nil {
-		err = reworded{err, datafile.AdviceDamaged, lastNodeAdvice}
+		err = adviceError{err, datafile.AdviceDamaged, lastNodeAdvice}
 		return r, errors.Join(WithRemedy(err, o.DataDir), x.clear())
 	}
 	if o.Agree != nil {

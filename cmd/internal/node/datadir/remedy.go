@@ -38,13 +38,13 @@ func withRemedy(err error, kind, dir, again string) error {
 	return fmt.Errorf("%w; %s, and %s", err, remedy, again)
 }
 
-// backupError is an error over the temporary files of a backup, which are no data directory.
+// backupError is an error about the temporary files of a backup. Its text does not call them a data directory.
 type backupError struct{ error }
 
 // Error implements error.
 func (e backupError) Error() string {
-	return reworded{e.error, datafile.AdviceDamaged, "use another backup"}.Error()
+	return adviceError{e.error, datafile.AdviceDamaged, "use another backup"}.Error()
 }
 
-// Unwrap gives the error as it was.
+// Unwrap returns the original error.
 func (e backupError) Unwrap() error { return e.error }

@@ -22,7 +22,7 @@ import (
 	"example.com/belfry/fsm/seal"
 )
 
-// lostAndFound is in the root of a new volume.
+// lostAndFound is the directory that a new file system has in its root.
 const lostAndFound = "lost+found"
 
 // RestoreOptions say what becomes of a backup: the first node of a new cluster.
@@ -34,7 +34,7 @@ type RestoreOptions struct {
 	NodeID, DataDir, PeerAddress string
 	// MasterKeyFile, unless it is empty, must open the secrets of the backup.
 	MasterKeyFile string
-	// Drill makes it a cluster that sends nothing. The backup of a drill always becomes one.
+	// Drill restores a drill: a cluster that sends nothing. The backup of a drill is always restored as a drill.
 	Drill  bool
 	Logger hclog.Logger // nil: none
 }

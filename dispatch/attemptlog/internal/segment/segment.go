@@ -36,7 +36,7 @@ type Segment struct {
 
 	dir      *Dir
 	damaged  atomic.Bool
-	indexed  atomic.Bool  // it is sealed
+	indexed  atomic.Bool  // the segment is sealed
 	modified atomic.Int64 // when the sealed file was last written, as far as is known
 	indexing sync.Mutex   // one catchUp at a time; taken before mu
 
@@ -50,7 +50,7 @@ type Segment struct {
 	dirty   bool         // written since the last Sync
 	broken  bool         // a block of it is lost
 	written bool         // by a Writer, which knows Oldest and Newest
-	grave   string       // see Leave
+	marker  string       // see LeaveMarker
 	ended   bool         // its frames lead up to an index
 }
 
@@ -216,7 +216,7 @@ func (s *Segment) Verify() error {
 	return nil
 }
 
-// Check notices that the file was deleted or cut short, and verifies a sealed one that was written to.
+// Check detects that the file was deleted or truncated, and verifies a sealed file that was modified.
 func (s *Segment) Check() error {
 	var written bool
 	err := s.view(func(index) error {
@@ -265,11 +265,12 @@ func (s *Segment) Close() (err error) {
 	return err
 }
 
-// Leave has Remove leave an empty file at a path of the folder. That needs no free space.
-func (s *Segment) Leave(path string) {
+// LeaveMarker makes Remove leave an empty file at path, which must be in the same folder. That needs no free disk
+// space.
+func (s *Segment) LeaveMarker(path string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.grave = path
+	s.marker = path
 }
 
 // Remove closes the segment and deletes its file.
@@ -277,8 +278,8 @@ func (s *Segment) Remove() error {
 	errClose := s.Close()
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	if s.grave != "" && os.Rename(s.path, s.grave) == nil {
-		if err := errors.Join(s.dir.Sync(), os.Truncate(s.grave, 0)); !errors.Is(err, fs.ErrNotExist) {
+	if s.marker != "" && os.Rename(s.path, s.marker) == nil {
+		if err := errors.Join(s.dir.Sync(), os.Truncate(s.marker, 0)); !errors.Is(err, fs.ErrNotExist) {
 			return errors.Join(errClose, err)
 		}
 	}

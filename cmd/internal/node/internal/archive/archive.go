@@ -53,8 +53,8 @@ type Log interface {
 	Gaps(account string) []event.Gap
 }
 
-// Sink stores files. Put returns when the file is durable or ctx has ended. A refusal
-// that may be due to the name is [io/fs.ErrPermission].
+// Sink stores files. Put returns when the file is durable or ctx has ended. It returns [io/fs.ErrPermission] for a
+// refusal that may be due to the file's name.
 type Sink interface {
 	Put(ctx context.Context, name string, body []byte) error
 }
@@ -65,12 +65,12 @@ type Options struct {
 	// Path is the file in which the node notes how far it has come.
 	Path                string
 	Attempts, Unmatched Log
-	// KeepsNoUnmatched: the node is set to discard unmatched events, so their gaps are no loss.
+	// KeepsNoUnmatched reports that the node is set to discard unmatched events, so their gaps are no loss.
 	KeepsNoUnmatched bool
 	Sink             Sink
 	// Payloads adds what an erasure removes: payloads, answers and searchable members.
 	Payloads bool
-	// StopWithin shortens the time for the last files at a stop.
+	// StopWithin shortens the time for writing the last files when the node stops.
 	StopWithin time.Duration
 	// Now is the cluster's time; nil: time.Now.
 	Now func() time.Time
@@ -84,9 +84,9 @@ type Options struct {
 
 // Archive is the archive's part on one node.
 type Archive struct {
-	o      Options
-	logs   map[string]Log // by kind
-	ledger *ledger
+	o        Options
+	logs     map[string]Log // by kind
+	progress *progress
 
 	records  *prometheus.CounterVec
 	failures prometheus.Counter
@@ -101,22 +101,22 @@ func New(o Options) *Archive {
 		o.Ready = func(context.Context) error { return nil }
 	}
 	a := &Archive{o: o, logs: map[string]Log{kindDeliveries: o.Attempts, kindUnmatched: o.Unmatched}}
-	a.ledger = openLedger(&a.o, a.logs)
+	a.progress = openProgress(&a.o, a.logs)
 	a.records = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "belfry_archive_records_total", Help: "Lines that this node has written to the history archive."}, []string{"kind"})
 	for kind := range a.logs {
 		a.records.WithLabelValues(kind)
 	}
 	a.failures = prometheus.NewCounter(prometheus.CounterOpts{Name: "belfry_archive_failures_total", Help: "Failed attempts to write to the history archive."})
-	o.Registerer.MustRegister(a.records, a.failures, a.ledger.missed, prometheus.NewGaugeFunc(
+	o.Registerer.MustRegister(a.records, a.failures, a.progress.missed, prometheus.NewGaugeFunc(
 		prometheus.GaugeOpts{Name: "belfry_archive_lag_seconds", Help: "How long the oldest record that this node has to archive has been waiting."},
-		func() float64 { lag, _ := a.ledger.state(); return lag.Seconds() },
+		func() float64 { lag, _ := a.progress.state(); return lag.Seconds() },
 	))
 	return a
 }
 
 // Handlers returns what answers the other nodes, by method.
 func (a *Archive) Handlers() map[string]query.Handler {
-	return map[string]query.Handler{methodMarks: query.Answer(a.ledger.serve), methodAttempts: query.Answer(a.serveAttempts)}
+	return map[string]query.Handler{methodMarks: query.Answer(a.progress.serve), methodAttempts: query.Answer(a.serveAttempts)}
 }
 
 // Run archives until ctx ends, and then what is left, for at most finishTimeout.
@@ -126,7 +126,7 @@ func (a *Archive) Run(ctx context.Context) error {
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		for ok := true; ok; ok = job.Sleep(ctx, lookInterval) {
-			a.ledger.look(ctx)
+			a.progress.look(ctx)
 			select {
 			case looked <- struct{}{}:
 			default:
@@ -182,17 +182,17 @@ func (a *Archive) finish(ctx context.Context) {
 	for _, log := range a.logs {
 		_ = log.Flush() // the log reports its own errors, and what it has written is archived
 	}
-	a.ledger.observe()
+	a.progress.observe()
 	if _, err := a.round(writing, false); err != nil {
 		a.o.Logger.Warn("cannot archive all history before the stop; the rest follows at the next start, or from the node that has the copy", "error", err)
 	}
-	a.ledger.save()
-	a.ledger.exchange(ctx, true)
+	a.progress.save()
+	a.progress.exchange(ctx, true)
 }
 
 // Check is the archive's line in the health of the node. Anybody can read that, so it names no address.
 func (a *Archive) Check(context.Context) error {
-	lag, missedAt := a.ledger.state()
+	lag, missedAt := a.progress.state()
 	lag = lag.Round(time.Second)
 	switch {
 	case a.failing.Load():

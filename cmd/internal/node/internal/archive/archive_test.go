@@ -518,7 +518,7 @@ func (l *listed) Segments() []attemptlog.Segment { return l.segments }
 
 func (*listed) Gaps(string) []event.Gap { return nil }
 
-func TestLedger_merges(t *testing.T) {
+func TestProgress_merges(t *testing.T) {
 	t.Parallel()
 	at := func(s int64) time.Time { return time.Unix(s, 0) }
 	part := func(id uint64, from, to, records int64) attemptlog.Segment {
@@ -535,7 +535,7 @@ func TestLedger_merges(t *testing.T) {
 		"a part is new":   {second: mark{at(40), 5}, merged: part(3, 10, 40, 11)},
 	} {
 		log := &listed{segments: []attemptlog.Segment{part(1, 10, 20, 5), part(2, 30, 40, 5)}}
-		l := openLedger(&Options{Path: filepath.Join(t.TempDir(), "archive.json"), Logger: hclog.NewNullLogger()}, map[string]Log{kindDeliveries: log})
+		l := openProgress(&Options{Path: filepath.Join(t.TempDir(), "archive.json"), Logger: hclog.NewNullLogger()}, map[string]Log{kindDeliveries: log})
 		l.observe()
 		l.advance("deliveries/0000000000000001", mark{at(20), 5})
 		l.advance("deliveries/0000000000000002", tt.second)
@@ -567,11 +567,11 @@ func TestArchive_stopWithin(t *testing.T) {
 }
 
 // The lag goes by the cluster's time, like the records.
-func TestLedger_clusterTime(t *testing.T) {
+func TestProgress_clusterTime(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(1000, 0)
 	log := &listed{segments: []attemptlog.Segment{{ID: 1, From: now, To: now, Own: true, Records: 1}}}
-	l := openLedger(&Options{Path: filepath.Join(t.TempDir(), "archive.json"), Now: func() time.Time { return now }, Logger: hclog.NewNullLogger()}, map[string]Log{kindDeliveries: log})
+	l := openProgress(&Options{Path: filepath.Join(t.TempDir(), "archive.json"), Now: func() time.Time { return now }, Logger: hclog.NewNullLogger()}, map[string]Log{kindDeliveries: log})
 	l.observe()
 	now = now.Add(time.Minute)
 	if lag, _ := l.state(); lag != time.Minute {

@@ -62,7 +62,7 @@ func BenchmarkRound(b *testing.B) {
 					Path: filepath.Join(b.TempDir(), "none"), Attempts: log, Unmatched: empty, Sink: to, Payloads: payloads, Logger: hclog.NewNullLogger(),
 					Ready: func(context.Context) error { return nil }, Peers: func() []string { return nil }, Registerer: prometheus.NewRegistry(),
 				})
-				a.ledger.observe()
+				a.progress.observe()
 				if _, err := a.round(b.Context(), false); err != nil {
 					b.Fatal(err)
 				}

@@ -13,29 +13,29 @@ import (
 // observe notes the segments of the logs, and reports what they have lost too early.
 //
 // INV archive-loss-reported: a pending record does not leave the history unnoticed.
-func (l *ledger) observe() {
-	l.observing.Lock()
-	defer l.observing.Unlock()
-	now, present, unseen := l.o.Now(), map[string]*segment{}, false
-	for kind, log := range l.logs {
+func (p *progress) observe() {
+	p.observing.Lock()
+	defer p.observing.Unlock()
+	now, present, unseen := p.o.Now(), map[string]*segment{}, false
+	for kind, log := range p.logs {
 		list(present, kind, log, now)
-		if kind == kindUnmatched && l.o.KeepsNoUnmatched {
+		if kind == kindUnmatched && p.o.KeepsNoUnmatched {
 			continue
 		}
 		// A very small history removes records between two looks.
 		unseen = unseen || slices.ContainsFunc(log.Gaps(event.AnyAccount), func(g event.Gap) bool {
-			return g.Reason == event.GapNoRoom && g.To.After(l.lookedAt) && !g.To.After(now)
+			return g.Reason == event.GapNoRoom && g.To.After(p.lookedAt) && !g.To.After(now)
 		})
 	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.followMerges(present)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.followMerges(present)
 	var missed int64
 	from, to := now, time.Time{}
 	if unseen {
-		from, to = l.lookedAt, now
+		from, to = p.lookedAt, now
 	}
-	for key, was := range l.segments {
+	for key, was := range p.segments {
 		if gone := present[key].succeed(was); gone > 0 && was.Mine {
 			missed += gone
 			from, to = earlier(from, cmp.Or(was.Upto, was.From)), later(to, was.To)
@@ -44,15 +44,15 @@ func (l *ledger) observe() {
 	for _, s := range present {
 		s.Mine = s.Mine || s.Own
 		if s.pending() && s.Since.IsZero() {
-			s.Since, l.changed = now, true
+			s.Since, p.changed = now, true
 		}
 	}
-	l.changed = l.changed || missed > 0 || len(present) != len(l.segments)
-	l.segments, l.lookedAt = present, now
+	p.changed = p.changed || missed > 0 || len(present) != len(p.segments)
+	p.segments, p.lookedAt = present, now
 	if missed > 0 || unseen {
-		l.missed.Add(float64(max(1, missed)))
-		l.missedAt = now
-		l.o.Logger.Error("records were removed from the history before they were archived; repair the archive, or give the history more room",
+		p.missed.Add(float64(max(1, missed)))
+		p.missedAt = now
+		p.o.Logger.Error("records were removed from the history before they were archived; repair the archive, or give the history more room",
 			"records", max(1, missed), "from", from.UTC().Format(time.RFC3339), "to", to.UTC().Format(time.RFC3339))
 	}
 }
@@ -99,22 +99,22 @@ func (s *segment) succeed(was *segment) (gone int64) {
 
 // followMerges joins the entries of small segments that the log has merged under a new id. Such a
 // segment begins and ends at the very instants at which vanished ones did. The caller holds mu.
-func (l *ledger) followMerges(present map[string]*segment) {
+func (p *progress) followMerges(present map[string]*segment) {
 	var vanished []string
-	for key := range l.segments {
+	for key := range p.segments {
 		if present[key] == nil {
 			vanished = append(vanished, key)
 		}
 	}
 	for key, s := range present {
-		if l.segments[key] != nil || !s.Own || !s.Sealed {
+		if p.segments[key] != nil || !s.Own || !s.Sealed {
 			continue
 		}
 		was := &segment{standing: standing{mark: mark{Upto: s.To}, To: s.To}, From: s.From}
 		var parts []string
 		var begins, ends bool
 		for _, old := range vanished {
-			p := l.segments[old]
+			p := p.segments[old]
 			if p == nil || !strings.HasPrefix(old, s.kind) || p.To.Before(s.From) || p.To.After(s.To) {
 				continue
 			}
@@ -126,9 +126,9 @@ func (l *ledger) followMerges(present map[string]*segment) {
 		}
 		if begins && ends && s.Records <= was.Records {
 			for _, old := range parts {
-				delete(l.segments, old)
+				delete(p.segments, old)
 			}
-			l.segments[key], l.changed = was, true
+			p.segments[key], p.changed = was, true
 		}
 	}
 }

@@ -49,7 +49,7 @@ type writer struct {
 func (a *Archive) round(ctx context.Context, onlySealed bool) (files int, err error) {
 	w := &writer{Archive: a, peers: a.o.Peers()}
 	var unreadable error
-	for _, s := range a.ledger.work() {
+	for _, s := range a.progress.work() {
 		if onlySealed && !s.Sealed {
 			continue
 		}
@@ -65,7 +65,7 @@ func (a *Archive) round(ctx context.Context, onlySealed bool) (files int, err er
 	return w.files, unreadable
 }
 
-// segment archives s from its mark up to the last record that the ledger has seen.
+// segment archives s from its mark up to the last record that progress.look has seen.
 func (w *writer) segment(ctx context.Context, s *segment) error {
 	for s.pending() {
 		if err := ctx.Err(); err != nil {
@@ -167,13 +167,13 @@ func (w *writer) store(ctx context.Context, s *segment) error {
 		w.records.WithLabelValues(s.kind).Add(float64(w.lines))
 		w.files, w.lines, w.size = w.files+1, 0, 0
 	}
-	w.ledger.advance(s.key, s.mark)
+	w.progress.advance(s.key, s.mark)
 	return nil
 }
 
-// put names the file by its hash, so that a retry adds no duplicate and replaces no other lines.
-// A sink that forbids replacing may refuse that name for ever, because an earlier try has arrived.
-// That looks like a lack of permission, so only a name that nobody has used tells them apart.
+// put stores the buffered lines in a file named by their hash, so that a retry adds no duplicate and replaces no
+// other lines. A sink that forbids overwriting may refuse that name forever, because an earlier try has arrived.
+// That looks like missing permission, so put tries an unused name to tell the two apart.
 func (w *writer) put(ctx context.Context, kind string) error {
 	ctx, cancel := context.WithTimeout(ctx, putTimeout)
 	defer cancel()

@@ -15,11 +15,11 @@ import (
 )
 
 const (
-	// spaceStep is how many bytes are written between two looks at the free space.
+	// spaceStep is how many bytes are written between two checks of the free disk space.
 	spaceStep = 1 << 20
-	// checkFactor is how many times its size a backup needs for its check.
+	// checkFactor is the disk space that verifying a backup needs, as a multiple of the backup's size.
 	checkFactor = 2
-	// checkMemory is what a check needs beside the backlog, for transactions and garbage.
+	// checkMemory is the memory that verifying a backup needs beside the backlog, for transactions and garbage.
 	checkMemory = 64 << 20
 )
 
@@ -40,7 +40,8 @@ type Job struct {
 	Now func() time.Time
 }
 
-// Take is that of Options.
+// Take writes, verifies and stores a backup, deletes old ones, and returns the new backup's location. It
+// implements Options.Take.
 func (j Job) Take(ctx context.Context) (string, error) {
 	if j.Now == nil {
 		j.Now = time.Now
@@ -50,7 +51,7 @@ func (j Job) Take(ctx context.Context) (string, error) {
 	}
 	where, err := j.Place.Save(ctx, backup.Source{
 		Scratch: j.Scratch, Scheduled: true, At: j.Now(),
-		Write: func(w io.Writer) error { return j.Write(ctx, &sparing{to: w, spare: j.Spare}) },
+		Write: func(w io.Writer) error { return j.Write(ctx, &diskLimitWriter{to: w, spare: j.Spare}) },
 		Check: func(path string) (time.Time, error) { return j.Check(ctx, path, j.Scratch) },
 	})
 	left := os.RemoveAll(j.Scratch)
@@ -63,8 +64,8 @@ func (j Job) Take(ctx context.Context) (string, error) {
 	return where, err
 }
 
-// CheckMemory returns an error unless this process can verify a backup with events within
-// limit bytes. That loads the backlog a second time, which is at most the live heap.
+// CheckMemory returns an error unless this process can verify a backup with events within limit bytes of memory.
+// Verifying loads the backlog a second time, which takes at most the size of the live heap.
 func CheckMemory(limit uint64) error {
 	s := []metrics.Sample{{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}, {Name: "/gc/heap/live:bytes"}}
 	metrics.Read(s)
@@ -74,20 +75,21 @@ func CheckMemory(limit uint64) error {
 	return nil
 }
 
-// sparing is a writer that fails before the backup and its check would take the room of events.
-type sparing struct {
-	to            io.Writer
-	spare         func() int64
-	written, room int64
+// diskLimitWriter is a writer that fails before the backup and its verification would use the disk space reserved
+// for events.
+type diskLimitWriter struct {
+	to                 io.Writer
+	spare              func() int64
+	written, nextCheck int64
 }
 
 // Write implements io.Writer.
-func (s *sparing) Write(b []byte) (int, error) {
-	if s.written += int64(len(b)); s.written > s.room {
-		if s.spare() < checkFactor*s.written {
+func (w *diskLimitWriter) Write(b []byte) (int, error) {
+	if w.written += int64(len(b)); w.written > w.nextCheck {
+		if w.spare() < checkFactor*w.written {
 			return 0, fmt.Errorf("the file system of --data-dir needs room for %d times the backup above --min-free-disk: free some space or make it larger", checkFactor+1)
 		}
-		s.room = s.written + spaceStep
+		w.nextCheck = w.written + spaceStep
 	}
-	return s.to.Write(b)
+	return w.to.Write(b)
 }

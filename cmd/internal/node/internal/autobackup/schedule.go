@@ -21,10 +21,11 @@ import (
 
 const (
 	methodStatus = "backup.status"
-	// duePause is between two looks at the other nodes while a backup is due, and idlePause otherwise.
+	// duePause is the time between two exchanges with the other nodes while a backup is due, and idlePause the time
+	// otherwise.
 	duePause, idlePause = time.Second, time.Minute
-	// A node rests for firstRest after a failure, and twice as long after each further one, up to maxRest.
-	firstRest, maxRest = 10 * time.Second, 15 * time.Minute
+	// A node backs off for firstBackoff after a failure, and twice as long after each further one, up to maxBackoff.
+	firstBackoff, maxBackoff = 10 * time.Second, 15 * time.Minute
 	// maxDuration bounds one backup with its check and upload.
 	maxDuration = time.Hour
 	// maxAhead is how far in the future a backup may be, unless the interval is shorter. A later
@@ -37,14 +38,14 @@ type Options struct {
 	NodeID string
 	// Path is the file in which the last good backup is remembered.
 	Path string
-	// To and Events say which backups count: others were made with other settings.
+	// To and Events are the current backup settings. Backups that were made with other settings do not count.
 	To     string
 	Events bool
 	// Interval is the length of the periods, each of which gets one backup.
 	Interval time.Duration
 	// Now is the cluster's time; nil: time.Now.
 	Now func() time.Time
-	// Crashed says that the node died during a backup. It rests first, in case that was the cause.
+	// Crashed reports that the node died during a backup. It then backs off first, in case the backup was the cause.
 	Crashed bool
 	// Ready returns nil while this node can take a backup.
 	Ready func(context.Context) error
@@ -57,7 +58,7 @@ type Options struct {
 	Registerer prometheus.Registerer
 }
 
-// status is what nodes tell each other, and what the file holds.
+// status is the state of a node's schedule. Nodes exchange it, and store it in the file at Options.Path.
 type status struct {
 	To     string `json:"to"`
 	Events bool   `json:"events"`
@@ -69,18 +70,18 @@ type status struct {
 	Busy    bool   `json:"busy,omitempty"`
 }
 
-// Schedule is one node's part in taking a backup in every period.
+// Schedule runs on each node, and agrees with the other nodes on which of them takes the backup of each period.
 type Schedule struct {
 	o        Options
 	started  time.Time
 	failures prometheus.Counter
 
-	mu        sync.Mutex
-	last      time.Time
-	busy      bool
-	failure   error // of this node's last try, unless a backup has succeeded since
-	rest      time.Duration
-	restUntil time.Time
+	mu           sync.Mutex
+	last         time.Time
+	busy         bool
+	failure      error // of this node's last try, unless a backup has succeeded since
+	backoff      time.Duration
+	backoffUntil time.Time
 }
 
 // New returns the Schedule of a node.
@@ -92,10 +93,10 @@ func New(o Options) *Schedule {
 		Name: "belfry_backup_failures_total", Help: "Scheduled backups that failed on this node.",
 	})}
 	if o.Crashed {
-		s.restUntil = time.Now().Add(min(maxRest, o.Interval))
+		s.backoffUntil = time.Now().Add(min(maxBackoff, o.Interval))
 	}
 	var stored status // without the file, the other nodes know, or one more backup is taken
-	if b, err := os.ReadFile(o.Path); err == nil && json.Unmarshal(b, &stored) == nil && s.alike(stored) {
+	if b, err := os.ReadFile(o.Path); err == nil && json.Unmarshal(b, &stored) == nil && s.sameSettings(stored) {
 		s.last = stored.Last
 	}
 	o.Registerer.MustRegister(s.failures, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
@@ -140,7 +141,8 @@ func (s *Schedule) Health() api.BackupHealth {
 	return api.BackupHealth{IntervalSeconds: s.o.Interval.Seconds(), LastAt: last, Overdue: late > maxDuration}
 }
 
-// Check is a health warning: this node's last try failed, and no node has made up for it.
+// Check returns an error, which is a health warning, if this node's last backup failed and no node has taken one
+// since.
 func (s *Schedule) Check(context.Context) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -150,7 +152,8 @@ func (s *Schedule) Check(context.Context) error {
 	return fmt.Errorf("the scheduled backup failed: %w", s.failure)
 }
 
-// compare exchanges statuses with the other nodes, and reports whether a backup would be this node's to take.
+// compare exchanges statuses with the other nodes, and reports whether this node is the one to take the next
+// backup.
 func (s *Schedule) compare(ctx context.Context) (first bool) {
 	ctx, cancel := context.WithTimeout(ctx, query.Timeout)
 	defer cancel()
@@ -158,7 +161,7 @@ func (s *Schedule) compare(ctx context.Context) (first bool) {
 	first = own.Willing
 	query.Gather(ctx, s.o.Caller, s.o.Peers(), methodStatus, own, func(theirs status) {
 		s.learn(theirs)
-		if s.alike(theirs) && (theirs.Busy || theirs.Willing && theirs.NodeID < own.NodeID) {
+		if s.sameSettings(theirs) && (theirs.Busy || theirs.Willing && theirs.NodeID < own.NodeID) {
 			first = false
 		}
 	})
@@ -180,10 +183,10 @@ func (s *Schedule) take(ctx context.Context) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.busy = false; err != nil && ctx.Err() == nil {
-		s.failure, s.rest = err, min(max(2*s.rest, firstRest), maxRest)
-		s.restUntil = time.Now().Add(s.rest)
+		s.failure, s.backoff = err, min(max(2*s.backoff, firstBackoff), maxBackoff)
+		s.backoffUntil = time.Now().Add(s.backoff)
 		s.failures.Inc()
-		s.o.Logger.Error("a scheduled backup failed", "error", err, "retryIn", s.rest.String())
+		s.o.Logger.Error("a scheduled backup failed", "error", err, "retryIn", s.backoff.String())
 	}
 }
 
@@ -191,19 +194,19 @@ func (s *Schedule) status(ctx context.Context) status {
 	ready := s.o.Ready(ctx) == nil
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return status{To: s.o.To, Events: s.o.Events, Last: s.last, NodeID: s.o.NodeID, Willing: ready && !time.Now().Before(s.restUntil), Busy: s.busy}
+	return status{To: s.o.To, Events: s.o.Events, Last: s.last, NodeID: s.o.NodeID, Willing: ready && !time.Now().Before(s.backoffUntil), Busy: s.busy}
 }
 
-// learn takes over a newer backup.
+// learn stores the time of the last backup in from, if it is newer than the known one.
 //
 // INV autobackup-good-only: last moves only to a backup that some node has verified and stored.
 func (s *Schedule) learn(from status) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.alike(from) || !s.believed(from.Last).After(s.believed(s.last)) {
+	if !s.sameSettings(from) || !s.plausible(from.Last).After(s.plausible(s.last)) {
 		return
 	}
-	s.last, s.failure, s.rest = from.Last, nil, 0
+	s.last, s.failure, s.backoff = from.Last, nil, 0
 	b, err := json.Marshal(status{To: s.o.To, Events: s.o.Events, Last: s.last})
 	if err == nil {
 		err = datafile.Write(s.o.Path, b)
@@ -213,28 +216,31 @@ func (s *Schedule) learn(from status) {
 	}
 }
 
-func (s *Schedule) alike(other status) bool { return other.To == s.o.To && other.Events == s.o.Events }
+func (s *Schedule) sameSettings(other status) bool {
+	return other.To == s.o.To && other.Events == s.o.Events
+}
 
-// believed returns t, or the zero time if t is too far ahead.
-func (s *Schedule) believed(t time.Time) time.Time {
+// plausible returns t, or the zero time if t is too far in the future.
+func (s *Schedule) plausible(t time.Time) time.Time {
 	if t.Sub(s.o.Now()) > min(maxAhead, s.o.Interval) {
 		return time.Time{}
 	}
 	return t
 }
 
-// lastGood forgets a backup that is too far ahead, which would pass for a new one on its date.
+// lastGood returns when the last good backup began. It forgets a backup that is dated too far in the future, which
+// would pass for a new one when that date comes.
 func (s *Schedule) lastGood() time.Time {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.believed(s.last).Equal(s.last) {
+	if !s.plausible(s.last).Equal(s.last) {
 		s.last = time.Time{}
 		_ = os.Remove(s.o.Path) // or the next backup replaces it
 	}
 	return s.last
 }
 
-// untilDue is the time to the first period without a backup.
+// untilDue returns the time until the first period without a backup begins.
 func (s *Schedule) untilDue() time.Duration {
 	return s.lastGood().Truncate(s.o.Interval).Add(s.o.Interval).Sub(s.o.Now())
 }

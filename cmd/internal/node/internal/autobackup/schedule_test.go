@@ -176,12 +176,12 @@ func TestSchedule_failures(t *testing.T) {
 			t.Errorf("the warning is %v", err)
 		}
 		before := c.metric("a", "failures_total")
-		c.after(10 * (maxRest + time.Minute))
+		c.after(10 * (maxBackoff + time.Minute))
 		if n := c.metric("a", "failures_total") - before; n < 9 || n > 10 {
 			t.Errorf("%v tries in the time of 10 rests", n)
 		}
 		c.fail("a")
-		time.Sleep(maxRest + 3*time.Minute)
+		time.Sleep(maxBackoff + 3*time.Minute)
 		for id, n := range c.running {
 			if err := n.Check(t.Context()); err != nil || n.lastGood().IsZero() {
 				t.Errorf("%s: %v after the backup of b", id, err)
@@ -220,7 +220,7 @@ func TestSchedule_restsAfterCrash(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := New(Options{Crashed: true, Interval: time.Hour, Registerer: prometheus.NewRegistry(), Ready: func(context.Context) error { return nil }})
-		time.Sleep(maxRest - time.Nanosecond)
+		time.Sleep(maxBackoff - time.Nanosecond)
 		early := s.status(t.Context()).Willing
 		time.Sleep(time.Nanosecond)
 		if late := s.status(t.Context()).Willing; early || !late {

@@ -29,7 +29,7 @@ func (u Updater) DisableGone(account, profileID string, createdIndex uint64, url
 	u.tellDisabled(account, profileID, model.ReasonGone, disabled, err)
 }
 
-// DisableAbandoned is DisableGone for a profile that has been failing for too long.
+// DisableAbandoned disables a profile that has been failing for too long, in the same way as DisableGone.
 func (u Updater) DisableAbandoned(account string, p model.Abandoned) {
 	ctx, cancel := context.WithTimeout(context.Background(), job.Timeout)
 	defer cancel()

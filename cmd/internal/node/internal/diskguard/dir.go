@@ -23,7 +23,7 @@ type Dir struct {
 	// Reserve is --min-free-disk: with less free space, events are rejected.
 	Reserve config.Bytes
 	Logger  hclog.Logger
-	// Free stands in for the free bytes of the file system, in a simulation. It may be nil.
+	// Free replaces the free bytes of the file system in a simulation. It may be nil.
 	Free func() int64
 
 	fakeStat func() (volume, error) // for tests

@@ -12,8 +12,8 @@ import (
 const (
 	// MethodHolding is the peer method that returns a node's partition.Holding.
 	MethodHolding = "partitions.holding"
-	// MaxPatience is for how long after its start a request holds up the move of its
-	// partition, and with it the other destinations there.
+	// MaxPatience is how long after its start a request may delay the move of its partition, and so the other
+	// destinations in that partition.
 	MaxPatience = 5 * time.Second
 )
 
@@ -22,8 +22,9 @@ type holders struct {
 	own     func() partition.Holding
 }
 
-// ServeHolders tells leaders what this node has not finished, and returns how it asks as a
-// leader. own is dispatch.Dispatcher.Holding; patience is capped at MaxPatience.
+// ServeHolders registers the peer call that reports this node's unfinished deliveries to the leader. It returns
+// the client with which this node asks the others when it leads. own is dispatch.Dispatcher.Holding; patience is
+// capped at MaxPatience.
 func ServeHolders(c *cluster.Node, own func(time.Duration) partition.Holding, patience time.Duration) partition.Holders {
 	h := holders{c, func() partition.Holding { return own(min(patience, MaxPatience)) }}
 	c.Handle(MethodHolding, func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(h.own()) })

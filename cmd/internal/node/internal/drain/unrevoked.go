@@ -18,8 +18,8 @@ type Unrevoked struct {
 	LeaseTTL  time.Duration
 }
 
-// Await returns when the last owner of a partition can start no request in it: its lease from
-// before the move is over, or it is dead or has stopped delivering.
+// Await returns when the previous owner of a partition can no longer start a request in it: that node's lease from
+// before the move has expired, or the node is dead or draining.
 func (u Unrevoked) Await(ctx context.Context, partition int) {
 	from := u.TakenFrom(partition)
 	if level, err := u.Level(); from == "" || err == nil && level >= model.LevelFour {

@@ -26,7 +26,7 @@ import (
 const (
 	// method asks a node for its shared settings.
 	method = "node.settings"
-	// interval is between two comparisons.
+	// interval is the time between two comparisons.
 	interval = 2 * time.Second
 )
 
@@ -82,8 +82,8 @@ func (w *Watch) Handlers() map[string]query.Handler {
 	})}
 }
 
-// Check returns an error that names the nodes and settings that differ. It has no values,
-// because anyone may read it at /readyz.
+// Check returns an error that names the nodes and settings that differ. The error omits the values, because anyone
+// may read it at /readyz.
 func (w *Watch) Check(context.Context) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -103,7 +103,7 @@ func (w *Watch) Run(ctx context.Context) error {
 	})
 }
 
-// read notes this node's values. Files are read each time, because a node reloads them.
+// read stores this node's values of the shared settings. Files are read each time, because a node reloads them.
 func (w *Watch) read() {
 	own := report{NodeID: w.o.NodeID, Values: map[string]string{}}
 	for _, s := range w.o.Settings {
@@ -116,8 +116,8 @@ func (w *Watch) read() {
 	w.own.Store(&own)
 }
 
-// checksum fails for a file that cannot be read, whose last content the node still uses, and
-// for a pipe, which can be read only once.
+// checksum returns the checksum of a file. ok is false for a file that cannot be read, whose last content the node
+// still uses, and for a pipe, which can be read only once.
 func checksum(path string) (sum []byte, ok bool) {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
 		return nil, false
@@ -132,8 +132,8 @@ func checksum(path string) (sum []byte, ok bool) {
 	return h.Sum(nil), err == nil
 }
 
-// compare returns an entry for each peer that answers. It skips settings that only one side
-// reports, as another release may.
+// compare returns the differences for each peer that answers. It skips settings that only one side reports, which
+// happens between different releases.
 func (w *Watch) compare(ctx context.Context, own report, peers []string) map[string][]difference {
 	ctx, cancel := context.WithTimeout(ctx, query.Timeout)
 	defer cancel()
@@ -150,7 +150,7 @@ func (w *Watch) compare(ctx context.Context, own report, peers []string) map[str
 	return found
 }
 
-// log reports each difference once, and when a peer has none left.
+// log logs each difference once, and logs when a peer has no differences left.
 func (w *Watch) log(found map[string][]difference, peers []string) {
 	maps.DeleteFunc(w.logged, func(peer string, _ []difference) bool { return !slices.Contains(peers, peer) })
 	for peer, differences := range found {
@@ -167,7 +167,7 @@ func (w *Watch) log(found map[string][]difference, peers []string) {
 	}
 }
 
-// publish sets what Check and the metric see.
+// publish stores the differences for Check and the metric.
 func (w *Watch) publish(found map[string][]difference) {
 	var peers []string
 	differs := map[string]float64{}

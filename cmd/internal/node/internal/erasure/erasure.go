@@ -125,7 +125,7 @@ func (s *Service) Handlers() map[string]query.Handler {
 			if !q.Newest {
 				return found.encode(), err
 			}
-			return found.counted(), err
+			return found.encoded(), err
 		}),
 	}
 }
@@ -188,7 +188,8 @@ type selection struct {
 	Newest bool `json:"newest,omitempty"`
 }
 
-// erasures returns one for each term, so that one pass over the events counts them all.
+// erasures returns one erasure for each search term of q, so that one pass over the events counts the matches of
+// every term.
 func (q selection) erasures() ([]*event.Erasure, error) {
 	x, err := event.NewErasure(q.Account, q.Before, q.EventID, q.Search)
 	if err != nil {
@@ -225,7 +226,7 @@ func (s *Service) Preview(ctx context.Context, d model.ErasureDraft) (p model.Er
 	if err != nil && ctx.Err() != nil {
 		return p, model.Errorf(model.CodeUnavailable, "the dry run did not finish within %s: try again later; an erasure itself has no time limit", previewTimeout)
 	}
-	own.join(theirs.counted())
+	own.join(theirs.encoded())
 	for _, ref := range own.newest {
 		p.Newest = append(p.Newest, ref.EventID)
 	}

@@ -11,7 +11,8 @@ import (
 )
 
 const (
-	// askTimeout bounds each question of the gate. A peer that lets it pass is left out for as long again.
+	// askTimeout limits each call of the gate to the peers. A peer that does not answer in time is skipped for the
+	// same duration.
 	askTimeout = 500 * time.Millisecond
 	// aloneFor is how long a node that starts without a quorum keeps its history back.
 	aloneFor = 15 * time.Second
@@ -28,11 +29,11 @@ type Gate struct {
 	worker *Worker
 	began  time.Time
 
-	rounds atomic.Uint64 // of questions that have begun
-	asking chan struct{} // of one place; guards the rest. Virtual time would stand still behind a mutex.
-	quorum bool          // has answered in the last round
-	heard  time.Time     // the newest order that a peer has named
-	hung   []string      // the peers that are left out, since hungAt
+	rounds atomic.Uint64 // number of rounds of peer calls that have started
+	asking chan struct{} // a lock for the fields below; a mutex would stop virtual time in tests
+	quorum bool          // a quorum answered in the last round
+	heard  time.Time     // the Order of the newest erasure that a peer has reported
+	hung   []string      // the peers that are skipped since hungAt
 	hungAt time.Time
 }
 
@@ -53,8 +54,9 @@ func (g *Gate) Serves(ctx context.Context) error {
 	return nil
 }
 
-// ask returns the newest erasure that other nodes know, and whether a quorum has answered. Callers share
-// a round only if it began after their arrival: an erasure may have been accepted since an earlier one.
+// ask returns the Order of the newest erasure that other nodes know, and whether a quorum has answered. Concurrent
+// callers share a round of peer calls only if it began after their arrival, because an erasure may have been
+// accepted since an earlier round.
 func (g *Gate) ask(ctx context.Context) (newest time.Time, quorum bool) {
 	before := g.rounds.Load()
 	g.asking <- struct{}{}

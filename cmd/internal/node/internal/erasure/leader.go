@@ -34,7 +34,7 @@ type sum struct {
 // collector is a Leader during one term.
 type collector struct {
 	Leader
-	heard   map[string]time.Time // by node, and by heardOf: the order up to which its tallies are in sums
+	heard   map[string]time.Time // by node id or accountKey: the Order up to which sums has that node's tallies
 	sums    map[int64]*sum       // by order, in ms
 	unsaved map[int64]bool
 	// proposed is the state before the last proposal. If that has changed it, there may be more
@@ -102,7 +102,7 @@ func (c *collector) ask(ctx context.Context, peers []string) (members []model.Er
 		}
 		if c.heard[id] = r.Erased; r.Ahead != nil {
 			for of, order := range r.Ahead.Erased {
-				c.heard[heardOf(id, of)] = order
+				c.heard[accountKey(id, of)] = order
 			}
 		}
 		members = append(members, r.ErasureProgress)
@@ -116,7 +116,7 @@ func (c *collector) outcomes(members []model.ErasureProgress) map[int64]model.Er
 	for i, ms := range slices.Sorted(maps.Keys(c.unsaved)) {
 		if i == fsm.MaxErasureStep {
 			for m := range members {
-				holdBack(&members[m], time.UnixMilli(ms-1).UTC())
+				capErased(&members[m], time.UnixMilli(ms-1).UTC())
 			}
 			break
 		}

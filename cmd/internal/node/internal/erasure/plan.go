@@ -14,24 +14,24 @@ import (
 	"example.com/belfry/fsm/seal"
 )
 
-// never stands for the end of a deleted account's events.
+// never is the cutoff for the erasure of a deleted account, which covers all its events.
 var never = time.Date(2200, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// stage is how far this node is with a task.
+// stage is the next step that this node must do for a task.
 type stage int
 
 const (
-	stageOutbox  stage = iota // its events are to be removed from the outboxes
-	stageHistory              // and then from the history
-	stageFiles                // what is left of them is in raft logs and free pages
+	stageOutbox  stage = iota // remove the events from the outboxes
+	stageHistory              // remove the events from the history
+	stageFiles                // overwrite their remains in raft logs and free pages
 )
 
-// task is an unfinished job.
+// task is this node's state of an unfinished erasure job.
 type task struct {
 	order time.Time
 	of    string
-	rule  *event.Erasure // nil: its term is gone, or cannot be decrypted
-	// locked is its job while the term may yet be decrypted, and why says what is in the way.
+	rule  *event.Erasure // nil if the search term is deleted or cannot be decrypted
+	// locked is the job while its search term cannot be decrypted yet, and why is the error.
 	locked *model.Erasure
 	why    error
 
@@ -64,11 +64,11 @@ func (t *task) tally() []byte {
 	return t.found.encode()
 }
 
-// batch is some tasks, with the rules of those that have one.
+// batch is a list of tasks, with the rules of the tasks that have a rule.
 type batch struct {
 	tasks []*task
 	rules []*event.Erasure
-	ruled []*task // by the index of a rule
+	ruled []*task // the task of each rule, by the rule's index
 }
 
 func (b *batch) add(t *task) {
@@ -79,23 +79,24 @@ func (b *batch) add(t *task) {
 
 func (b *batch) count(rule int, ref event.Ref) { b.ruled[rule].count(ref) }
 
-// account is the tasks of one.
+// account holds the tasks of one account.
 type account struct {
 	batch
 	selection *event.Selection
 	locked    bool
 }
 
-// plan is the work that one state of the configuration asks for. It does not change.
+// plan lists the unfinished erasure jobs in one state of the configuration. It is immutable.
 type plan struct {
 	fsm.ErasureState
 	ahead map[string]time.Time // see fsm.ErasureWork
 
-	// In their order: the jobs whose events some member has yet to erase, and the others.
+	// batch has the jobs whose events some member has yet to erase, and erased has the other jobs. Both are sorted by
+	// Order.
 	batch
 	erased   []*task
-	accounts map[string]*account // of tasks
-	locked   error               // why the term of one is not known yet
+	accounts map[string]*account // the tasks of batch, by account
+	locked   error               // why the search term of some task cannot be decrypted yet
 }
 
 // planner keeps the plan up to date with this node's configuration.
@@ -103,20 +104,20 @@ type planner struct {
 	o     *Options
 	mu    sync.Mutex // one update at a time
 	plan  atomic.Pointer[plan]
-	index atomic.Uint64 // of the configuration, plus one: the plan is at least as new
+	index atomic.Uint64 // one more than a config index that the plan includes
 }
 
-// now returns the plan for all that this node has applied. It reads nothing unless the
+// latest returns the plan for the configuration that this node has applied. It reads nothing unless the
 // configuration has changed.
-func (pl *planner) now() (*plan, error) {
+func (pl *planner) latest() (*plan, error) {
 	if pl.index.Load() == pl.o.Jobs.Index()+1 {
 		return pl.plan.Load(), nil
 	}
 	return pl.refresh()
 }
 
-// refresh is apart from now because of its large frame, for which the stack of each connection
-// would have to grow.
+// refresh rebuilds the plan from the configuration. It is separate from latest because of its large stack frame,
+// for which the stack of each connection would have to grow.
 func (pl *planner) refresh() (*plan, error) {
 	pl.mu.Lock()
 	defer pl.mu.Unlock()
@@ -138,16 +139,16 @@ func (pl *planner) refresh() (*plan, error) {
 			return !unfinished
 		})
 		for _, x := range work.New {
-			tasks = append(tasks, pl.open(x, false))
+			tasks = append(tasks, pl.newTask(x, false))
 		}
-		pl.plan.Store(pl.arrange(work.ErasureState, work.Ahead, tasks))
+		pl.plan.Store(pl.build(work.ErasureState, work.Ahead, tasks))
 	}
 	pl.index.Store(index)
 	return pl.plan.Load(), nil
 }
 
-// arrange makes the next plan. The caller holds mu.
-func (pl *planner) arrange(state fsm.ErasureState, ahead map[string]time.Time, tasks []*task) *plan {
+// build returns the plan for the given tasks. The caller holds mu.
+func (pl *planner) build(state fsm.ErasureState, ahead map[string]time.Time, tasks []*task) *plan {
 	p := &plan{ErasureState: state, ahead: ahead, accounts: map[string]*account{}}
 	slices.SortFunc(tasks, func(a, b *task) int { return a.order.Compare(b.order) })
 	for _, t := range tasks {
@@ -176,8 +177,9 @@ func (pl *planner) arrange(state fsm.ErasureState, ahead map[string]time.Time, t
 	return p
 }
 
-// open decrypts the term of a job. One that no key opens must not hold up the jobs behind it.
-func (pl *planner) open(x model.Erasure, keysReady bool) *task {
+// newTask decrypts the search term of a job and returns its task. If the term can never be decrypted, the task has
+// no rule, so that it does not hold up later jobs.
+func (pl *planner) newTask(x model.Erasure, keysReady bool) *task {
 	t := &task{order: x.Order, of: x.Of}
 	if x.Erased {
 		return t
@@ -203,28 +205,28 @@ func (pl *planner) open(x model.Erasure, keysReady bool) *task {
 	return t
 }
 
-// unlock tries the terms again that could not be decrypted.
-func (pl *planner) unlock(keysReady bool) *plan {
+// retryDecryption tries again to decrypt the terms of the locked tasks, and returns the new plan.
+func (pl *planner) retryDecryption(keysReady bool) *plan {
 	pl.mu.Lock()
 	defer pl.mu.Unlock()
 	p := pl.plan.Load()
 	tasks := slices.Concat(p.tasks, p.erased)
 	for i, t := range tasks {
 		if t.locked != nil {
-			tasks[i] = pl.open(*t.locked, keysReady)
+			tasks[i] = pl.newTask(*t.locked, keysReady)
 		}
 	}
-	p = pl.arrange(p.ErasureState, p.ahead, tasks)
+	p = pl.build(p.ErasureState, p.ahead, tasks)
 	pl.plan.Store(p)
 	return p
 }
 
-// Selects is an outbox.Running. It counts the event, which the dispatcher may drop before a
-// worker has come to it.
+// Selects reports whether a running erasure selects an event; it is an outbox.Running. It also counts the event as
+// erased, because the dispatcher may drop it before the worker reaches it.
 //
-// INV erasure-in-effect-when-applied: it knows every erasure that this node has applied.
+// INV erasure-in-effect-when-applied: Selects knows every erasure that this node has applied.
 func (pl *planner) Selects(e *event.Event, acceptedAt time.Time) (bool, error) {
-	p, err := pl.now()
+	p, err := pl.latest()
 	a := p.accounts[e.Account]
 	switch {
 	case err != nil:
@@ -244,9 +246,9 @@ func (pl *planner) Selects(e *event.Event, acceptedAt time.Time) (bool, error) {
 	return selected, nil
 }
 
-// reach returns the order up to which all tasks are done, and the later ones up to which those of
-// single accounts are, of the first fsm.MaxErasureStep.
-func (p *plan) reach(done func(*task) bool) (all time.Time, ahead map[string]time.Time) {
+// doneUpTo returns the Order up to which all tasks are done. ahead has a later Order for each account that is
+// further along, for at most fsm.MaxErasureStep accounts.
+func (p *plan) doneUpTo(done func(*task) bool) (all time.Time, ahead map[string]time.Time) {
 	all, ahead = p.Newest, map[string]time.Time{}
 	behind := map[string]bool{}
 	for _, t := range p.tasks {
@@ -257,13 +259,13 @@ func (p *plan) reach(done func(*task) bool) (all time.Time, ahead map[string]tim
 				all = t.order.Add(-time.Millisecond)
 			}
 		case len(behind) > 0:
-			mark(ahead, t)
+			markAhead(ahead, t)
 		}
 	}
 	return all, ahead
 }
 
-func mark(ahead map[string]time.Time, t *task) {
+func markAhead(ahead map[string]time.Time, t *task) {
 	if _, has := ahead[t.of]; has || len(ahead) < fsm.MaxErasureStep {
 		ahead[t.of] = t.order
 	}

@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	// maxExact is up to how many events are counted exactly.
+	// maxExact is the number of events up to which a tally is exact.
 	maxExact = 100_000
-	// maxExactOfTerms is the same for the terms of a dry run, which share it equally.
+	// maxExactOfTerms is the total of that limit for all terms of a dry run, which share it equally.
 	maxExactOfTerms = 1_000_000
 )
 
@@ -24,7 +24,7 @@ const (
 type tally struct {
 	hashes []uint64
 	sorted int // how many of them are in order and distinct
-	limit  int // takes the place of maxExact, unless it is 0
+	limit  int // replaces maxExact, unless it is 0
 }
 
 func (t *tally) exact() int { return cmp.Or(t.limit, maxExact) }
@@ -74,18 +74,18 @@ func (t *tally) outcome() model.ErasureOutcome {
 	return model.ErasureOutcome{Events: max(t.sorted, int(float64(t.exact())*(math.MaxUint64/float64(t.hashes[t.exact()])))), Estimated: true}
 }
 
-// sample is the tally of a dry run, with its newest events.
+// sample is the result of a dry run: the tally of the matching events, and the newest of them.
 type sample struct {
 	tally
 	newest []event.Ref
-	terms  []tally // nil: a node has found events, and has not said by which terms
+	terms  []tally // a tally for each term; nil if a node has matches and did not report them by term
 }
 
 func newSample(terms int) *sample {
 	return &sample{terms: slices.Repeat([]tally{{limit: min(maxExact, maxExactOfTerms/terms)}}, terms)}
 }
 
-// add counts an event that has a term. It is not called after join.
+// add counts an event that matches the term with the given index. It must not be called after join.
 func (s *sample) add(term int, ref event.Ref) {
 	hash := hashOf(ref)
 	s.put(hash)
@@ -112,8 +112,8 @@ func (s *sample) keep(ref event.Ref) {
 	s.newest = s.newest[:min(len(s.newest), model.MaxErasureMatches)]
 }
 
-// join adds what another node has found.
-func (s *sample) join(c counted) {
+// join merges another node's sample into s.
+func (s *sample) join(c encodedSample) {
 	s.merge(c.Tally)
 	for _, ref := range c.Newest {
 		s.keep(ref)
@@ -130,26 +130,26 @@ func (s *sample) join(c counted) {
 	}
 }
 
-func (s *sample) counted() counted {
-	c := counted{Tally: s.encode(), Newest: s.newest}
+func (s *sample) encoded() encodedSample {
+	c := encodedSample{Tally: s.encode(), Newest: s.newest}
 	for i := range s.terms {
 		c.Terms = append(c.Terms, s.terms[i].encode())
 	}
 	return c
 }
 
-// counted is a sample on its way from another node.
-type counted struct {
+// encodedSample is a sample as nodes send it to each other.
+type encodedSample struct {
 	Tally  []byte      `json:"tally"`
 	Newest []event.Ref `json:"newest"`
 	Terms  [][]byte    `json:"terms"` // a tally for each; release 0.4 sends none
 }
 
 // UnmarshalJSON also reads the bare tally that release 0.3 responds with.
-func (c *counted) UnmarshalJSON(b []byte) error {
+func (c *encodedSample) UnmarshalJSON(b []byte) error {
 	if b[0] != '{' {
 		return json.Unmarshal(b, &c.Tally)
 	}
-	type members counted
+	type members encodedSample
 	return json.Unmarshal(b, (*members)(c))
 }

@@ -25,8 +25,8 @@ func TestSample_keepsTheNewestOfAllNodes(t *testing.T) {
 		return s
 	}
 	own, other, released := of(3, 9, 1, 9, 5, 2, 4), of(7, 9, 8), of(6, 7)
-	for _, answer := range []any{other.counted(), released.encode(), []byte(nil)} {
-		var c counted
+	for _, answer := range []any{other.encoded(), released.encode(), []byte(nil)} {
+		var c encodedSample
 		b, err := json.Marshal(answer)
 		must(t, err)
 		must(t, json.Unmarshal(b, &c))
@@ -85,13 +85,13 @@ func TestPreview_countsEachTerm(t *testing.T) {
 func TestSample_termsOfAReleasedNode(t *testing.T) {
 	t.Parallel()
 	own, theirs := newSample(2), newSample(2)
-	theirs.join(counted{})
+	theirs.join(encodedSample{})
 	if len(theirs.outcomes()) != 2 {
 		t.Error("a node without events has hidden the counts")
 	}
-	theirs.join(counted{Tally: make([]byte, 8)})
-	theirs.join(newSample(2).counted())
-	own.join(theirs.counted())
+	theirs.join(encodedSample{Tally: make([]byte, 8)})
+	theirs.join(newSample(2).encoded())
+	own.join(theirs.encoded())
 	if own.outcomes() != nil || own.outcome().Events != 1 {
 		t.Errorf("%+v, by term %+v", own.outcome(), own.outcomes())
 	}
@@ -110,7 +110,7 @@ func TestSample_longestList(t *testing.T) {
 			t.Errorf("%d events are counted as %+v", events, got)
 		}
 	}
-	largest := s.counted()
+	largest := s.encoded()
 	largest.Terms = slices.Repeat(largest.Terms[2:3], model.MaxErasureTerms)
 	if b, err := json.Marshal(largest); err != nil || len(b) > transport.MaxBody {
 		t.Errorf("the largest reply has %d bytes: %v", len(b), err)

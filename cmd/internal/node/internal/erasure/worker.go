@@ -29,7 +29,7 @@ const (
 	maxSweepPause = time.Hour
 	// maxReportBytes is how many bytes of tallies end a report.
 	maxReportBytes = 4 << 20
-	// maxDropping is how many accounts' events are removed from the outboxes at a time.
+	// maxDropping limits the number of accounts whose events are removed from the outboxes at a time.
 	maxDropping = 64
 )
 
@@ -38,18 +38,19 @@ const (
 type Worker struct {
 	planner
 	wasCurrent atomic.Bool          // the node has had the leader's state since it started
-	hiding     chan struct{}        // of one place, for hide
-	hidden     atomic.Pointer[plan] // the last that the histories were given
+	applying   chan struct{}        // a lock for applyPlan
+	applied    atomic.Pointer[plan] // the last plan that applyPlan gave to the history logs
 	dropping   *model.Turns
 
 	mu       sync.Mutex
-	progress model.ErasureProgress // its Ahead is replaced, never changed
+	progress model.ErasureProgress // its Ahead is replaced, never modified
 	busy     map[lane]bool
 	problems map[lane]string
 }
 
-// lane is work that waits for no other: one stage of one account. Pending deliveries must not wait
-// for a long rewrite of the history, nor an account for another. The files are cleaned for all.
+// lane identifies one stage of one account's erasures. Lanes run independently, because pending deliveries must
+// not wait for a long rewrite of the history, nor one account for another. A single lane cleans the files for all
+// accounts.
 //
 // INV erasure-accounts-apart: from feature level four on, a job waits for no job of another account.
 type lane struct {
@@ -59,11 +60,11 @@ type lane struct {
 
 func newWorker(o *Options) *Worker {
 	w := &Worker{
-		planner: planner{o: o}, hiding: make(chan struct{}, 1), dropping: model.NewTurns(maxDropping),
+		planner: planner{o: o}, applying: make(chan struct{}, 1), dropping: model.NewTurns(maxDropping),
 		progress: model.ErasureProgress{Node: o.Cluster.NodeID()}, busy: map[lane]bool{}, problems: map[lane]string{},
 	}
 	w.plan.Store(&plan{})
-	w.hidden.Store(w.plan.Load())
+	w.applied.Store(w.plan.Load())
 	return w
 }
 
@@ -94,19 +95,20 @@ func failed(step string, err error) error {
 	return stepError{step, err}
 }
 
-// repeat calls step with the current plan.
+// repeat calls step with the current plan every checkEvery, until ctx ends.
 func (w *Worker) repeat(ctx context.Context, l lane, step func(context.Context, *plan) error) {
 	for pause := time.Duration(0); job.Sleep(ctx, pause); pause = checkEvery {
 		p, err := w.current(ctx)
 		if err == nil {
 			err = step(ctx, p)
 		}
-		w.note(ctx, l, err)
+		w.noteProblem(ctx, l, err)
 	}
 }
 
-// note logs each problem once, and pauses after it.
-func (w *Worker) note(ctx context.Context, l lane, err error) {
+// noteProblem stores the error of a lane for the progress report, and logs it if it is new. After an error it
+// sleeps for retryAfter.
+func (w *Worker) noteProblem(ctx context.Context, l lane, err error) {
 	now, _ := errors.AsType[stepError](err)
 	w.mu.Lock()
 	news := now.step != "" && !slices.Contains(slices.Collect(maps.Values(w.problems)), now.step)
@@ -122,28 +124,29 @@ func (w *Worker) note(ctx context.Context, l lane, err error) {
 	}
 }
 
-// current returns the plan for the configuration that this node has, once its history hides
-// what the plan selects.
+// current returns the plan for this node's configuration, after making sure that the history logs hide the events
+// that the plan selects.
 func (w *Worker) current(ctx context.Context) (*plan, error) {
 	if w.o.Cluster.Fresh() {
 		w.wasCurrent.Store(true)
 	}
-	p, err := w.now()
+	p, err := w.latest()
 	if err == nil && p.locked != nil {
-		p = w.unlock(w.o.KeysReady(ctx) == nil)
+		p = w.retryDecryption(w.o.KeysReady(ctx) == nil)
 		err = failed("cannot decrypt search terms", p.locked)
 	}
-	if err != nil || p == w.hidden.Load() {
+	if err != nil || p == w.applied.Load() {
 		return p, err
 	}
-	return w.hide(ctx)
+	return w.applyPlan(ctx)
 }
 
-// hide passes the latest plan on to those that do not ask for it.
-func (w *Worker) hide(ctx context.Context) (*plan, error) {
-	w.hiding <- struct{}{}
-	defer func() { <-w.hiding }()
-	p, old := w.plan.Load(), w.hidden.Load()
+// applyPlan makes the history logs hide the events that the latest plan selects, and has the live tail and the
+// incidents forget the accounts with new jobs. Unlike the dispatcher and queries, these parts do not call Selects.
+func (w *Worker) applyPlan(ctx context.Context) (*plan, error) {
+	w.applying <- struct{}{}
+	defer func() { <-w.applying }()
+	p, old := w.plan.Load(), w.applied.Load()
 	if p == old || p.locked != nil {
 		return p, failed("cannot decrypt search terms", p.locked)
 	}
@@ -160,11 +163,11 @@ func (w *Worker) hide(ctx context.Context) (*plan, error) {
 			_ = w.o.Replicas.Forget(ctx, of) // the dispatcher is not running, or Replicas.Erase does it
 		}
 	}
-	w.hidden.Store(p)
+	w.applied.Store(p)
 	return p, nil
 }
 
-// assign starts the lanes that have work.
+// assign starts a goroutine for each idle lane that has tasks.
 func (w *Worker) assign(ctx context.Context, p *plan, all *sync.WaitGroup) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -182,7 +185,7 @@ func (w *Worker) assign(ctx context.Context, p *plan, all *sync.WaitGroup) {
 			}
 			w.busy[l] = true
 			all.Go(func() {
-				w.note(ctx, l, w.work(ctx, p, l, &b))
+				w.noteProblem(ctx, l, w.work(ctx, p, l, &b))
 				w.mu.Lock()
 				defer w.mu.Unlock()
 				delete(w.busy, l)
@@ -191,7 +194,7 @@ func (w *Worker) assign(ctx context.Context, p *plan, all *sync.WaitGroup) {
 	}
 }
 
-// work takes the tasks of a lane to their next stage.
+// work runs a lane's stage for the tasks in b, and advances them to the next stage.
 func (w *Worker) work(ctx context.Context, p *plan, l lane, b *batch) (err error) {
 	switch {
 	case len(b.rules) == 0:
@@ -199,7 +202,7 @@ func (w *Worker) work(ctx context.Context, p *plan, l lane, b *batch) (err error
 		err = failed("cannot erase pending deliveries and dead letters", w.dropPending(ctx, l.of, b))
 	default:
 		last := b.tasks[len(b.tasks)-1].order
-		upto, _ := p.reach(func(t *task) bool { return t.at() == stageFiles || t.of == l.of && !t.order.After(last) })
+		upto, _ := p.doneUpTo(func(t *task) bool { return t.at() == stageFiles || t.of == l.of && !t.order.After(last) })
 		for i := 0; i < len(w.o.Histories) && err == nil; i++ {
 			err = failed("cannot rewrite its history", w.o.Histories[i].Erase(ctx, upto, b.rules, b.count))
 		}
@@ -223,25 +226,26 @@ func (w *Worker) dropPending(ctx context.Context, of string, b *batch) error {
 	return w.o.Replicas.Erase(ctx, b.rules, b.count)
 }
 
-// cleaner is the lane that cleans the files.
+// cleaner is the lane that overwrites deleted data in raft logs, snapshots and free pages.
 type cleaner struct {
 	*Worker
 	retains  bool      // an account has had a payload retention since the last cleaning
-	retained time.Time // when that was
+	retained time.Time // when the last cleaning began
 }
 
-// round does both stages at once, for all jobs that are ready for them.
+// round cleans the files once for all jobs that are ready: those that this node has erased, and those that all
+// members have erased.
 //
 // INV erasure-clean-after-all: the files of event groups are cleaned again when all members have
 // erased, because until then one of them could resend a payload from its history.
 func (c *cleaner) round(ctx context.Context, p *plan) error {
 	was := c.reached()
 	next, ahead := was, model.ErasuresAhead{Cleaned: map[string]time.Time{}}
-	next.Erased, ahead.Erased = p.reach(func(t *task) bool { return t.at() == stageFiles })
+	next.Erased, ahead.Erased = p.doneUpTo(func(t *task) bool { return t.at() == stageFiles })
 	next.Cleaned, next.Ahead = p.Erased, &ahead
 	for _, t := range p.erased {
 		if t.order.After(p.Erased) {
-			mark(ahead.Cleaned, t)
+			markAhead(ahead.Cleaned, t)
 		}
 	}
 	// Without a new job the history is told too, so that it accepts copies.
@@ -252,7 +256,7 @@ func (c *cleaner) round(ctx context.Context, p *plan) error {
 			}
 		}
 	}
-	first, second := gains(p.tasks, false, was, next), gains(p.erased, true, was, next)
+	first, second := advances(p.tasks, false, was, next), advances(p.erased, true, was, next)
 	if err := c.clean(ctx, p, first || second); err != nil {
 		return err
 	}
@@ -270,16 +274,17 @@ func (c *cleaner) round(ctx context.Context, p *plan) error {
 	return nil
 }
 
-// gains reports whether a step of progress takes one of some tasks through its stage.
-func gains(tasks []*task, erased bool, was, next model.ErasureProgress) bool {
+// advances reports whether one of the tasks waits for this node at the progress was, and no longer at the progress
+// next. erased says whether all members have erased the tasks' events.
+func advances(tasks []*task, erased bool, was, next model.ErasureProgress) bool {
 	return slices.ContainsFunc(tasks, func(t *task) bool {
 		x := model.Erasure{Of: t.of, Order: t.order, Erased: erased}
 		return x.WaitsFor(was) && !x.WaitsFor(next)
 	})
 }
 
-// clean cleans the files of the event groups for jobs, or else if a payload retention is due: also
-// after a start, and when the last one has ended.
+// clean cleans the files of the event groups if jobs is true, or if a payload retention requires it. A retention
+// does so every retentionEvery, after a start, and once more when the last retention has ended.
 func (c *cleaner) clean(ctx context.Context, p *plan, jobs bool) error {
 	c.retains = c.retains || p.Retention
 	if jobs {
@@ -336,11 +341,12 @@ type found struct {
 	Unreadable bool      `json:"unreadable,omitempty"`
 }
 
-// heardOf is the key under which the leader says how far it has a node's tallies of an account
-// that is ahead. Those of all accounts are under the id of the node.
-func heardOf(node, of string) string { return node + " " + of }
+// accountKey returns the key under which the leader records how many of a node's tallies it has for an account
+// that is ahead of the others. The key for all accounts is the node's id.
+func accountKey(node, of string) string { return node + " " + of }
 
-// report has the tallies that the leader lacks, and claims no progress beyond them.
+// report returns this node's progress with the tallies that the leader lacks according to heard. It claims no
+// progress for jobs whose tallies do not fit into the report.
 func (w *Worker) report(heard map[string]time.Time) report {
 	r := report{ErasureProgress: w.reached()}
 	w.mu.Lock()
@@ -353,21 +359,21 @@ func (w *Worker) report(heard map[string]time.Time) report {
 	}
 	size := 0
 	for _, t := range w.plan.Load().tasks {
-		if (model.Erasure{Of: t.of, Order: t.order}).WaitsFor(r.ErasureProgress) || !t.order.After(heard[r.Node]) || !t.order.After(heard[heardOf(r.Node, t.of)]) {
+		if (model.Erasure{Of: t.of, Order: t.order}).WaitsFor(r.ErasureProgress) || !t.order.After(heard[r.Node]) || !t.order.After(heard[accountKey(r.Node, t.of)]) {
 			continue
 		}
 		if f := (found{t.order, t.tally(), t.rule == nil}); len(f.Tally) > 0 || f.Unreadable {
 			r.Found = append(r.Found, f)
 			if size += len(f.Tally); size >= maxReportBytes {
-				holdBack(&r.ErasureProgress, t.order)
+				capErased(&r.ErasureProgress, t.order)
 			}
 		}
 	}
 	return r
 }
 
-// holdBack takes back the claim to have erased any job after an order.
-func holdBack(p *model.ErasureProgress, order time.Time) {
+// capErased lowers the progress p so that it reports no job after order as erased.
+func capErased(p *model.ErasureProgress, order time.Time) {
 	if p.Erased.After(order) {
 		p.Erased = order
 	}

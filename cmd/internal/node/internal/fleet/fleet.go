@@ -51,10 +51,10 @@ type Options struct {
 
 // Fleet implements api.Fleet.
 type Fleet struct {
-	o    Options
-	now  func() time.Time // the clock that this node reports
-	turn chan struct{}    // capacity 1: a digest reads a whole state
-	room peerRoom
+	o         Options
+	now       func() time.Time // the clock that this node reports
+	turn      chan struct{}    // capacity 1: a digest reads a whole state
+	peerSpace diskSpaceCache
 }
 
 // New returns the Fleet of a node.
@@ -63,9 +63,9 @@ func New(o Options) *Fleet { return &Fleet{o: o, now: time.Now, turn: make(chan 
 // Handlers serve the calls of other nodes, by method.
 func (f *Fleet) Handlers() map[string]query.Handler {
 	return map[string]query.Handler{
-		methodHealth: query.Answer(func(ctx context.Context, _ struct{}) (api.NodeHealth, error) { return f.health(ctx), nil }),
-		methodDigest: query.Answer(f.serveDigest),
-		methodRoom:   query.Answer(func(ctx context.Context, _ struct{}) (bool, error) { return f.hasRoom(ctx), nil }),
+		methodHealth:    query.Answer(func(ctx context.Context, _ struct{}) (api.NodeHealth, error) { return f.health(ctx), nil }),
+		methodDigest:    query.Answer(f.serveDigest),
+		methodDiskSpace: query.Answer(func(ctx context.Context, _ struct{}) (bool, error) { return f.hasSpace(ctx), nil }),
 	}
 }
 
@@ -103,7 +103,7 @@ func (f *Fleet) Health(ctx context.Context) api.ClusterHealth {
 	return h
 }
 
-// backups returns the report with the newest backup. Not every node needs to have a schedule.
+// backups returns the backup health of the node with the newest backup. Some nodes may have no backup schedule.
 func backups(nodes []api.NodeHealth) (newest api.BackupHealth) {
 	for _, n := range nodes {
 		if newest.IntervalSeconds == 0 || n.Backups.LastAt.After(newest.LastAt) {

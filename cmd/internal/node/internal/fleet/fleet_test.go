@@ -30,7 +30,7 @@ func (p fleetOf) Call(ctx context.Context, nodeID, method string, body []byte) (
 		b, err := f.Handlers()[method](ctx, "n1", body)
 		time.Sleep(20 * time.Millisecond)
 		return b, err
-	case method == methodDigest, method == methodRoom:
+	case method == methodDigest, method == methodDiskSpace:
 		return f.Handlers()[method](ctx, "n1", body)
 	}
 	return nil, errors.New("unknown method " + method)

@@ -30,11 +30,13 @@ type peer struct {
 	refused   time.Time // it gets no chunk before this time
 	refusal   string    // why, so that it is logged once
 
-	// active is when it was last in touch with this process; zero: not yet, or all that it had was copied at a stop.
+	// active is when this process last had contact with the peer. It is zero before the first contact, and after this
+	// node has stopped with all the peer's records copied.
 	active time.Time
-	// unrecalled is its entry in ledger.Active, until it has shown that it still has its log.
-	unrecalled time.Time
-	witnessed  map[string]bool // from its newest report
+	// unrepairedFrom is the peer's entry in savedState.Active from before this node's restart. It is cleared once the
+	// peer has shown that it still has its log.
+	unrepairedFrom time.Time
+	repairs        map[string]bool // report.Repairs of its newest report
 }
 
 // copier keeps the segments of one log on two nodes.
@@ -59,10 +61,10 @@ type copier struct {
 	stalled bool  // the newest records could not be sent
 	peers   map[string]*peer
 	former  []former
-	settled time.Time            // when the last former log was settled
-	warned  time.Time            // that no node has room
-	dirty   bool                 // the ledger is to be saved
-	active  map[string]time.Time // as it was saved
+	settled time.Time            // when the losses of a former log were last recorded
+	warned  time.Time            // when it was last logged that no node has space for a copy
+	dirty   bool                 // the state file is out of date
+	active  map[string]time.Time // savedState.Active as it was last saved
 }
 
 func newCopier(o *Options, s Source, m *metrics) *copier {
@@ -147,7 +149,7 @@ func (c *copier) look() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.setMembers(members)
-	c.date()
+	c.dateFormer()
 	if id != c.self.LogID {
 		c.retire(former{holdings: c.self})
 		c.self = holdings{LogID: id}
@@ -232,7 +234,8 @@ func (c *copier) lookAtGaps() {
 	}
 }
 
-// covered reports whether another member has the records of s or has trimmed them, be it reachable or not. c.mu is held.
+// covered reports whether another member, reachable or not, has the records of s or has trimmed them. c.mu is
+// held.
 func (c *copier) covered(s segment) bool {
 	for _, p := range c.peers {
 		if p.Segments.covers(s) {
@@ -248,10 +251,10 @@ func (c *copier) uncopied() int64 {
 	if len(c.peers) == 0 {
 		return 0
 	}
-	return c.self.Segments.best(func(s segment) bool { return (c.stalled || !c.recent(s)) && !c.covered(s) || c.owed(&c.self, s) }).bytes()
+	return c.self.Segments.best(func(s segment) bool { return (c.stalled || !c.recent(s)) && !c.covered(s) || c.needsCopy(&c.self, s) }).bytes()
 }
 
-// recent reports whether a segment is streamed, rather than sent at a bounded pace.
+// recent reports whether a segment is new enough to be sent without a rate limit.
 func (c *copier) recent(s segment) bool {
 	return s.growing() || s.Own && c.o.Now().Sub(time.Unix(0, s.To)).Abs() < recentFor
 }

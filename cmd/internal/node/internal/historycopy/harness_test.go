@@ -198,11 +198,11 @@ type site struct {
 
 type node struct {
 	*Copies
-	log        *fakeLog
-	id, ledger string
-	metrics    *prometheus.Registry
-	stop       func()
-	down, hung bool // under site.mu
+	log           *fakeLog
+	id, statePath string
+	metrics       *prometheus.Registry
+	stop          func()
+	down, hung    bool // under site.mu
 }
 
 // simulate runs a test with the nodes n1, n2 … in touch with each other.
@@ -245,14 +245,14 @@ func (s *site) node(id string) (n *node) { s.with(func() { n = s.nodes[id] }); r
 
 // add starts a member with an empty disk.
 func (s *site) add(id string) *node {
-	return s.start(id, newFakeLog(), filepath.Join(s.t.TempDir(), "ledger"))
+	return s.start(id, newFakeLog(), filepath.Join(s.t.TempDir(), "statePath"))
 }
 
-func (s *site) start(id string, log Log, ledger string) *node {
-	n := &node{id: id, ledger: ledger, metrics: prometheus.NewRegistry()}
+func (s *site) start(id string, log Log, statePath string) *node {
+	n := &node{id: id, statePath: statePath, metrics: prometheus.NewRegistry()}
 	n.log, _ = log.(*fakeLog)
 	n.Copies = New(Options{
-		NodeID: id, Sources: []Source{{Name: "attempts", Log: log, Ledger: ledger}}, Caller: caller{s, n}, Logger: hclog.NewNullLogger(), Registerer: n.metrics,
+		NodeID: id, Sources: []Source{{Name: "attempts", Log: log, StatePath: statePath}}, Caller: caller{s, n}, Logger: hclog.NewNullLogger(), Registerer: n.metrics,
 		Now:     func() time.Time { return time.Now().Add(time.Duration(s.wrongBy.Load())) },
 		Agreed:  func() bool { return s.wrongBy.Load() == 0 },
 		Enabled: func() (on bool) { s.with(func() { on = !s.disabled }); return on },
@@ -291,7 +291,7 @@ func (s *site) restart(id string) {
 	n := s.node(id)
 	n.stop()
 	n.log.seal(true)
-	s.start(id, n.log, n.ledger)
+	s.start(id, n.log, n.statePath)
 }
 
 func (s *site) remove(id string) {

@@ -47,7 +47,7 @@ const (
 	callTimeout = 2 * time.Second
 	// refusedFor is how long a node that has no room gets no chunk.
 	refusedFor = 10 * time.Second
-	// warnEvery is how often a node logs that no other has room.
+	// warnEvery is how often a node logs that no other node has space for its copies.
 	warnEvery = time.Hour
 	// leaveTimeout bounds the copying at a stop, removalWait the wait for it before a removal.
 	leaveTimeout = 5 * time.Second
@@ -56,11 +56,11 @@ const (
 	// a node that stops may still be sending. maxFormer such logs wait for a member that is away.
 	settleAfter = 2 * leaveTimeout
 	maxFormer   = 16
-	// recalledAfter is how long a node must be away until the others have made up for its last records,
-	// and lastGrain how exactly the ledger says when those may begin.
-	recalledAfter = time.Minute
-	lastGrain     = 10 * time.Minute
-	// saveEvery is the shortest time between two writes of the ledger, but for a change of its active peers.
+	// repairedAfter is how long a node must be unreachable until the others have recreated its last records.
+	// activePrecision is the precision with which the state file stores when these records may begin.
+	repairedAfter   = time.Minute
+	activePrecision = 10 * time.Minute
+	// saveEvery is the shortest time between two writes of the state file, unless its active peers change.
 	saveEvery = 10 * time.Second
 
 	methodReport = "report"
@@ -88,8 +88,8 @@ type Source struct {
 	// Name is the same on all nodes.
 	Name string
 	Log  Log
-	// Ledger is the path of the file that remembers which nodes have which segments.
-	Ledger string
+	// StatePath is the path of the file that remembers which nodes have which segments.
+	StatePath string
 }
 
 // Member is another node of the cluster.
@@ -107,7 +107,7 @@ type Options struct {
 	Members func() []Member
 	// Enabled reports whether the cluster has the feature level for copies.
 	Enabled func() bool
-	// Now is the cluster's time, which records have. Agreed reports whether it is known yet.
+	// Now returns the cluster's time, with which records are dated. Agreed reports whether that time is known yet.
 	Agreed     func() bool
 	Now        func() time.Time
 	Logger     hclog.Logger
@@ -122,7 +122,7 @@ type Copies struct {
 
 type metrics struct{ sent prometheus.Counter }
 
-// New reads the ledgers. Nothing is sent before Run.
+// New reads the state files. Nothing is sent before Run.
 func New(o Options) *Copies {
 	c, f := &Copies{o: o}, promauto.With(o.Registerer)
 	m := &metrics{sent: f.NewCounter(prometheus.CounterOpts{Name: "belfry_history_copied_bytes_total", Help: "Bytes of history sent to other nodes."})}
@@ -182,7 +182,7 @@ func (c *Copies) Health() api.HistoryHealth {
 		for id, p := range x.peers {
 			// The second holder's report may be behind, and Whole goes by that.
 			copying = copying || p.Uncopied > 0 || p.Migrating || len(p.missingFrom(x.present([]string{id}))) > 0
-			copying = copying || len(p.Segments.best(func(s segment) bool { return x.owed(&p.holdings, s) })) > 0
+			copying = copying || len(p.Segments.best(func(s segment) bool { return x.needsCopy(&p.holdings, s) })) > 0
 			if !p.Live || !p.reachable || p.acked.Boot != x.stamp.Boot {
 				h.WaitingFor = append(h.WaitingFor, id)
 			}

@@ -126,7 +126,7 @@ func TestCopies_replacement(t *testing.T) {
 		"lost folder": func(s *site, id string) {
 			n := s.node(id)
 			n.stop()
-			s.start(id, newFakeLog(), n.ledger)
+			s.start(id, newFakeLog(), n.statePath)
 		},
 		"folder lost while running": func(s *site, id string) {
 			l := s.node(id).log
@@ -341,7 +341,7 @@ func TestCopies_twoReplacedAtOnce(t *testing.T) {
 			// The restart has also forgotten the last moments of the two.
 			got := n.log.Losses()
 			slices.SortFunc(got, func(a, b attemptlog.Loss) int { return a.From.Compare(b.From) })
-			if len(got) != 2 || got[0].Reason != event.GapLost || !got[0].From.Equal(lost.Accepted) || !got[0].To.Equal(lost.To) || time.Since(got[1].From) > 2*lastGrain {
+			if len(got) != 2 || got[0].Reason != event.GapLost || !got[0].From.Equal(lost.Accepted) || !got[0].To.Equal(lost.To) || time.Since(got[1].From) > 2*activePrecision {
 				t.Errorf("%s has the losses %+v", id, got)
 			}
 		}
@@ -364,9 +364,9 @@ func TestCopies_lastMoments(t *testing.T) {
 		"one remembers":              {func(*site) {}, func(s *site) { s.restart("n2") }, false},
 		"they restart":               {func(*site) {}, restartOthers, true},
 		"they restart in turn":       {func(*site) {}, inTurn(2 * time.Second), true},
-		"one has made up for it":     {func(*site) {}, inTurn(quietReport + recalledAfter + saveEvery), false},
-		"they restart twice":         {func(*site) {}, func(s *site) { restartOthers(s); pass(2 * recalledAfter); restartOthers(s) }, true},
-		"they have made up for it":   {func(*site) {}, func(s *site) { pass(quietReport + recalledAfter + saveEvery); restartOthers(s) }, false},
+		"one has made up for it":     {func(*site) {}, inTurn(quietReport + repairedAfter + saveEvery), false},
+		"they restart twice":         {func(*site) {}, func(s *site) { restartOthers(s); pass(2 * repairedAfter); restartOthers(s) }, true},
+		"they have made up for it":   {func(*site) {}, func(s *site) { pass(quietReport + repairedAfter + saveEvery); restartOthers(s) }, false},
 		"they had stopped before it": {func(s *site) { s.node("n2").stop(); s.node("n3").stop() }, restartOthers, false},
 		"it was back with its log":   {func(s *site) { s.kill("n1"); restartOthers(s); s.restart("n1"); pass(3 * time.Second) }, func(*site) {}, false},
 	} {
@@ -383,7 +383,7 @@ func TestCopies_lastMoments(t *testing.T) {
 				pass(settleAfter + 5*time.Second)
 				got := s.node("n2").log.Losses()
 				covers := func(l attemptlog.Loss) bool {
-					return l.Reason == event.GapLost && l.From.Before(killed) && killed.Sub(l.From) < 2*lastGrain && !l.To.Before(killed)
+					return l.Reason == event.GapLost && l.From.Before(killed) && killed.Sub(l.From) < 2*activePrecision && !l.To.Before(killed)
 				}
 				if tc.lost && !slices.ContainsFunc(got, covers) || !tc.lost && len(got) > 0 {
 					s.t.Errorf("killed at %v, with the losses %+v", killed, got)
@@ -512,7 +512,7 @@ func TestCopies_damagedLedger(t *testing.T) {
 		t := s.t
 		ids := s.fill()
 		s.node("n1").stop()
-		if err := os.WriteFile(s.node("n1").ledger, []byte("{"), 0o600); err != nil {
+		if err := os.WriteFile(s.node("n1").statePath, []byte("{"), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		s.restart("n1")

@@ -23,11 +23,12 @@ type segment struct {
 	Own     bool  `json:"own,omitempty"`
 	Sealed  bool  `json:"sealed,omitempty"`
 	Damaged bool  `json:"damaged,omitempty"`
-	// Records and Accounts tell thinned versions apart. Releases up to 0.4 report neither.
+	// Records and Accounts distinguish versions from which different accounts were trimmed. Releases up to 0.4 report
+	// neither.
 	Records  int64  `json:"records,omitempty"`
 	Accounts uint64 `json:"accounts,omitempty"`
-	// Trimmed says that the node has removed it. If it is Merged, the node has its records under
-	// another id. If it is Early, the disk had no room for the log's configured size.
+	// Trimmed reports that the node has removed the segment. With Merged, the node has its records under another id.
+	// With Early, it was removed because the disk had no space for the log's configured size.
 	Trimmed bool `json:"trimmed,omitempty"`
 	Merged  bool `json:"merged,omitempty"`
 	Early   bool `json:"early,omitempty"`
@@ -59,12 +60,13 @@ func (s segment) readable() bool { return s.To != 0 && !s.Damaged && !s.Trimmed 
 // covers reports whether its node has every record of other, or has trimmed them.
 func (s segment) covers(other segment) bool { return !s.Damaged && (s.To >= other.To || s.growing()) }
 
-// has reports whether its node has every record of other on its disk.
+// has reports whether the node with s has every record of other on its disk.
 func (s segment) has(other segment) bool {
 	return s.covers(other) && (!s.Trimmed || s.Merged) && !s.thinner(other)
 }
 
-// thinner reports whether it reaches as far as other, but a log would replace it by that.
+// thinner reports whether s ends with the same record as other but has lost more to trimming, so that a log would
+// replace s with other.
 func (s segment) thinner(other segment) bool {
 	if s.To != other.To || s.Records == 0 {
 		return false
@@ -182,7 +184,8 @@ type holdings struct {
 	Segments  segments `json:"segments,omitempty"`
 	Migrating bool     `json:"migrating,omitempty"`
 	Uncopied  int64    `json:"uncopied,omitempty"` // as its node has reported
-	// Room is zero for a release up to 0.4, which takes nothing back.
+	// Room has the log's limits and size. It is zero for a release up to 0.4, which accepts no segment that it has
+	// trimmed.
 	Room attemptlog.Room `json:"room,omitzero"`
 }
 

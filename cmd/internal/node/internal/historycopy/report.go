@@ -23,7 +23,7 @@ type stamp struct {
 type report struct {
 	Stamp stamp  `json:"stamp"`
 	Seq   uint64 `json:"seq"`
-	// Held is what the sender has of the receiver's holdings.
+	// Held is the revision of the receiver's holdings that the sender knows.
 	Held     stamp           `json:"held"`
 	Open     segments        `json:"open,omitempty"`
 	Uncopied int64           `json:"uncopied,omitempty"`
@@ -31,8 +31,9 @@ type report struct {
 	// Full is left out if the receiver has Stamp. It has the sealed segments.
 	Full   *holdings         `json:"full,omitempty"`
 	Losses []attemptlog.Loss `json:"losses,omitempty"`
-	// Witnessed has the ids of the logs whose last records the sender makes up for, and whether it is done with that.
-	Witnessed map[string]bool `json:"witnessed,omitempty"`
+	// Repairs has the ids of the logs whose last records the sender recreates if they are lost. The value is true once
+	// it has finished.
+	Repairs map[string]bool `json:"witnessed,omitempty"`
 }
 
 // bounded returns at most maxLosses, so that a report fits into a call. Only the accounts that
@@ -52,7 +53,7 @@ func bounded(losses []attemptlog.Loss) []attemptlog.Loss {
 // compose makes the report for a node that has the revision acked. c.mu is held.
 func (c *copier) compose(held, acked stamp) report {
 	c.seq++
-	r := report{Stamp: c.stamp, Seq: c.seq, Held: held, Open: c.self.Segments.open(), Uncopied: c.uncopied(), Room: c.self.Room, Witnessed: c.witnessed()}
+	r := report{Stamp: c.stamp, Seq: c.seq, Held: held, Open: c.self.Segments.open(), Uncopied: c.uncopied(), Room: c.self.Room, Repairs: c.repairs()}
 	if r.Uncopied != c.said {
 		c.said = r.Uncopied
 		c.changes++
@@ -75,12 +76,12 @@ func (c *copier) take(from string, r report) {
 	if p == nil {
 		return
 	}
-	c.recalledBy(r)
+	c.noteRepairs(r)
 	p.reachable, p.active = true, time.Now()
 	if r.Stamp.Boot == p.held.Boot && r.Seq < p.seq { // two exchanges have crossed
 		return
 	}
-	p.acked, p.witnessed = r.Held, r.Witnessed
+	p.acked, p.repairs = r.Held, r.Repairs
 	for i, s := range r.Open {
 		// The receipt of a chunk may have overtaken the report.
 		if known := p.Segments.unfinished(s); known.Size > s.Size && r.Stamp.Boot == p.held.Boot {
@@ -93,7 +94,7 @@ func (c *copier) take(from string, r report) {
 			c.retire(p.former())
 			p.refused = time.Time{}
 		}
-		p.holdings, p.held, p.unrecalled, c.dirty = *r.Full, r.Stamp, time.Time{}, true
+		p.holdings, p.held, p.unrepairedFrom, c.dirty = *r.Full, r.Stamp, time.Time{}, true
 	case r.Stamp != p.held:
 		return
 	}

@@ -18,7 +18,7 @@ import (
 type header struct {
 	ID       uint64    `json:"id"`
 	Version  uint64    `json:"v"`
-	To       int64     `json:"to"` // of the whole segment, like the next two
+	To       int64     `json:"to"` // describes the whole segment, as Records and Accounts do
 	Records  int64     `json:"records,omitempty"`
 	Accounts uint64    `json:"accounts,omitempty"`
 	Offset   int64     `json:"offset"`
@@ -106,18 +106,19 @@ func (c *copier) wants(s segment) bool {
 			}
 		}
 	}
-	return toFinish || !c.covered(s) || c.owed(&c.self, s)
+	return toFinish || !c.covered(s) || c.needsCopy(&c.self, s)
 }
 
 func (p *peer) takes() bool { return p.reachable && p.LogID != "" && !time.Now().Before(p.refused) }
 
-// target chooses the node for a copy, or nil: the one that has most of it, else one that stays, else
-// one with room, else one whose bad copy it replaces, else the one with the least history.
+// target chooses the node for a copy of s, or returns nil. In order, it prefers the node that has most of the
+// segment, a node that is not draining, a node with space, a node whose bad copy is replaced, and the node with
+// the least history.
 func (c *copier) target(s segment, except ...*peer) *peer {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var able []*peer
-	now, again, cramped := c.o.Now(), c.owed(&c.self, s), false
+	now, again, cramped := c.o.Now(), c.needsCopy(&c.self, s), false
 	fits := func(p *peer) bool { return p.fits(s, p.Room.Limit, now) }
 	for _, p := range c.peers {
 		switch {
@@ -146,7 +147,7 @@ func (c *copier) target(s segment, except ...*peer) *peer {
 	})
 }
 
-// errNotCopied means that no node takes a segment, or that it cannot be read.
+// errNotCopied means that no node accepts a segment, or that the segment cannot be read.
 var errNotCopied = errors.New("the segment is not copied")
 
 // ship sends s until another node has it, and goes on to the next node when one fails.
@@ -274,7 +275,9 @@ func (c *copier) versions(id uint64) segments {
 }
 
 // surplus returns the copies of which two other nodes have a better one.
-// INV historycopy-best-two-stay.
+//
+// INV historycopy-best-two-stay: all nodes rank the copies of a segment in the same order, and the best two
+// are never dropped.
 func (c *copier) surplus() segments {
 	c.mu.Lock()
 	defer c.mu.Unlock()

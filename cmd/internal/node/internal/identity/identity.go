@@ -20,12 +20,12 @@ import (
 	"example.com/belfry/fsm"
 )
 
-// lookAgain is how often a new node looks whether the identity has arrived.
-const lookAgain = 100 * time.Millisecond
+// pollInterval is how often a new node checks whether it has received the cluster's identity.
+const pollInterval = 100 * time.Millisecond
 
 var errDrill = errors.New("this cluster is a drill: it sends nothing to webhooks, token endpoints, the archive or the backup store")
 
-// Cluster is the cluster of a node.
+// Cluster provides the identity of the cluster that a node belongs to.
 type Cluster struct {
 	// Read reads the identity from the node's state.
 	Read   func() (fsm.Identity, error)
@@ -34,7 +34,7 @@ type Cluster struct {
 	known atomic.Pointer[fsm.Identity]
 }
 
-// Identity is zero until the node has its cluster's state.
+// Identity returns the cluster's identity, which is zero until the node has the cluster's state.
 func (c *Cluster) Identity() cluster.Identity {
 	if id := c.known.Load(); id != nil {
 		return cluster.Identity(*id)
@@ -49,10 +49,10 @@ func (c *Cluster) Identity() cluster.Identity {
 	return cluster.Identity(id)
 }
 
-// Drill reports whether the cluster is known to be one. A state with a webhook has the identity too.
+// Drill reports whether the cluster is known to be a drill. A state that has a webhook also has the identity.
 func (c *Cluster) Drill() bool { return c.Identity().Drill }
 
-// Check is the health warning of a drill.
+// Check returns an error, which is a health warning, if the cluster is a drill.
 func (c *Cluster) Check(context.Context) error {
 	if c.Drill() {
 		return errDrill
@@ -60,11 +60,11 @@ func (c *Cluster) Check(context.Context) error {
 	return nil
 }
 
-// UnlessDrill returns a part of the node that runs part once the cluster is known to be no drill.
+// UnlessDrill wraps part so that it runs only once the cluster is known not to be a drill.
 func (c *Cluster) UnlessDrill(part func(context.Context) error) func(context.Context) error {
 	return func(ctx context.Context) error {
 		for c.Identity().ID == "" {
-			if !job.Sleep(ctx, lookAgain) {
+			if !job.Sleep(ctx, pollInterval) {
 				return nil
 			}
 		}
@@ -76,8 +76,8 @@ func (c *Cluster) UnlessDrill(part func(context.Context) error) func(context.Con
 	}
 }
 
-// MetricsUnlessDrill returns the registry of such a part. In a drill, its metrics are missing from
-// reg, as they would raise alerts.
+// MetricsUnlessDrill returns the registerer for a part that UnlessDrill wraps. In a drill, the part's metrics are
+// missing from reg, because they would raise alerts.
 func (c *Cluster) MetricsUnlessDrill(reg prometheus.Registerer) prometheus.Registerer {
 	part := prometheus.NewRegistry()
 	reg.MustRegister(prometheus.CollectorFunc(func(to chan<- prometheus.Metric) {
@@ -88,7 +88,8 @@ func (c *Cluster) MetricsUnlessDrill(reg prometheus.Registerer) prometheus.Regis
 	return part
 }
 
-// Lease is never valid in a drill, so deliveries stay pending and use up no attempts.
+// Lease wraps a node's lease so that it is never valid in a drill. Deliveries then stay pending and use up no
+// attempts.
 type Lease struct {
 	Next    dispatch.Lease
 	Cluster *Cluster

@@ -30,7 +30,7 @@ func TestCluster_joins(t *testing.T) {
 			c := &Cluster{Read: func() (fsm.Identity, error) { return *state.Load(), nil }, Logger: hclog.New(&hclog.LoggerOptions{Output: &log})}
 			go c.UnlessDrill(func(context.Context) error { ran.Store(true); return nil })(t.Context())
 			expect := func(sends bool) {
-				time.Sleep(lookAgain)
+				time.Sleep(pollInterval)
 				synctest.Wait()
 				if valid, _ := (Lease{granted{}, c}).Lease(); valid != sends || ran.Load() != sends {
 					t.Errorf("%+v: the lease is %t, the part ran: %t", state.Load(), valid, ran.Load())

@@ -72,8 +72,8 @@ func (r *Reloader) list() []*reloadable {
 	return slices.Clone(r.parts)
 }
 
-// inTurn runs f after the reload before it. It returns when ctx ends, even if f hangs in a file
-// system. Such an f keeps the turn, so that only one thread is held.
+// inTurn runs f once the previous reload has finished. It returns when ctx ends, even if f hangs in a file system.
+// A hanging f blocks later reloads, so that only one thread is stuck.
 func (r *Reloader) inTurn(ctx context.Context, f func() error) error {
 	r.once.Do(func() { r.turn = make(chan struct{}, 1) })
 	done := make(chan error, 1)

@@ -19,7 +19,7 @@ type step struct {
 	why   func(context.Context) error
 }
 
-// Step notes what the node is doing. why may be nil; its error says what the step waits for.
+// Step records what the node is doing. why may be nil; its error says what the step waits for.
 func (s *Startup) Step(doing string, why func(context.Context) error) {
 	s.step.Store(&step{doing, why})
 }
@@ -41,7 +41,7 @@ func (s *Startup) Reason(ctx context.Context) error {
 // Finish sends all further requests to api, also those on open connections.
 func (s *Startup) Finish(api http.Handler) { s.api.Store(&api) }
 
-// Handler returns a handler that is meanwhile until Finish is called.
+// Handler returns a handler that passes requests to meanwhile until Finish is called, and then to the API.
 func (s *Startup) Handler(meanwhile http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		next := meanwhile

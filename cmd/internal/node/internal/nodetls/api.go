@@ -15,16 +15,16 @@ import (
 	"example.com/belfry/config"
 )
 
-// API chooses the certificate of the API's address, which answers before Load can be called.
-// The zero value is ready for use.
+// API provides the certificate of the API's address, which must answer before Load can be called. The zero value
+// is ready for use.
 type API struct{ loaded atomic.Pointer[Certificates] }
 
-// Use has every further handshake use the current certificate of c.
+// Use makes all further handshakes use the current certificate of c.
 func (a *API) Use(c *Certificates) { a.loaded.Store(c) }
 
-// ServerTLS returns the TLS configuration of the API, or nil for plaintext. Before Use, it has
-// the certificate in the files. A node that still waits for its first one signs one itself,
-// which serves probes that do not verify, such as those of Kubernetes.
+// ServerTLS returns the TLS configuration of the API, or nil for plaintext. Before Use is called, it serves the
+// certificate in the configured files. A node that still waits for its first certificate uses a self-signed one,
+// which is enough for probes that do not verify it, such as those of Kubernetes.
 func (a *API) ServerTLS(c config.Config) *tls.Config {
 	certFile, keyFile := c.APITLSCert, c.APITLSKey
 	if c.APITLS == "auto" {

@@ -101,8 +101,8 @@ func Prepare(ctx context.Context, c config.Config, log hclog.Logger) (config.Con
 	return c, nil
 }
 
-// remindOfBootstrap speaks up while there is time: without its disk and at a new address, a node
-// with these settings cannot tell that its cluster exists.
+// remindOfBootstrap logs a reminder to remove --bootstrap. It must come before the disk is lost: without its disk
+// and at a new address, a node with these settings cannot tell that its cluster exists.
 func (f autoFiles) remindOfBootstrap(log hclog.Logger) {
 	if !f.cfg.Bootstrap || len(f.cfg.Join) > 0 || !f.cfg.JoinToken.IsZero() {
 		return
@@ -123,7 +123,7 @@ func (f autoFiles) belongsToCluster() bool {
 
 func (f autoFiles) founded() bool { return !missing(filepath.Join(f.cfg.DataDir, "founded")) }
 
-// notReplaced adds the remedy to an error over certificate files that Renewer could not replace.
+// notReplaced adds the remedy to an error about certificate files that Renewer could not replace.
 func (f autoFiles) notReplaced(err error) error {
 	switch keys := keyring.Path(f.cfg); {
 	case missing(keys):

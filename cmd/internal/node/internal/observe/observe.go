@@ -33,15 +33,15 @@ func NewOwnership() *Ownership {
 // Table returns the current table.
 func (o *Ownership) Table() model.PartitionTable { return *o.table.Load() }
 
-// Slot returns that of a partition in the current table.
+// Slot returns the assignment of a partition in the current table.
 func (o *Ownership) Slot(partition int) model.Assignment { return o.table.Load().Slots[partition] }
 
-// Holders is Table, but a revoked partition keeps its last owner, if this node has seen it:
-// that one may be finishing its requests until there is a next.
+// Holders returns the current table, except that a revoked partition keeps its last owner if this node has seen
+// that owner. The last owner may be finishing its requests until the partition is assigned again.
 func (o *Ownership) Holders() model.PartitionTable { return *o.holders.Load() }
 
-// TakenFrom returns who owned a partition before its last change; empty: it was revoked, or
-// this node has not seen that.
+// TakenFrom returns the node that owned a partition before its last change. It returns "" if the partition was
+// revoked first, or if this node has not seen the change.
 func (o *Ownership) TakenFrom(p int) string {
 	id, _ := o.taken[p].Load().(string)
 	return id
@@ -153,7 +153,7 @@ func (w *Waker) Busy(ctx context.Context) (int, error) {
 	return 0, nil
 }
 
-// Holding returns what the dispatcher has not finished. Without one it confirms nothing.
+// Holding returns the dispatcher's unfinished work. Without a dispatcher, the result confirms no revocation.
 func (w *Waker) Holding(patience time.Duration) partition.Holding {
 	if d := w.of.Load(); d != nil {
 		return d.Holding(patience)

@@ -7,8 +7,8 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// FailingSince is stats.Options.FailingSince, from the outbox. It leaves out the run of an earlier profile
-// with the same id and, once the outbox has Decided, one that is not failing.
+// FailingSince implements stats.Options.FailingSince from the outbox. It ignores the failures of an earlier
+// profile with the same id and, once Decided is true, failures that do not yet make the webhook count as failing.
 func FailingSince(outboxes *outbox.Set, profile func(account, id string) (model.Profile, error), account, id string, now time.Time) (since, keptFrom time.Time) {
 	run, group, ok := outboxes.Outage(account, id)
 	if !ok || Decided(outboxes) && !run.Failing(now) {
@@ -21,5 +21,6 @@ func FailingSince(outboxes *outbox.Set, profile func(account, id string) (model.
 	return run.Since, keptFrom
 }
 
-// Decided is stats.Options.Decided.
+// Decided implements stats.Options.Decided. From feature level 5, the outbox alone decides which webhooks are
+// failing.
 func Decided(outboxes *outbox.Set) bool { return outboxes.Levels.Due() >= model.LevelFive }

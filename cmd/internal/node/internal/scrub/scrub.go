@@ -39,7 +39,7 @@ type Scrubber struct {
 	Tail       *tail.Ring
 }
 
-// LogTime returns a time before which all events were accepted that this node knows of.
+// LogTime returns a time that is later than the acceptance of every event that this node knows of.
 func (s Scrubber) LogTime() time.Time {
 	if len(s.Outboxes.Stores()) == 1 {
 		return s.Outboxes.LogTime()
@@ -48,7 +48,7 @@ func (s Scrubber) LogTime() time.Time {
 	return s.Outboxes.LogTime().Add(event.MaxBatchEvents * time.Nanosecond)
 }
 
-// Reach returns when no event is accepted before a time any more.
+// Reach advances the log time of the account's event groups to before, so that no further event is dated earlier.
 func (s Scrubber) Reach(ctx context.Context, account string, before time.Time) error {
 	return s.Outboxes.Reach(ctx, account, before)
 }
@@ -69,7 +69,8 @@ func (s Scrubber) eachGroup(ctx context.Context, f func(int, *cluster.Group) err
 	return err
 }
 
-// CoveredBy calls found for the events with a pending or dead delivery that each of xs covers; for some twice.
+// CoveredBy calls found for each erasure in xs and each event with a pending or dead delivery that the erasure
+// covers. It may report an event twice.
 func (s Scrubber) CoveredBy(ctx context.Context, xs []*event.Erasure, found func(x int, ref event.Ref)) error {
 	return s.eachGroup(ctx, func(n int, g *cluster.Group) error {
 		if err := g.Linearize(ctx); err != nil {
@@ -90,9 +91,9 @@ func refOf(e outbox.CoveredEvent) event.Ref {
 	return event.Ref{AcceptedAt: e.Deliveries[0].AcceptedAt, EventID: e.Deliveries[0].Event.ID}
 }
 
-// Erase drops the pending deliveries that some erasures of one account select, removes their dead
-// letters, and calls found for their events. It returns when this node has applied that. The history
-// of this node must already hide them: resends that have read it before are refused from here on, or found.
+// Erase drops the pending deliveries that some erasures of one account select, removes their dead letters, and
+// calls found for their events. It returns when this node has applied that. This node's history must already hide
+// the events, so that a resend that has read them earlier is either rejected or found by Erase.
 func (s Scrubber) Erase(ctx context.Context, xs []*event.Erasure, found func(x int, ref event.Ref)) error {
 	if len(xs) == 0 {
 		return nil

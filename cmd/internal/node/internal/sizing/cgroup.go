@@ -10,7 +10,7 @@ import (
 	"github.com/KimMachineGun/automemlimit/memlimit"
 )
 
-// mountEscapes undoes those of paths in mountinfo.
+// mountEscapes undoes the escapes of paths in mountinfo.
 var mountEscapes = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`)
 
 // memoryHigh reads the lowest memory.high of this process's cgroup and its parents, which is
@@ -64,7 +64,7 @@ func cgroupDirs(root fs.FS) (dirs []string) {
 	return dirs
 }
 
-// contents is empty for a file that cannot be read.
+// contents returns the text of a file, or "" if it cannot be read.
 func contents(root fs.FS, absolute string) string {
 	b, _ := fs.ReadFile(root, strings.TrimPrefix(absolute, "/"))
 	return string(b)

@@ -57,10 +57,10 @@ const (
 	ByMaximum     Source = "maximum"
 )
 
-// MemoryLimit is what has decided how much memory a process may use, as the log names it.
+// MemoryLimit names, for the log, the limit that decides how much memory the process may use.
 type MemoryLimit string
 
-// The limits of memory.
+// These are the sources of a memory limit.
 const (
 	OfMachine    MemoryLimit = "machine"
 	OfCgroup     MemoryLimit = "cgroup"
@@ -69,7 +69,8 @@ const (
 	OfUnknown    MemoryLimit = "unknown"
 )
 
-// Remedy says how to get more memory. More in the machine does not help below another limit.
+// Remedy returns advice on how to raise the limit. Adding memory to the machine does not help while another limit
+// is lower.
 func (l MemoryLimit) Remedy() string {
 	switch l {
 	case OfCgroup:

@@ -15,8 +15,8 @@ const (
 	maxDropTime  = 3 * time.Second
 )
 
-// maxDropWait is how long a count waits for this node's replicas before it takes them as they are.
-// It is half of the time that the warning of a single deletion has.
+// maxDropWait is how long a count waits for this node's replicas to catch up before it reads them as they are. It
+// is half of the time allowed for the warning about a single deletion.
 const maxDropWait = 125 * time.Millisecond
 
 // Drops implements api.Drops with the replicas of this node.
@@ -42,7 +42,8 @@ func (t Drops) Drops(ctx context.Context, account string, changes []model.Object
 	})
 }
 
-// catchUp gets the posts and confirmations that other nodes have acknowledged.
+// catchUp waits up to maxDropWait until this node's replicas have the posts and confirmations that other nodes
+// have acknowledged.
 func (t Drops) catchUp(ctx context.Context, account string) {
 	ctx, cancel := context.WithTimeout(ctx, maxDropWait)
 	defer cancel()

@@ -85,7 +85,7 @@ type Batches struct {
 	Recorder *stats.Recorder
 }
 
-// PublishInParts is Events.Publish for events that need not stay together.
+// PublishInParts is like Events.Publish, for events that need not be accepted atomically.
 func (t Batches) PublishInParts(ctx context.Context, es []*event.Event) ([]event.Receipt, error) {
 	return t.Events.publish(ctx, es, t.Publisher.PublishInParts)
 }
@@ -93,7 +93,7 @@ func (t Batches) PublishInParts(ctx context.Context, es []*event.Event) ([]event
 // Count counts events that were not published.
 func (t Batches) Count(rejected, refused int) { t.Publisher.CountUnpublished(rejected, refused) }
 
-// Rejected adds events to the health of their account.
+// Rejected counts rejected events for the health report of their account.
 func (t Batches) Rejected(r event.Rejection) {
 	r.Account = t.Events.name(r.Account)
 	t.Recorder.Rejected(r)

@@ -72,7 +72,8 @@ func (x *Expiry) check(now time.Time) error {
 	return err
 }
 
-// due returns the warnings whose time has come. It reads the certificates and not the accounts, most of which have none.
+// due returns the expiry warnings that are due at now. It iterates over certificates rather than accounts, because
+// most accounts have none.
 func (x *Expiry) due(now time.Time) ([]report.Notice, error) {
 	var due []report.Notice
 	type ending struct {

@@ -56,8 +56,8 @@ func (r LevelRaiser) Run(ctx context.Context, _ uint64) error {
 	return checkLevel(ctx, func() error { return r.Raise(ctx) })
 }
 
-// First raises a new cluster, which is not ready before. It waits up to firstLevelChecks for
-// members that have entered and not yet reported, so that the first requests meet all features.
+// First raises the feature level of a new cluster, which is not ready until then. It waits up to firstLevelChecks
+// for members that have joined and not yet reported their level, so that the first requests can use all features.
 func (r LevelRaiser) First(ctx context.Context) error {
 	wait, raised := context.WithTimeout(ctx, firstLevelChecks)
 	defer raised()

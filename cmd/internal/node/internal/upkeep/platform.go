@@ -21,18 +21,19 @@ import (
 )
 
 const (
-	// platformInterval is the time between two looks for notices, and between two tries to publish them.
+	// platformInterval is the time between two checks for notices, and between two tries to publish them.
 	platformInterval = time.Second
 	// platformBatch is how many notices are published together.
 	platformBatch = 100
 	// forgetInterval is the time between two searches for the failures of deleted profiles.
 	forgetInterval = 10 * time.Minute
-	// hostMemory is for how long the host of events' own URLs is failing after its last failure: nobody can delete it.
-	hostMemory = 72 * time.Hour
+	// hostExpiry is how long after its last failure the host of a URL given with events counts as failing. Unlike a
+	// profile, such a host cannot be deleted.
+	hostExpiry = 72 * time.Hour
 )
 
-// Accounts reads the configuration by the EventName of an account. CodeNotFound: it or the
-// profile is deleted. It is destination.Resolver.
+// Accounts reads the configuration by the EventName of an account. Its methods return CodeNotFound if the account
+// or the profile is deleted. destination.Resolver implements it.
 type Accounts interface {
 	ReadAccount(account string) (model.Account, error)
 	Profile(account, profileID string) (model.Profile, error)
@@ -41,15 +42,15 @@ type Accounts interface {
 // History returns an event of an account, also one without deliveries. It is query.Service.Event.
 type History func(ctx context.Context, account, eventID string) (event.Record, error)
 
-// PlatformOptions of NewPlatform. All but Registerer are required.
+// PlatformOptions configures a Platform. All fields but Registerer are required.
 type PlatformOptions struct {
 	Outboxes *outbox.Set
 	Index    *index.Index
 	Accounts Accounts
-	// Account reads one by its id.
+	// Account reads an account by its id.
 	Account func(id string) (model.Account, error)
 	Expiry  *Expiry
-	// Notify takes the notices of accounts that are at a limit. It is Notices.Notify.
+	// Notify queues a notice for an account that is at a limit. It is Notices.Notify.
 	Notify func(report.Notice)
 	// Now is the cluster's time.
 	Now        func() time.Time
@@ -65,23 +66,24 @@ type PlatformOptions struct {
 type Platform struct {
 	opts      PlatformOptions
 	log       hclog.Logger
-	seldom    model.Seldom[string] // lines about errors
+	seldom    model.Seldom[string] // limits the rate of log lines about errors
 	publisher Publisher
 	history   History
 	connected chan struct{}
 
-	// Of one term.
+	// The following fields are reset for each leadership term.
 	listeners map[string]*listener // by EventName
 	forgot    time.Time
-	dropped   uint64 // as last logged
+	dropped   uint64 // the number of dropped notices when it was last logged
 }
 
-// listener is an account with a subscription with AllAccounts, and what it has been told in this term.
+// listener is an account that has a subscription with AllAccounts. It tracks the notices that were published to
+// the account in this leadership term.
 type listener struct {
 	account      string
-	outages      [model.MaxEventGroups]uint64 // number of the last notice
-	disabled     map[string]bool              // ids of notices; nil: not looked yet
-	switches     uint64                       // of the index that disabled is from
+	outages      [model.MaxEventGroups]uint64 // by event group, the number of the last published notice
+	disabled     map[string]bool              // ids of the published notices about disabled profiles; nil before the first check
+	switches     uint64                       // index.Table.Switches when disabled was built
 	certificates time.Time
 }
 
@@ -129,7 +131,7 @@ func (p *Platform) Run(ctx context.Context, _ uint64) error {
 	p.listeners, p.forgot = nil, time.Now()
 	_, p.dropped = p.backlog()
 	return job.Every(ctx, platformInterval, func() error {
-		if err := p.look(ctx); err != nil && ctx.Err() == nil {
+		if err := p.publishDue(ctx); err != nil && ctx.Err() == nil {
 			if _, ok := p.seldom.Turn("", 1, time.Now()); ok {
 				p.log.Warn("cannot publish notices, will retry", "error", err)
 			}
@@ -138,8 +140,9 @@ func (p *Platform) Run(ctx context.Context, _ uint64) error {
 	})
 }
 
-// look tells each listener what it lacks. One that is refused holds up no other.
-func (p *Platform) look(ctx context.Context) error {
+// publishDue publishes to each listener the notices that it lacks. A listener whose notices are refused holds up
+// no other.
+func (p *Platform) publishDue(ctx context.Context) error {
 	table, now := p.opts.Index.Snapshot(), p.opts.Now()
 	if err := p.findListeners(table); err != nil {
 		return err
@@ -147,13 +150,13 @@ func (p *Platform) look(ctx context.Context) error {
 	var errs []error
 	forget := time.Since(p.forgot) >= forgetInterval
 	for g := range p.opts.Outboxes.Stores() {
-		if errs = append(errs, p.tellOutages(ctx, g, now), p.tellAccounts(ctx, g, now)); forget {
+		if errs = append(errs, p.publishOutages(ctx, g, now), p.publishToOwners(ctx, g, now)); forget {
 			p.forgot = time.Now()
 			errs = append(errs, p.forgetDeleted(ctx, g))
 		}
 	}
 	for _, l := range p.listeners {
-		errs = append(errs, p.tellDisabled(ctx, l, table, now), p.tellCertificates(ctx, l, now))
+		errs = append(errs, p.publishDisabled(ctx, l, table, now), p.publishCertificates(ctx, l, now))
 	}
 	if _, dropped := p.backlog(); dropped > p.dropped {
 		if _, ok := p.seldom.Turn("dropped", 1, time.Now()); ok {
@@ -181,9 +184,10 @@ func (p *Platform) findListeners(table *index.Table) error {
 	return nil
 }
 
-// tellOutages publishes the notices that an event group owes, and removes those that all listeners have.
-// Without a listener no run is reported, so the first one hears of the webhooks that are failing by then.
-func (p *Platform) tellOutages(ctx context.Context, group int, now time.Time) error {
+// publishOutages publishes an event group's queued notices about failing and recovered webhooks to the listeners,
+// and removes the notices that all listeners have. Without a listener no failures are reported, so the first
+// listener hears of the webhooks that are failing by then.
+func (p *Platform) publishOutages(ctx context.Context, group int, now time.Time) error {
 	var due bool
 	p.opts.Outboxes.Outages(group, func(l *outbox.OutageLedger) { due = len(p.listeners) > 0 && l.Due(now) })
 	var errs []error
@@ -203,11 +207,11 @@ func (p *Platform) tellOutages(ctx context.Context, group int, now time.Time) er
 	return errors.Join(errs...)
 }
 
-// catchUp gives a listener the notices of an event group, at least up to a number.
+// catchUp publishes an event group's notices to a listener, at least up to the number last.
 func (p *Platform) catchUp(ctx context.Context, l *listener, group int, last uint64) error {
 	for at := &l.outages[group]; *at < last; {
 		var owed []outbox.OutageNotice
-		p.opts.Outboxes.Outages(group, func(ledger *outbox.OutageLedger) { owed = ledger.Notices(*at, platformBatch) })
+		p.opts.Outboxes.Outages(group, func(outages *outbox.OutageLedger) { owed = outages.Notices(*at, platformBatch) })
 		if len(owed) == 0 {
 			*at = last
 			break
@@ -224,7 +228,8 @@ func (p *Platform) catchUp(ctx context.Context, l *listener, group int, last uin
 	return nil
 }
 
-// forgetDeleted removes the runs of failures whose profile or account is deleted, or whose host is no longer used.
+// forgetDeleted removes from the outbox the failures of deleted profiles and accounts, and of hosts that are no
+// longer used.
 func (p *Platform) forgetDeleted(ctx context.Context, group int) error {
 	var all, gone []outbox.OutageSubject
 	p.opts.Outboxes.Outages(group, func(l *outbox.OutageLedger) { all = l.Subjects() })
@@ -248,7 +253,7 @@ func (p *Platform) unused(s outbox.OutageSubject) bool {
 		return false
 	}
 	run, _, ok := outbox.OutageOf(p.opts.Outboxes, s.Key)
-	return ok && p.opts.Now().Sub(cmp.Or(run.Last, run.At)) > hostMemory
+	return ok && p.opts.Now().Sub(cmp.Or(run.Last, run.At)) > hostExpiry
 }
 
 func (p *Platform) propose(ctx context.Context, group int, c outbox.OutageChange) error {
@@ -258,8 +263,9 @@ func (p *Platform) propose(ctx context.Context, group int, c outbox.OutageChange
 	return err
 }
 
-// tellDisabled reports the profiles that belfry has disabled so recently that a repeat is recognised by its id.
-func (p *Platform) tellDisabled(ctx context.Context, l *listener, table *index.Table, now time.Time) error {
+// publishDisabled publishes notices about the profiles that belfry has disabled. It covers only recent ones, for
+// which a repeated notice is still deduplicated by its event id.
+func (p *Platform) publishDisabled(ctx context.Context, l *listener, table *index.Table, now time.Time) error {
 	if l.disabled != nil && l.switches == table.Switches() {
 		return nil
 	}
@@ -282,15 +288,15 @@ func (p *Platform) tellDisabled(ctx context.Context, l *listener, table *index.T
 			notices = append(notices, n)
 		}
 	}
-	if err := p.publish(ctx, l, p.unheard(ctx, l, notices)); err != nil {
+	if err := p.publish(ctx, l, p.unpublished(ctx, l, notices)); err != nil {
 		return err
 	}
 	l.disabled, l.switches = recent, table.Switches()
 	return nil
 }
 
-// tellCertificates passes on the warnings of Expiry.
-func (p *Platform) tellCertificates(ctx context.Context, l *listener, now time.Time) error {
+// publishCertificates publishes the warnings of Expiry to a listener.
+func (p *Platform) publishCertificates(ctx context.Context, l *listener, now time.Time) error {
 	if now.Sub(l.certificates).Abs() < expiryInterval {
 		return nil
 	}
@@ -303,16 +309,16 @@ func (p *Platform) tellCertificates(ctx context.Context, l *listener, now time.T
 		n.ID += fmt.Sprint(" ", n.Fields["certificateId"], " ", n.Fields["profileId"]) // one change may create several
 		notices[i] = platformNotice{Notice: n}
 	}
-	if err := p.publish(ctx, l, p.unheard(ctx, l, notices)); err != nil {
+	if err := p.publish(ctx, l, p.unpublished(ctx, l, notices)); err != nil {
 		return err
 	}
 	l.certificates = now
 	return nil
 }
 
-// unheard leaves out the notices that the history has. The outbox does not know the id of one that got no
-// delivery, so a repeat would arrive beside the one that is recovered, under another webhook-id.
-func (p *Platform) unheard(ctx context.Context, l *listener, notices []platformNotice) []platformNotice {
+// unpublished returns the notices that the history does not have. The outbox does not remember the id of a notice
+// that got no delivery, so a repeat would arrive in addition to the recovered original, under another webhook-id.
+func (p *Platform) unpublished(ctx context.Context, l *listener, notices []platformNotice) []platformNotice {
 	ctx, cancel := context.WithTimeout(ctx, job.Timeout)
 	defer cancel()
 	return slices.DeleteFunc(notices, func(n platformNotice) bool {
@@ -324,7 +330,7 @@ func (p *Platform) unheard(ctx context.Context, l *listener, notices []platformN
 	})
 }
 
-// publish publishes notices in their order. It leaves out those that a deletion has made obsolete.
+// publish publishes notices to a listener, in order. It leaves out the notices that a deletion has made obsolete.
 func (p *Platform) publish(ctx context.Context, l *listener, notices []platformNotice) error {
 	var es []*event.Event
 	now := p.opts.Now().UTC()

@@ -15,8 +15,9 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// tellAccounts publishes the notices that an event group owes to the owners of webhooks, and removes them.
-func (p *Platform) tellAccounts(ctx context.Context, group int, now time.Time) error {
+// publishToOwners publishes an event group's queued notices to the accounts that own the webhooks, and removes
+// them from the queue.
+func (p *Platform) publishToOwners(ctx context.Context, group int, now time.Time) error {
 	if p.opts.Outboxes.Store(group).Level() < model.LevelFive {
 		return nil
 	}
@@ -71,8 +72,9 @@ func (p *Platform) publishOwn(ctx context.Context, group int, owed []outbox.Outa
 	return nil
 }
 
-// ownNotice words a notice for its account. An event's own URL comes from the history, so it is empty
-// after an erasure or the payload retention. The notice names that event, to be erased with it.
+// ownNotice builds a notice for the account that owns the webhook. A URL that was given with an event is read from
+// the history, so it is empty after an erasure or the payload retention. The notice names that event, so that it
+// is erased with it.
 func (p *Platform) ownNotice(ctx context.Context, o *outbox.OutageNotice) report.Notice {
 	same := outageNotice(o)
 	n := same.Notice

@@ -10,7 +10,8 @@ import (
 func platformQueue(l *outbox.OutageLedger) *outbox.OutageQueue { return &l.Queue }
 func accountsQueue(l *outbox.OutageLedger) *outbox.OutageQueue { return &l.Accounts }
 
-// waitingNotice is outageNotice for a notice that waits in one of an event group's two queues.
+// waitingNotice converts a notice from one of an event group's two queues. The result can check in that queue
+// whether the webhook has recovered.
 func (p *Platform) waitingNotice(group int, queue func(*outbox.OutageLedger) *outbox.OutageQueue, o *outbox.OutageNotice) platformNotice {
 	n := outageNotice(o)
 	n.recovered = func() (recovered bool) {
@@ -20,7 +21,8 @@ func (p *Platform) waitingNotice(group int, queue func(*outbox.OutageLedger) *ou
 	return n
 }
 
-// about reads the account and profile of a notice. CodeNotFound: a deletion has made the notice obsolete.
+// about reads the account and profile of a notice. It returns CodeNotFound if a deletion has made the notice
+// obsolete.
 //
 // A webhook that has recovered keeps both its notices, with a zero profile if that is deleted: whoever
 // was told of the failure waits for the recovery.
@@ -32,8 +34,8 @@ func (p *Platform) about(n *platformNotice) (model.Account, model.Profile, error
 	return a, profile, err
 }
 
-// subject reads what a notice is about. A profile that was created at another config index than
-// created, unless that is 0, counts as deleted.
+// subject reads an account and, unless profileID is empty, its profile. A profile that was created at another
+// config index than created, unless that is 0, counts as deleted.
 func (p *Platform) subject(account, profileID string, created uint64) (a model.Account, profile model.Profile, err error) {
 	if a, err = p.opts.Accounts.ReadAccount(account); err != nil || profileID == "" {
 		return a, profile, err

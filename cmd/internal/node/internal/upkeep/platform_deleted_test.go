@@ -97,7 +97,7 @@ func noticesAfter(t *testing.T, steps []string) map[string][]*event.Event {
 			}
 			groups.Must(0, &outbox.Settle{At: now, Outages: c})
 		case "publish":
-			if err := p.look(t.Context()); err != nil {
+			if err := p.publishDue(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 		case "delete":

@@ -31,13 +31,13 @@ type platformNotice struct {
 	recovered func() bool
 }
 
-// id is the same whoever tells the fact, and differs between accounts.
+// id returns the event id of the notice. It is the same on every node, and differs between accounts.
 func (n *platformNotice) id() string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q", n.Account, n.ProfileID, n.Name, n.ID))
 	return index.PlatformPrefix + hex.EncodeToString(sum[:16])
 }
 
-// event makes the event of the account to. Its ordering key keeps a recovery behind its failure.
+// event returns the notice as an event of the account to. Its ordering key keeps a recovery behind its failure.
 func (n *platformNotice) event(to string, about *model.Account, profile *model.Profile, now time.Time) (*event.Event, error) {
 	fields := map[string]any{"event": n.Name, "accountId": about.ID, "accountName": about.Name, "profileId": n.ProfileID}
 	if u, err := url.Parse(profile.URL); err == nil && !profile.Pulls() {
@@ -74,8 +74,9 @@ func disabledNotice(account string, p index.Gone, reason string) platformNotice 
 	}}
 }
 
-// Sample is the payload of a test event for the profile of a subscription with AllAccounts, about an account
-// that does not exist. nil: it is another profile, or gets no notices of that name.
+// Sample returns the payload of a test event for a profile that has a subscription with AllAccounts. The payload
+// is about an account that does not exist. Sample returns nil for any other profile, or if the profile gets no
+// notices with that name.
 func (p *Platform) Sample(account, profileID, name string) []byte {
 	if !p.opts.Index.Snapshot().Listens(account, profileID) {
 		return nil
@@ -108,7 +109,7 @@ func (p *Platform) Sample(account, profileID, name string) []byte {
 	return e.Payload
 }
 
-// reasons stand in for the errors of attempts, which may quote an event, a response or a URL.
+// reasons has fixed texts that replace the errors of attempts, which may quote an event, a response or a URL.
 var reasons = map[webhook.ErrorClass]string{
 	webhook.ErrorDNS:       "the host name could not be resolved",
 	webhook.ErrorConnect:   "no connection could be made",

@@ -218,11 +218,11 @@ func TestPlatform_accounts(t *testing.T) {
 		})
 		look := func() {
 			p.forgot = time.Time{}
-			if err := p.look(t.Context()); err != nil {
+			if err := p.publishDue(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 		}
-		now = now.Add(hostMemory)
+		now = now.Add(hostExpiry)
 		for _, of := range [][3]string{{"full", "p"}, {"acme", "deleted"}, {"acme", "p"}, {"acme", "", "e"}, {"acme", "", "erased"}} {
 			var c outbox.OutageChange
 			c.Signs = slices.Grow(c.Signs, 1)[:1]

@@ -1,4 +1,4 @@
-package recall
+package historyrepair
 
 import (
 	"fmt"
@@ -29,14 +29,14 @@ func (r *replica) restart(node string) { r.apply(&outbox.Tally{NodeID: node, Sen
 
 func (r *replica) wantGaps(away []string, n int) {
 	r.t.Helper()
-	r.Recall(r.t.Context(), away)
+	r.Repair(r.t.Context(), away)
 	if own, other := r.Gaps("a", away), r.Gaps("b", away); len(own) != n || len(other) > 0 {
 		r.t.Errorf("the gaps are %v, and %v of another account; want %d", own, other, n)
 	}
 }
 
 // INV recall-unmatched-found-or-gap.
-func TestMemory_unmatchedOfAKilledNode(t *testing.T) {
+func TestBuffer_unmatchedOfAKilledNode(t *testing.T) {
 	watch(t, 0, func(r *replica) {
 		r.tally("n2", 3*batch, true)
 		time.Sleep(3 * time.Second)
@@ -57,7 +57,7 @@ func TestMemory_unmatchedOfAKilledNode(t *testing.T) {
 }
 
 // INV recall-unmatched-found-or-gap: another node asks for the gaps while the check is under way.
-func TestMemory_unmatchedOfARestartedNodeUntilTheCheck(t *testing.T) {
+func TestBuffer_unmatchedOfARestartedNodeUntilTheCheck(t *testing.T) {
 	watch(t, 0, func(r *replica) {
 		r.tally("n2", 1, false)
 		answers := r.holdAnswers()
@@ -72,7 +72,7 @@ func TestMemory_unmatchedOfARestartedNodeUntilTheCheck(t *testing.T) {
 }
 
 // INV recall-own-before-flush: no check has settled the previous process, which may not even be known to have ended.
-func TestMemory_ownUnmatchedBeforeAFlush(t *testing.T) {
+func TestBuffer_ownUnmatchedBeforeAFlush(t *testing.T) {
 	watch(t, 0, func(r *replica) {
 		r.tally("n1", 1, true)
 		r.tally("n1", 1, false)
@@ -87,7 +87,7 @@ func TestMemory_ownUnmatchedBeforeAFlush(t *testing.T) {
 }
 
 // No check can settle the previous process of n2, and this node may be the last that knows its counts.
-func TestMemory_unfoundUnmatchedBeforeAFlush(t *testing.T) {
+func TestBuffer_unfoundUnmatchedBeforeAFlush(t *testing.T) {
 	watch(t, 0, func(r *replica) {
 		r.partial = true
 		r.tally("n2", 1, true)
@@ -103,7 +103,7 @@ func TestMemory_unfoundUnmatchedBeforeAFlush(t *testing.T) {
 	})
 }
 
-func TestMemory_unmatchedOfANodeThatWasOnlyAway(t *testing.T) {
+func TestBuffer_unmatchedOfANodeThatWasOnlyAway(t *testing.T) {
 	watch(t, 0, func(r *replica) {
 		r.tally("n2", 1, false)
 		r.wantGaps([]string{"n2"}, 1)
@@ -117,7 +117,7 @@ func TestMemory_unmatchedOfANodeThatWasOnlyAway(t *testing.T) {
 }
 
 // INV recall-kept-until-quiet: it has answered from its memory.
-func TestMemory_unmatchedOfANodeThatIsKilledWhenItIsBack(t *testing.T) {
+func TestBuffer_unmatchedOfANodeThatIsKilledWhenItIsBack(t *testing.T) {
 	watch(t, 0, func(r *replica) {
 		r.tally("n2", 1, false)
 		r.wantGaps([]string{"n2"}, 1)
@@ -134,7 +134,7 @@ func TestMemory_unmatchedOfANodeThatIsKilledWhenItIsBack(t *testing.T) {
 	})
 }
 
-func TestMemory_unmatchedOfARemovedNode(t *testing.T) {
+func TestBuffer_unmatchedOfARemovedNode(t *testing.T) {
 	watch(t, 0, func(r *replica) {
 		r.tally("removed", MaxTallied+1, false)
 		time.Sleep(Quiet + interval)
@@ -145,18 +145,18 @@ func TestMemory_unmatchedOfARemovedNode(t *testing.T) {
 }
 
 // INV recall-unmatched-found-or-gap: n2 is silent for one reader. It answers another, or goes on counting.
-func TestMemory_unmatchedOfANodeThatFailsOneCall(t *testing.T) {
+func TestBuffer_unmatchedOfANodeThatFailsOneCall(t *testing.T) {
 	watch(t, 0, func(r *replica) {
 		away := []string{"n2"}
 		r.tally("n2", 1, false)
-		r.Recall(r.t.Context(), away)
+		r.Repair(r.t.Context(), away)
 		r.has["a/1"] = true
 		if r.wantGaps(nil, 0); len(r.Gaps("a", away)) != 1 {
 			t.Error("another reader has ended the gap")
 		}
 		r.lose()
 		answers := r.holdAnswers()
-		go r.Recall(r.t.Context(), away)
+		go r.Repair(r.t.Context(), away)
 		synctest.Wait()
 		r.tally("n2", 1, false)
 		close(answers)
@@ -167,10 +167,10 @@ func TestMemory_unmatchedOfANodeThatFailsOneCall(t *testing.T) {
 }
 
 // A reader may have come before the copy that the check finds.
-func TestMemory_unmatchedFoundByTheCheck(t *testing.T) {
+func TestBuffer_unmatchedFoundByTheCheck(t *testing.T) {
 	watch(t, 0, func(r *replica) {
 		r.tally("n2", 1, true)
-		if read := time.Now(); r.Recall(r.t.Context(), []string{"n2"}).Before(read) {
+		if read := time.Now(); r.Repair(r.t.Context(), []string{"n2"}).Before(read) {
 			t.Error("the reader does not read again")
 		}
 		r.wantGaps([]string{"n2"}, 0)
@@ -178,7 +178,7 @@ func TestMemory_unmatchedFoundByTheCheck(t *testing.T) {
 }
 
 // INV recall-kept-until-quiet: the copy that a check has found is on n3.
-func TestMemory_unmatchedWithAFurtherNodeAway(t *testing.T) {
+func TestBuffer_unmatchedWithAFurtherNodeAway(t *testing.T) {
 	watch(t, 0, func(r *replica) {
 		r.tally("n2", 1, true)
 		r.wantGaps([]string{"n2"}, 0)

@@ -7,10 +7,10 @@ import (
 )
 
 // In the file that release 0.3 wrote, n2 has one segment and knows that n1 has its copy.
-func TestLedger_released(t *testing.T) {
+func TestSavedState_released(t *testing.T) {
 	t.Parallel()
 	const id = 10223231845888585312
-	c := newCopier(&Options{NodeID: "n2", Logger: hclog.NewNullLogger()}, Source{Log: newFakeLog(), Ledger: "../../../released/testdata/59fca5ec/n2.holders"}, nil)
+	c := newCopier(&Options{NodeID: "n2", Logger: hclog.NewNullLogger()}, Source{Log: newFakeLog(), StatePath: "../../../released/testdata/59fca5ec/n2.holders"}, nil)
 	if len(c.self.Segments.of(id)) != 1 || c.peers["n1"] == nil {
 		t.Fatalf("the node has %+v and knows of %v", c.self, c.peers)
 	}

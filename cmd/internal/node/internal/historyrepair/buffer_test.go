@@ -1,4 +1,4 @@
-package recall
+package historyrepair
 
 import (
 	"context"
@@ -23,7 +23,7 @@ import (
 
 // replica watches n2 deliver, and has the history of the whole cluster.
 type replica struct {
-	*Memory
+	*Buffer
 	t     *testing.T
 	store *outbox.Store
 	group *dispatchtest.Group
@@ -110,9 +110,9 @@ func watch(t *testing.T, maxBytes int, f func(r *replica)) {
 	t.Helper()
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		r := &replica{Memory: New(maxBytes), t: t, has: map[string]bool{}, peers: []string{"n2", "n3"}}
+		r := &replica{Buffer: New(maxBytes), t: t, has: map[string]bool{}, peers: []string{"n2", "n3"}}
 		var err error
-		if r.store, err = outbox.Open(outbox.Options{Path: filepath.Join(t.TempDir(), "outbox.db"), NoSync: true, Witness: r.Memory, OnTally: r.Tallied}); err != nil {
+		if r.store, err = outbox.Open(outbox.Options{Path: filepath.Join(t.TempDir(), "outbox.db"), NoSync: true, Witness: r.Buffer, OnTally: r.Tallied}); err != nil {
 			t.Fatal(err)
 		}
 		defer r.store.Close()
@@ -176,7 +176,7 @@ func (r *replica) want(added, losses int) {
 }
 
 // INV recall-found-or-lost.
-func TestMemory_recordsWhatDiedWithTheOwner(t *testing.T) {
+func TestBuffer_recordsWhatDiedWithTheOwner(t *testing.T) {
 	watch(t, 1<<30, func(r *replica) {
 		r.deliver(10*batch, true)
 		r.deliver(batch+2, false)
@@ -191,20 +191,20 @@ func TestMemory_recordsWhatDiedWithTheOwner(t *testing.T) {
 	})
 }
 
-func TestMemory_checksAnOwnerThatIsAwayOrQuiet(t *testing.T) {
+func TestBuffer_checksAnOwnerThatIsAwayOrQuiet(t *testing.T) {
 	watch(t, 1<<30, func(r *replica) {
 		r.deliver(1, false)
-		if at := r.Recall(r.t.Context(), []string{"n3"}); !at.IsZero() {
+		if at := r.Repair(r.t.Context(), []string{"n3"}); !at.IsZero() {
 			r.t.Error("added because another node is away")
 		}
-		if at := r.Recall(r.t.Context(), []string{"n2"}); at.IsZero() {
+		if at := r.Repair(r.t.Context(), []string{"n2"}); at.IsZero() {
 			r.t.Error("nothing added")
 		}
 		r.deliver(1, false)
 		time.Sleep(Quiet - 1)
 		r.want(1, 0)
 		time.Sleep(interval)
-		if r.want(2, 0); len(r.runs)+len(r.doubted)+len(r.later) > 0 {
+		if r.want(2, 0); len(r.lists)+len(r.queued)+len(r.deferred) > 0 {
 			r.t.Error("events are still in memory")
 		}
 	})
@@ -217,11 +217,11 @@ func (r *replica) handOver(partition int, to string) {
 }
 
 // INV recall-kept-until-quiet.
-func TestMemory_recordsWhatIsLostAfterItsCheck(t *testing.T) {
+func TestBuffer_recordsWhatIsLostAfterItsCheck(t *testing.T) {
 	t.Parallel()
 	for name, noticed := range map[string]func(*replica){
-		"the owner is away":    func(r *replica) { r.Recall(r.t.Context(), []string{"n2"}) },
-		"another node is away": func(r *replica) { r.Recall(r.t.Context(), []string{"n3"}) },
+		"the owner is away":    func(r *replica) { r.Repair(r.t.Context(), []string{"n2"}) },
+		"another node is away": func(r *replica) { r.Repair(r.t.Context(), []string{"n3"}) },
 		"the owner is back":    func(r *replica) { r.handOver(2, "n2") },
 		"nobody asks":          func(*replica) { time.Sleep(Quiet + interval) },
 	} {
@@ -234,7 +234,7 @@ func TestMemory_recordsWhatIsLostAfterItsCheck(t *testing.T) {
 				noticed(r)
 				r.want(2, 0)
 				time.Sleep(Quiet + interval)
-				if r.want(2, 0); len(r.runs)+len(r.doubted)+len(r.later) > 0 {
+				if r.want(2, 0); len(r.lists)+len(r.queued)+len(r.deferred) > 0 {
 					r.t.Error("events are still in memory")
 				}
 			})
@@ -242,7 +242,7 @@ func TestMemory_recordsWhatIsLostAfterItsCheck(t *testing.T) {
 	}
 }
 
-func TestMemory_keepsCheckedEndsBeforeNewerOnes(t *testing.T) {
+func TestBuffer_keepsCheckedEndsBeforeNewerOnes(t *testing.T) {
 	watch(t, 1<<30, func(r *replica) {
 		r.deliver(batch, true)
 		answers := r.holdAnswers()
@@ -252,17 +252,17 @@ func TestMemory_keepsCheckedEndsBeforeNewerOnes(t *testing.T) {
 		r.deliver(1, false)
 		close(answers)
 		r.want(0, 0)
-		r.Recall(r.t.Context(), []string{"n2"})
+		r.Repair(r.t.Context(), []string{"n2"})
 		r.want(1, 0)
 	})
 }
 
-func TestMemory_checksOnceForEachNodeThatIsAway(t *testing.T) {
+func TestBuffer_checksOnceForEachNodeThatIsAway(t *testing.T) {
 	watch(t, 1<<30, func(r *replica) {
 		r.deliver(1, true)
 		for range 3 {
-			r.Recall(r.t.Context(), []string{"n2"})
-			r.Recall(r.t.Context(), nil)
+			r.Repair(r.t.Context(), []string{"n2"})
+			r.Repair(r.t.Context(), nil)
 		}
 		if r.asked != 1 {
 			r.t.Errorf("it was looked up %d times", r.asked)
@@ -270,7 +270,7 @@ func TestMemory_checksOnceForEachNodeThatIsAway(t *testing.T) {
 	})
 }
 
-func TestMemory_theOwnerRestartsDuringACheck(t *testing.T) {
+func TestBuffer_theOwnerRestartsDuringACheck(t *testing.T) {
 	watch(t, 1<<30, func(r *replica) {
 		r.deliver(1, true)
 		answers := r.holdAnswers()
@@ -282,33 +282,33 @@ func TestMemory_theOwnerRestartsDuringACheck(t *testing.T) {
 	})
 }
 
-func TestMemory_aReaderGivesUpDuringACheck(t *testing.T) {
+func TestBuffer_aReaderGivesUpDuringACheck(t *testing.T) {
 	watch(t, 1<<30, func(r *replica) {
 		r.deliver(1, false)
 		answers := r.holdAnswers()
 		ctx, cancel := context.WithTimeout(r.t.Context(), time.Millisecond)
 		defer cancel()
-		r.Recall(ctx, []string{"n2"})
+		r.Repair(ctx, []string{"n2"})
 		close(answers)
-		r.Recall(r.t.Context(), []string{"n2"})
+		r.Repair(r.t.Context(), []string{"n2"})
 		r.want(1, 0)
 	})
 }
 
 // INV recall-before-snapshot.
-func TestMemory_Skipping(t *testing.T) {
+func TestBuffer_Skipping(t *testing.T) {
 	watch(t, 1<<30, func(r *replica) {
 		r.deliver(1, false)
-		r.Skipping(r.store, "n3")
-		r.Skipping(nil, "n2")
+		r.SendingSnapshot(r.store, "n3")
+		r.SendingSnapshot(nil, "n2")
 		r.want(0, 0)
-		r.Skipping(r.store, "n2")
+		r.SendingSnapshot(r.store, "n2")
 		r.deliver(batch, true)
 		r.want(1, 0)
 	})
 }
 
-func TestMemory_leavesOutWhatThisProcessOrAFencedOwnerSettles(t *testing.T) {
+func TestBuffer_leavesOutWhatThisProcessOrAFencedOwnerSettles(t *testing.T) {
 	watch(t, 1<<30, func(r *replica) {
 		own := outbox.Single(r.store, nil).Follow(func(outbox.Transitions) {}).Encode(r.accept(1, false))
 		if _, _, err := r.group.Propose(r.t.Context(), own); err != nil {
@@ -317,13 +317,13 @@ func TestMemory_leavesOutWhatThisProcessOrAFencedOwnerSettles(t *testing.T) {
 		fenced := r.accept(1, false)
 		r.takeOver()
 		r.apply(fenced)
-		r.Recall(r.t.Context(), []string{"n2", "n3"})
+		r.Repair(r.t.Context(), []string{"n2", "n3"})
 		r.want(0, 0)
 	})
 }
 
 // After that flush, another crash would not apply them again.
-func TestMemory_aloneRecordsBeforeTheFlush(t *testing.T) {
+func TestBuffer_aloneRecordsBeforeTheFlush(t *testing.T) {
 	watch(t, 1<<30, func(r *replica) {
 		r.peers = nil
 		r.deliver(2, false)
@@ -335,9 +335,9 @@ func TestMemory_aloneRecordsBeforeTheFlush(t *testing.T) {
 }
 
 // INV recall-found-or-lost: beyond its bytes the file may have the event, and else it is lost.
-func TestMemory_withoutTheEvent(t *testing.T) {
+func TestBuffer_withoutTheEvent(t *testing.T) {
 	watch(t, 0, func(r *replica) {
-		away := func() { r.Recall(r.t.Context(), []string{"n2"}) }
+		away := func() { r.Repair(r.t.Context(), []string{"n2"}) }
 		settle := r.accept(2, false)
 		r.flush()
 		r.apply(settle)
@@ -364,13 +364,13 @@ func TestMemory_withoutTheEvent(t *testing.T) {
 	})
 }
 
-func TestMemory_limits(t *testing.T) {
+func TestBuffer_limits(t *testing.T) {
 	watch(t, 1<<30, func(r *replica) {
 		from := source{r.store, "n2"}
 		end := func(n, want int) {
 			r.t.Helper()
 			r.Ended(from.store, from.owner, slices.Repeat([]outbox.Ended{{At: time.Now()}}, n))
-			if got := len(r.runs[from].ends); got != want {
+			if got := len(r.lists[from].ends); got != want {
 				r.t.Errorf("%d are kept, want %d", got, want)
 			}
 		}
@@ -381,16 +381,16 @@ func TestMemory_limits(t *testing.T) {
 		end(1, 2)
 
 		idle := New(0)
-		for n := 1; n <= MaxDoubted+1; n++ {
+		for n := 1; n <= MaxQueued+1; n++ {
 			idle.Ended(nil, "n2", []outbox.Ended{{}})
-			if idle.Claimed(nil, "n2"); len(idle.doubted) != min(n, MaxDoubted) {
-				r.t.Fatalf("%d of %d wait", len(idle.doubted), n)
+			if idle.Claimed(nil, "n2"); len(idle.queued) != min(n, MaxQueued) {
+				r.t.Fatalf("%d of %d wait", len(idle.queued), n)
 			}
 		}
 	})
 }
 
-func TestMemory_aFlushSyncsTheHistoryAndWaitsLittle(t *testing.T) {
+func TestBuffer_aFlushSyncsTheHistoryAndWaitsLittle(t *testing.T) {
 	watch(t, 1<<30, func(r *replica) {
 		r.slow = make(chan struct{})
 		defer close(r.slow)

@@ -5,32 +5,33 @@ import (
 	"time"
 )
 
-// A log takes trimmed history only while 1/spareShare of its size stays free, and if that has as
-// much of its age left, or spareAge. Otherwise it would trim it again at once.
+// A log accepts a segment that another has trimmed only while 1/spareShare of its size stays free, and only if the
+// segment has 1/spareShare of the age limit left, or spareAge. Otherwise the log would trim it again at once.
 const (
 	spareShare = 16
 	spareAge   = 2 * time.Minute
 )
 
-// fits reports whether the log would keep s if it had that size.
+// fits reports whether the log h would keep s if its size limit were size.
 //
-// INV historycopy-no-ping-pong: trimmed history goes only where it pushes nothing out.
+// INV historycopy-no-ping-pong: a trimmed segment is sent only to a log in which it pushes nothing out.
 func (h holdings) fits(s segment, size int64, now time.Time) bool {
 	age, needs := now.Sub(time.Unix(0, s.To)), s.Size-h.Segments.unfinished(s).Size
 	return h.Room.Used+needs <= size-size/spareShare && age <= h.Room.MaxAge-min(h.Room.MaxAge/spareShare, spareAge)
 }
 
-// smaller reports whether the log is configured to keep less than other.
+// smaller reports whether the log h has a lower size or age limit than other.
 func (h holdings) smaller(other *holdings) bool {
 	return h.Room.MaxBytes > 0 && (h.Room.MaxBytes < other.Room.MaxBytes || h.Room.MaxAge < other.Room.MaxAge)
 }
 
-// owed reports whether s, of the log h, needs a new copy because its other holder has trimmed it.
-// It needs none if it is beyond the configured limits of all other logs, unless those are all smaller
-// than h: logs trim at different times, so full ones always have such a rest. c.mu is held.
+// needsCopy reports whether the segment s of the log h needs a new copy, because its other holder has trimmed it.
+// It needs none if it is beyond the configured limits of all other logs: logs trim at different times, so full
+// logs always have such segments. That exception does not apply if all other logs are smaller than h. c.mu is
+// held.
 //
-// INV historycopy-green-is-true: a full disk excuses no missing copy.
-func (c *copier) owed(h *holdings, s segment) bool {
+// INV historycopy-green-is-true: the state is not COPIED while a record lacks its copy because of a full disk.
+func (c *copier) needsCopy(h *holdings, s segment) bool {
 	others := []*holdings{&c.self}
 	for _, p := range c.peers {
 		others = append(others, &p.holdings)
@@ -48,9 +49,9 @@ func (c *copier) owed(h *holdings, s segment) bool {
 	return trimmed && (fits || smaller)
 }
 
-// trimmed returns what this log has removed. That stays listed while another node has it, so that it
-// is not sent straight back. What the disk had no room for is forgotten once it has, and so comes
-// back as to a new node. c.mu is held.
+// trimmed returns the segments that this log has removed and still lists. A segment stays listed while another
+// node has it, so that it is not sent straight back. A segment that was removed for a full disk is unlisted once
+// the disk has space, and is then copied back as to a new node. c.mu is held.
 func (c *copier) trimmed(have segments) (gone segments) {
 	capped := c.self.Room.Limit < c.self.Room.MaxBytes
 	for _, s := range c.self.Segments {

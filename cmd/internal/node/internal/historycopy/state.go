@@ -15,89 +15,94 @@ import (
 	"example.com/belfry/fsm/datafile"
 )
 
-// ledgerFormat is the version of the file.
-const ledgerFormat = 1
+// stateFormat is the version of the file.
+const stateFormat = 1
 
 // former is what a log held that is gone, with its node or alone.
 type former struct {
 	holdings
 	Gone time.Time `json:"gone"`
-	// Unrecalled is from when on it may have had records that it has not reported, and nobody makes up for.
-	Unrecalled time.Time `json:"unrecalled,omitzero"`
-	// Witnessed: one process of this node has heard from it and seen it go, and so made up for those.
-	Witnessed bool `json:"witnessed,omitempty"`
+	// UnrepairedFrom is the time from which the log may have had unreported records that no node recreates, or zero.
+	UnrepairedFrom time.Time `json:"unrecalled,omitzero"`
+	// Repaired reports that one process of this node both heard from the log's node and saw the log disappear, and has
+	// therefore recreated its last records.
+	Repaired bool `json:"witnessed,omitempty"`
 }
 
 func (p *peer) former() former {
-	return former{holdings: p.holdings, Unrecalled: p.unrecalled, Witnessed: p.held != stamp{}}
+	return former{holdings: p.holdings, UnrepairedFrom: p.unrepairedFrom, Repaired: p.held != stamp{}}
 }
 
-// inTouch reports whether this process may have yet to make up for the peer's last records.
-func (p *peer) inTouch() bool { return p.reachable || time.Since(p.active) < recalledAfter }
+// recentlyActive reports whether the peer was in contact so recently that this process may still have to recreate
+// its last records.
+func (p *peer) recentlyActive() bool { return p.reachable || time.Since(p.active) < repairedAfter }
 
-// witnessed returns report.Witnessed. c.mu is held.
-func (c *copier) witnessed() map[string]bool {
+// repairs returns the value of report.Repairs. c.mu is held.
+func (c *copier) repairs() map[string]bool {
 	done := map[string]bool{}
 	for _, p := range c.peers {
-		if p.former().Witnessed {
-			done[p.LogID] = !p.inTouch()
+		if p.former().Repaired {
+			done[p.LogID] = !p.recentlyActive()
 		}
 	}
 	for _, f := range c.former {
-		if f.Witnessed {
+		if f.Repaired {
 			done[f.LogID] = true
 		}
 	}
 	return done
 }
 
-// recalledBy notes for which logs another node has made up. c.mu is held.
-func (c *copier) recalledBy(r report) {
+// noteRepairs clears the unrepaired time of each log whose last records the sender of r has recreated. c.mu is
+// held.
+func (c *copier) noteRepairs(r report) {
 	for _, p := range c.peers {
-		if r.Witnessed[p.LogID] {
-			p.unrecalled = time.Time{}
+		if r.Repairs[p.LogID] {
+			p.unrepairedFrom = time.Time{}
 		}
 	}
 	for i := range c.former {
-		if f := &c.former[i]; r.Witnessed[f.LogID] && !f.Unrecalled.IsZero() {
-			f.Unrecalled, c.dirty = time.Time{}, true
+		if f := &c.former[i]; r.Repairs[f.LogID] && !f.UnrepairedFrom.IsZero() {
+			f.UnrepairedFrom, c.dirty = time.Time{}, true
 		}
 	}
 }
 
-// recalled reports whether a member that is not away makes up for the last records of a log, or none has to.
-// A witness that is still at it would forget them in a restart, so only its newest report counts. c.mu is held.
-func (c *copier) recalled(f former, away []string) bool {
+// repaired reports whether the last records of a log need no repair, or a member that is not in away recreates
+// them. A member that has not finished would forget the records in a restart, so only its newest report counts.
+// c.mu is held.
+func (c *copier) repaired(f former, away []string) bool {
 	for id, p := range c.peers {
-		if _, ok := p.witnessed[f.LogID]; ok && p.reachable && !slices.Contains(away, id) {
+		if _, ok := p.repairs[f.LogID]; ok && p.reachable && !slices.Contains(away, id) {
 			return true
 		}
 	}
-	return f.Unrecalled.IsZero()
+	return f.UnrepairedFrom.IsZero()
 }
 
-// ledger is the file that keeps the holdings through a restart: the nodes that they are
+// savedState is the file that keeps the holdings through a restart: the nodes that they are
 // about may be away by then, or gone for good.
-type ledger struct {
+type savedState struct {
 	Format int                 `json:"format"`
 	Self   holdings            `json:"self"`
 	Peers  map[string]holdings `json:"peers,omitempty"`
 	Former []former            `json:"former,omitempty"`
-	// Active has the peers whose last records only this node's memory could make up for, with a time before those.
+	// Active lists the peers whose last records only this node's memory could recreate, each with a time before these
+	// records.
 	Active map[string]time.Time `json:"active,omitempty"`
 }
 
-// load reads the ledger. Without it, the node learns from the others what they still know.
+// load reads the state file. Without it, the node learns from the others what they still know.
 func (c *copier) load() {
-	var l ledger
-	b, err := os.ReadFile(c.source.Ledger)
+	var l savedState
+	b, err := os.ReadFile(c.source.StatePath)
 	if err == nil {
 		err = json.Unmarshal(b, &l)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		c.logger.Warn("cannot read which nodes have which history; asking them again", "file", c.source.Ledger, "error", err)
+		c.logger.Warn("cannot read which nodes have which history; asking them again", "file", c.source.StatePath, "error", err)
 	}
-	if err != nil || l.Format != ledgerFormat {
+	if err != nil || l.Format != stateFormat {
 		return
 	}
 	c.self, c.former = l.Self, l.Former
@@ -105,19 +110,20 @@ func (c *copier) load() {
 		c.self.Segments = l.Self.Segments.where(func(s segment) bool { return s.Trimmed })
 	}
 	for id, h := range l.Peers {
-		c.peers[id] = &peer{Member: Member{NodeID: id}, holdings: h, unrecalled: l.Active[id]}
+		c.peers[id] = &peer{Member: Member{NodeID: id}, holdings: h, unrepairedFrom: l.Active[id]}
 	}
 }
 
-// save writes the ledger if its active peers have changed or, when it is due, anything. It reports whether it has.
+// save writes the state file if its active peers have changed, or if due is true and anything has changed. It
+// reports whether it tried to write.
 func (c *copier) save(due bool) bool {
 	c.mu.Lock()
-	l := ledger{Format: ledgerFormat, Self: c.self, Peers: map[string]holdings{}, Former: slices.Clone(c.former), Active: map[string]time.Time{}}
+	l := savedState{Format: stateFormat, Self: c.self, Peers: map[string]holdings{}, Former: slices.Clone(c.former), Active: map[string]time.Time{}}
 	for id, p := range c.peers {
-		if l.Peers[id] = p.holdings; !p.unrecalled.IsZero() {
-			l.Active[id] = p.unrecalled
-		} else if p.inTouch() {
-			l.Active[id] = c.o.Now().Add(-time.Since(p.active) - Promise).Truncate(lastGrain).UTC()
+		if l.Peers[id] = p.holdings; !p.unrepairedFrom.IsZero() {
+			l.Active[id] = p.unrepairedFrom
+		} else if p.recentlyActive() {
+			l.Active[id] = c.o.Now().Add(-time.Since(p.active) - Promise).Truncate(activePrecision).UTC()
 		}
 	}
 	due = due && c.dirty || !maps.EqualFunc(l.Active, c.active, time.Time.Equal)
@@ -128,17 +134,18 @@ func (c *copier) save(due bool) bool {
 	}
 	b, err := json.Marshal(l)
 	if err == nil {
-		err = datafile.Write(c.source.Ledger, b)
+		err = datafile.Write(c.source.StatePath, b)
 	}
 	if err != nil {
-		c.logger.Warn("cannot store which nodes have which history", "file", c.source.Ledger, "error", err)
+		c.logger.Warn("cannot store which nodes have which history", "file", c.source.StatePath, "error", err)
 	}
 	return true
 }
 
-// retire remembers the holdings of a log that is gone, until settle has looked for them. c.mu is held.
+// retire remembers the holdings of a log that is gone, until settle has checked which of its segments are lost.
+// c.mu is held.
 func (c *copier) retire(h former) {
-	if len(h.Segments) == 0 && !h.Migrating && h.Unrecalled.IsZero() && !h.Witnessed {
+	if len(h.Segments) == 0 && !h.Migrating && h.UnrepairedFrom.IsZero() && !h.Repaired {
 		return
 	}
 	known := c.present(nil)
@@ -155,11 +162,11 @@ func (c *copier) retire(h former) {
 	}
 	c.former, c.dirty = append(c.former, h), true
 	c.changes++ // settle goes by fresh reports
-	c.date()
+	c.dateFormer()
 }
 
-// date notes when the former logs went, as soon as the time is known. c.mu is held.
-func (c *copier) date() {
+// dateFormer sets former.Gone where it is missing, as soon as the cluster's time is known. c.mu is held.
+func (c *copier) dateFormer() {
 	for i := range c.former {
 		if f := &c.former[i]; f.Gone.IsZero() && c.o.Agreed() {
 			f.Gone, c.dirty = c.o.Now(), true
@@ -195,7 +202,7 @@ func (c *copier) settle() {
 		return
 	}
 	f := c.former[0]
-	missing, recalled := f.missingFrom(c.present(nil)), c.recalled(f, nil)
+	missing, repaired := f.missingFrom(c.present(nil)), c.repaired(f, nil)
 	c.mu.Unlock()
 
 	var losses []attemptlog.Loss
@@ -213,8 +220,8 @@ func (c *copier) settle() {
 		lose(from, to)
 	}
 	// INV historycopy-unrecalled-is-lost: a log that is gone before this process has heard from it may have taken
-	// records along that only the previous process knew of, unless another node has witnessed its end.
-	if from := f.Unrecalled; !recalled {
+	// records along that only the previous process knew of, unless another node has recreated them.
+	if from := f.UnrepairedFrom; !repaired {
 		for _, s := range f.Segments {
 			if oldest := time.Unix(0, s.Oldest).UTC(); s.growing() && s.Oldest != 0 && oldest.Before(from) {
 				from = oldest
@@ -256,7 +263,7 @@ func (c *copier) whole(away []string) bool {
 	defer c.mu.Unlock()
 	present := c.present(away)
 	there := func(f former) bool {
-		return f.LogID != "" && !f.Migrating && c.recalled(f, away) && len(f.missingFrom(present)) == 0
+		return f.LogID != "" && !f.Migrating && c.repaired(f, away) && len(f.missingFrom(present)) == 0
 	}
 	for _, id := range away {
 		if p := c.peers[id]; p == nil || !there(p.former()) {

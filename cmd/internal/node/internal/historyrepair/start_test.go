@@ -1,4 +1,4 @@
-package recall
+package historyrepair
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 )
 
 // INV recall-first-after-start.
-func TestMemory_Recover(t *testing.T) {
+func TestBuffer_Recover(t *testing.T) {
 	watch(t, 1<<30, func(r *replica) {
 		r.apply(&outbox.Claim{Owner: "n1", Epoch: 2})
 		settle := r.accept(1, false)
@@ -37,7 +37,7 @@ func TestMemory_Recover(t *testing.T) {
 	})
 }
 
-func TestMemory_Recovered_overdue(t *testing.T) {
+func TestBuffer_Recovered_overdue(t *testing.T) {
 	watch(t, 1<<30, func(r *replica) {
 		time.Sleep(recoverFor - 1)
 		if r.Recovered(r.t.Context()) == nil {
@@ -50,10 +50,10 @@ func TestMemory_Recovered_overdue(t *testing.T) {
 }
 
 // A read that came before the check lacks the record, whichever node has made it.
-func TestMemory_Recall_anotherNodeWasFaster(t *testing.T) {
+func TestBuffer_Recall_anotherNodeWasFaster(t *testing.T) {
 	watch(t, 1<<30, func(r *replica) {
 		r.deliver(1, true)
-		if at := r.Recall(r.t.Context(), []string{"n2"}); at.IsZero() {
+		if at := r.Repair(r.t.Context(), []string{"n2"}); at.IsZero() {
 			r.t.Error("the reader is not told to read again")
 		}
 	})

@@ -204,7 +204,7 @@ func TestOwed(t *testing.T) {
 			o: &Options{Now: func() time.Time { return now }}, self: holdings{Room: room(1600, 1600)},
 			peers: map[string]*peer{"n2": {holdings: holdings{Room: c.room, Segments: segments{gone}}}},
 		}
-		if got := x.owed(&x.self, s); got != c.want {
+		if got := x.needsCopy(&x.self, s); got != c.want {
 			t.Errorf("%s: a copy is owed: %t", name, got)
 		}
 	}

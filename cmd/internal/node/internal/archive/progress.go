@@ -67,8 +67,8 @@ func (s *segment) left() int64 {
 	return max(1, s.Records-s.Read)
 }
 
-// ledger knows how far each segment on this node is archived, and by whom the rest will be.
-type ledger struct {
+// progress knows how far each segment on this node is archived, and by whom the rest will be.
+type progress struct {
 	o      *Options
 	logs   map[string]Log
 	missed prometheus.Counter
@@ -86,11 +86,11 @@ type ledger struct {
 	missedAt time.Time
 }
 
-func openLedger(o *Options, logs map[string]Log) *ledger {
+func openProgress(o *Options, logs map[string]Log) *progress {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	l := &ledger{o: o, logs: logs, lookedAt: o.Now(), missed: prometheus.NewCounter(prometheus.CounterOpts{
+	l := &progress{o: o, logs: logs, lookedAt: o.Now(), missed: prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "belfry_archive_missed_records_total", Help: "Records that were removed from this node's history before they were archived; an estimate.",
 	})}
 	text, err := os.ReadFile(o.Path)
@@ -107,11 +107,11 @@ func openLedger(o *Options, logs map[string]Log) *ledger {
 	return l
 }
 
-// look brings the ledger up to date with the logs and the other nodes.
-func (l *ledger) look(ctx context.Context) {
-	l.observe()
-	l.exchange(ctx, false)
-	l.save()
+// look brings the progress up to date with the logs and the other nodes.
+func (p *progress) look(ctx context.Context) {
+	p.observe()
+	p.exchange(ctx, false)
+	p.save()
 }
 
 // exchange trades marks with the other nodes, of all segments or of the pending ones, and decides
@@ -119,94 +119,94 @@ func (l *ledger) look(ctx context.Context) {
 //
 // INV archive-somebody-takes-over: a node leaves a record only to one that has just said that it
 // holds it, or for takeOver to one that is silent.
-func (l *ledger) exchange(ctx context.Context, all bool) {
-	question := marks{NodeID: l.o.NodeID, Segments: map[string]standing{}}
-	l.mu.Lock()
-	for key, s := range l.segments {
+func (p *progress) exchange(ctx context.Context, all bool) {
+	question := marks{NodeID: p.o.NodeID, Segments: map[string]standing{}}
+	p.mu.Lock()
+	for key, s := range p.segments {
 		if all || s.pending() {
 			question.Segments[key] = s.standing
 		}
 	}
-	l.mu.Unlock()
+	p.mu.Unlock()
 	if len(question.Segments) == 0 {
-		l.silent = nil
+		p.silent = nil
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	var answers []marks
-	peers := l.o.Peers()
-	query.Gather(ctx, l.o.Caller, peers, methodMarks, question, func(m marks) { answers = append(answers, m) })
+	peers := p.o.Peers()
+	query.Gather(ctx, p.o.Caller, peers, methodMarks, question, func(m marks) { answers = append(answers, m) })
 	// A node that is starting does not know the method yet, which Gather takes for an answer.
 	unreachable := slices.DeleteFunc(peers, func(id string) bool {
 		return slices.ContainsFunc(answers, func(m marks) bool { return m.NodeID == id })
 	})
 	silent, wait := map[string]time.Time{}, false
 	for _, id := range unreachable {
-		silent[id] = cmp.Or(l.silent[id], time.Now())
+		silent[id] = cmp.Or(p.silent[id], time.Now())
 		wait = wait || time.Since(silent[id]) < takeOver
 	}
-	l.silent = silent
+	p.silent = silent
 
 	for _, m := range answers {
-		l.adopt(m)
+		p.adopt(m)
 	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	for key, asked := range question.Segments {
-		s := l.segments[key]
+		s := p.segments[key]
 		if s == nil || s.Own {
 			continue
 		}
 		// Silence delays a takeover, but undoes none: at a stop, all others may be silent.
 		s.Mine = (s.Mine || !wait) && asked.To.After(s.Upto) && !slices.ContainsFunc(answers, func(m marks) bool {
 			other := m.Segments[key]
-			return other.To.After(s.Upto) && (other.Own || m.NodeID < l.o.NodeID)
+			return other.To.After(s.Upto) && (other.Own || m.NodeID < p.o.NodeID)
 		})
 	}
 }
 
 // serve answers methodMarks.
-func (l *ledger) serve(_ context.Context, question marks) (marks, error) {
-	l.observe() // a copy may be newer than the last look
-	l.adopt(question)
-	answer := marks{NodeID: l.o.NodeID, Segments: map[string]standing{}}
-	l.mu.Lock()
-	defer l.mu.Unlock()
+func (p *progress) serve(_ context.Context, question marks) (marks, error) {
+	p.observe() // a copy may be newer than the last look
+	p.adopt(question)
+	answer := marks{NodeID: p.o.NodeID, Segments: map[string]standing{}}
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	for key := range question.Segments {
-		if s := l.segments[key]; s != nil {
+		if s := p.segments[key]; s != nil {
 			answer.Segments[key] = s.standing
 		}
 	}
 	return answer, nil
 }
 
-func (l *ledger) adopt(m marks) {
+func (p *progress) adopt(m marks) {
 	for key, s := range m.Segments {
-		l.advance(key, s.mark)
+		p.advance(key, s.mark)
 	}
 }
 
 // advance moves the mark of a segment, never back.
-func (l *ledger) advance(key string, to mark) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	s := l.segments[key]
+func (p *progress) advance(key string, to mark) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	s := p.segments[key]
 	if s == nil || !to.Upto.After(s.Upto) {
 		return
 	}
-	s.mark, s.Since, l.changed = to, later(s.Since, to.Upto), true
+	s.mark, s.Since, p.changed = to, later(s.Since, to.Upto), true
 	if !s.pending() {
 		s.Since, s.Mine = time.Time{}, s.Own
 	}
 }
 
 // work lists what this node has to archive, the oldest first: retention takes that next.
-func (l *ledger) work() []segment {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+func (p *progress) work() []segment {
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	var work []segment
-	for _, s := range l.segments {
+	for _, s := range p.segments {
 		if s.Mine && s.pending() {
 			work = append(work, *s)
 		}
@@ -216,32 +216,32 @@ func (l *ledger) work() []segment {
 }
 
 // state returns how long the oldest work has waited, and when a loss was last noticed.
-func (l *ledger) state() (lag time.Duration, missedAt time.Time) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for _, s := range l.segments {
+func (p *progress) state() (lag time.Duration, missedAt time.Time) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, s := range p.segments {
 		if s.Mine && s.pending() {
-			lag = max(lag, l.o.Now().Sub(s.Since))
+			lag = max(lag, p.o.Now().Sub(s.Since))
 		}
 	}
-	return lag, l.missedAt
+	return lag, p.missedAt
 }
 
-// save writes the ledger if it has changed. An old one costs duplicates, never a record.
-func (l *ledger) save() {
-	l.mu.Lock()
-	if !l.changed && !l.unsaved {
-		l.mu.Unlock()
+// save writes the marks if they have changed. An old file costs duplicates, never a record.
+func (p *progress) save() {
+	p.mu.Lock()
+	if !p.changed && !p.unsaved {
+		p.mu.Unlock()
 		return
 	}
-	text, err := json.Marshal(l.segments)
-	l.changed = false
-	l.mu.Unlock()
+	text, err := json.Marshal(p.segments)
+	p.changed = false
+	p.mu.Unlock()
 	if err == nil {
-		err = datafile.Write(l.o.Path, text)
+		err = datafile.Write(p.o.Path, text)
 	}
-	if err != nil && !l.unsaved {
-		l.o.Logger.Warn("cannot save how far the history is archived; after a restart some records are archived again", "error", err)
+	if err != nil && !p.unsaved {
+		p.o.Logger.Warn("cannot save how far the history is archived; after a restart some records are archived again", "error", err)
 	}
-	l.unsaved = err != nil
+	p.unsaved = err != nil
 }

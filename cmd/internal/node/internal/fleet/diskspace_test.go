@@ -17,7 +17,7 @@ func TestFleet_CheckRoom(t *testing.T) {
 		node := func(disk, ready error) *Fleet {
 			return New(Options{Disk: func() error { return disk }, Ready: []api.Check{{Run: func(context.Context) error { return ready }}}})
 		}
-		if err := node(nil, nil).CheckRoom(t.Context()); err != nil {
+		if err := node(nil, nil).CheckDiskSpace(t.Context()); err != nil {
 			t.Errorf("with room: %v", err)
 		}
 		hanging := node(nil, nil)
@@ -28,17 +28,17 @@ func TestFleet_CheckRoom(t *testing.T) {
 		f, peers := node(full, nil), fleetOf{"full": node(full, nil), "drained": node(nil, errors.New("drained")), "hanging": hanging}
 		f.o.Caller, f.o.Peers = peers, func() []string { return []string{"full", "drained", "hanging", "down"} }
 		begin := time.Now()
-		if err := f.CheckRoom(t.Context()); err != nil || time.Since(begin) != roomTimeout {
+		if err := f.CheckDiskSpace(t.Context()); err != nil || time.Since(begin) != diskSpaceTimeout {
 			t.Errorf("with no node to go to: %v after %v", err, time.Since(begin))
 		}
 
 		peers["down"] = node(nil, nil)
-		time.Sleep(roomInterval - 1) // in virtual time
-		if err := f.CheckRoom(t.Context()); err != nil {
+		time.Sleep(diskSpaceTTL - 1) // in virtual time
+		if err := f.CheckDiskSpace(t.Context()); err != nil {
 			t.Errorf("the peers were asked again too early: %v", err)
 		}
 		time.Sleep(time.Nanosecond)
-		if err := f.CheckRoom(t.Context()); !errors.Is(err, full) {
+		if err := f.CheckDiskSpace(t.Context()); !errors.Is(err, full) {
 			t.Errorf("with room elsewhere: %v", err)
 		}
 	})
