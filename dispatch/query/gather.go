@@ -71,6 +71,6 @@ func Answer[Q, A any](f func(ctx context.Context, question Q) (A, error)) Handle
 		if err != nil {
 			return nil, err
 		}
-		return event.Marshal(a)
+		return event.Marshal(a) // it preserves the bytes of payloads
 	}
 }

@@ -48,7 +48,7 @@ func (s Scrubber) LogTime() time.Time {
 	return s.Outboxes.LogTime().Add(event.MaxBatchEvents * time.Nanosecond)
 }
 
-// Reach advances the log time of the account's event groups to before, so that no further event is dated earlier.
+// Reach advances the log time of all event groups to before, so that no further event is dated earlier.
 func (s Scrubber) Reach(ctx context.Context, account string, before time.Time) error {
 	return s.Outboxes.Reach(ctx, account, before)
 }
