@@ -171,13 +171,13 @@ func Judge(ctx context.Context, h *History, o Options) ([]Verdict, error) {
 		v.figure("check_seconds", time.Since(began).Seconds())
 		vs = append(vs, v)
 	}
-	contain(h, vs)
+	h.contain(vs)
 	return vs, nil
 }
 
 // contain lays violations of safety in a run that damaged files to I13 too: a
 // damaged minority must not have broken anything.
-func contain(h *History, vs []Verdict) {
+func (h *History) contain(vs []Verdict) {
 	i := slices.IndexFunc(vs, func(v Verdict) bool { return v.Name == "corruption" })
 	if i < 0 || !slices.ContainsFunc(h.faults, func(f fault) bool { return f.in.Damages }) {
 		return

@@ -137,7 +137,7 @@ func (v *Visit) portalView() *portalView {
 	if !v.InPortal() {
 		return nil
 	}
-	l := lookOf(v)
+	l := v.look()
 	p := &portalView{Name: cmp.Or(v.c.brand.Name, "Webhooks"), Sheet: brandSheetPath, Embedded: l.embedded, Theme: linkThemes[l.theme]}
 	if v.c.brand.Logo != nil {
 		p.Logo = logoPath

@@ -22,9 +22,9 @@ type look struct {
 // linkThemes maps the themes of links to those of the display settings.
 var linkThemes = map[model.Theme]string{model.ThemeLight: "light", model.ThemeDark: "dark", model.ThemeSystem: "auto"}
 
-// lookOf returns the look of the visit's session. Without one it goes by the link's address, and then by
+// look returns the look of the visit's session. Without one it goes by the link's address, and then by
 // cookieLook. Anyone can edit these two, which changes nothing but the look.
-func lookOf(v *Visit) look {
+func (v *Visit) look() look {
 	if p := v.Caller.Portal; p.LinkID != "" || !v.InPortal() {
 		return look{p.Embedded, p.Theme}
 	}

@@ -52,8 +52,8 @@ const (
 	doorEnded     doorState = "ended"
 )
 
-func doorPage(v *Visit, status int, view doorView) *Answer {
-	q := lookOf(v).query()
+func (v *Visit) doorPage(status int, view doorView) *Answer {
+	q := v.look().query()
 	view.Action = Address(At("/open"), q)
 	q.Set("token", view.Token)
 	view.Link = Address(At("/open"), q)
@@ -67,44 +67,44 @@ func doorPage(v *Visit, status int, view doorView) *Answer {
 // INV console-link-needs-click: no GET uses a portal link up, so previews and scanners leave it alone.
 // Only js/door.js, in a frame, sends the form without a click.
 func showDoor(v *Visit) (*Answer, error) {
-	if a := enter(v, v.session); a != nil {
+	if a := v.enter(v.session); a != nil {
 		return a, nil
 	}
 	if v.Query("token") == "" {
-		return doorPage(v, http.StatusForbidden, doorView{State: doorEnded}), nil
+		return v.doorPage(http.StatusForbidden, doorView{State: doorEnded}), nil
 	}
-	markDoor(v, doorAge)
-	return doorPage(v, http.StatusOK, doorView{State: doorReady, Token: v.Query("token")}), nil
+	v.markDoor(doorAge)
+	return v.doorPage(http.StatusOK, doorView{State: doorReady, Token: v.Query("token")}), nil
 }
 
 // openDoor exchanges the link for a session, if the browser can keep one.
 func openDoor(v *Visit) (*Answer, error) {
-	if a := enter(v, v.session); a != nil {
+	if a := v.enter(v.session); a != nil {
 		return a, nil
 	}
 	secret := v.Request.FormValue("token")
 	if !strings.Contains(secret, v.link()) { // its session would be of no use at this address
-		return doorPage(v, http.StatusGone, doorView{State: doorSpent}), nil
+		return v.doorPage(http.StatusGone, doorView{State: doorSpent}), nil
 	}
 	if len(v.Request.CookiesNamed(cookieDoor)) == 0 {
-		return doorPage(v, http.StatusOK, doorView{State: doorNoCookies, Token: secret}), nil
+		return v.doorPage(http.StatusOK, doorView{State: doorNoCookies, Token: secret}), nil
 	}
 	token, err := v.API.OpenPortalSession(v.Ctx(), model.NewSecret(secret))
 	switch code := model.CodeOf(err); {
 	case code == model.CodeUnavailable || code == model.CodeUnknownOutcome:
-		return doorPage(v, http.StatusServiceUnavailable, doorView{State: doorBusy, Token: secret}), nil
+		return v.doorPage(http.StatusServiceUnavailable, doorView{State: doorBusy, Token: secret}), nil
 	case err != nil && code != model.CodeUnauthorized:
 		return nil, err
 	}
-	if a := enter(v, session{scheme: "IBSSO", token: token}); a != nil {
+	if a := v.enter(session{scheme: "IBSSO", token: token}); a != nil {
 		return a, nil
 	}
-	return doorPage(v, http.StatusGone, doorView{State: doorSpent}), nil
+	return v.doorPage(http.StatusGone, doorView{State: doorSpent}), nil
 }
 
 // enter stores s in the browser and returns a redirect to the first page. It returns nil if s is not a
 // session of this link.
-func enter(v *Visit, s session) *Answer {
+func (v *Visit) enter(s session) *Answer {
 	if s.zero() {
 		return nil
 	}
@@ -118,7 +118,7 @@ func enter(v *Visit, s session) *Answer {
 	}
 	left := who.TokenExpiresAt.Sub(v.Now())
 	v.cookie(cookieSession, s.value(), left)
-	markDoor(v, left)
+	v.markDoor(left)
 	if l := (look{who.Portal.Embedded, who.Portal.Theme}); l != (look{}) {
 		v.cookie(cookieLook, l.query().Encode(), left+doorAge)
 	}
@@ -139,7 +139,7 @@ func (v *Visit) home(scopes []model.Scope) string {
 	return v.c.menu(scopes, "", true)[0].Items[0].Href // the catalogue needs no scope
 }
 
-func markDoor(v *Visit, age time.Duration) {
+func (v *Visit) markDoor(age time.Duration) {
 	where := inWindow
 	if v.framed() {
 		where = inFrame

@@ -148,7 +148,7 @@ func showSignIn(v *Visit) (*Answer, error) {
 func signIn(v *Visit) (*Answer, error) {
 	f := v.Form()
 	view := signInView{Form: f, Next: LocalPath(f.Value("next")), ByKey: f.Value("way") != "password"}
-	s, age, err := exchange(v, f, view.ByKey)
+	s, age, err := v.exchangeCredentials(f, view.ByKey)
 	f.Forget("key", "password")
 	if err != nil {
 		switch model.CodeOf(err) { //nolint:exhaustive // the others are not about the input
@@ -169,7 +169,9 @@ func signIn(v *Visit) (*Answer, error) {
 // it may end before.
 const sessionAge = time.Hour
 
-func exchange(v *Visit, f *Form, byKey bool) (session, time.Duration, error) {
+// exchangeCredentials gets an API token for the key or the password in a sign-in form. It returns the
+// session and the lifetime of its cookie.
+func (v *Visit) exchangeCredentials(f *Form, byKey bool) (session, time.Duration, error) {
 	if !byKey {
 		token, err := v.API.OpenSession(v.Ctx(), f.Value("username"), f.Value("password"))
 		return session{scheme: "IBSSO", token: token}, sessionAge, err
@@ -204,7 +206,7 @@ func signOut(v *Visit) (*Answer, error) {
 		to += "?" + unconfirmed + "=true"
 	}
 	if v.InPortal() {
-		return doorPage(v, http.StatusOK, doorView{State: doorEnded, ReturnURL: v.Caller.Portal.ReturnURL}), nil
+		return v.doorPage(http.StatusOK, doorView{State: doorEnded, ReturnURL: v.Caller.Portal.ReturnURL}), nil
 	}
 	return v.Redirect(to), nil
 }

@@ -205,7 +205,7 @@ func (s *StatusLine) addUnmatched(kinds []event.Unmatching, all bool) {
 
 func (s *StatusLine) addNodes() {
 	v, cluster := s.v, At("/cluster")
-	h, healthErr := fleetHealth(v)
+	h, healthErr := v.cachedClusterHealth()
 	nodes, err := v.API.Nodes(v.Ctx())
 	if err != nil || healthErr != nil {
 		s.add("warn", cluster, "Node status is unknown.", "")
@@ -245,9 +245,9 @@ type fleet struct {
 	health client.ClusterHealth
 }
 
-// fleetHealth is [Visit.ClusterHealth] with the cache, for the status line. The caller of the page
-// must have admin:cluster.
-func fleetHealth(v *Visit) (client.ClusterHealth, error) {
+// cachedClusterHealth is [Visit.ClusterHealth] with the cache, for the status line. The caller of the
+// page must have admin:cluster.
+func (v *Visit) cachedClusterHealth() (client.ClusterHealth, error) {
 	f := &v.c.fleet
 	f.mu.Lock()
 	h, age, err := f.health, v.Now().Sub(f.at), v.fleetErr
