@@ -42,7 +42,7 @@ func testBacklog(t *testing.T, ids bool, limit int) {
 	defer cancel()
 	c := newCluster(t, "--account-event-rate", "1000000")
 	// SMS goes to the destination that is down, MMS to the healthy one.
-	dead, healthy := newLedger(t), newLedger(t)
+	dead, healthy := newCountingReceiver(t), newCountingReceiver(t)
 	dead.down.Store(true)
 	knobs := map[string]any{"windowSize": 50, "retry": map[string]any{"policy": "custom", "schedule": []int{5, 5, 10, 10, 30, 60, 60, 60, 60, 60, 60, 60}}}
 	c.subscribe(ctx, "SMS", "down", dead.URL, knobs)

@@ -80,7 +80,7 @@ func TestChaosFailover(t *testing.T) {
 	ctx, cancel := context.WithTimeout(context.Background(), 15*time.Minute)
 	defer cancel()
 	c := newCluster(t)
-	recv := newLedger(t)
+	recv := newCountingReceiver(t)
 	create := map[string]any{
 		"subscriptionId": "dlr", "events": []string{"DELIVERY"},
 		"profile": map[string]any{"profileId": "hook", "webhook": map[string]any{"notifyUrl": recv.URL}},

@@ -52,7 +52,7 @@ func TestChaosSlowKill(t *testing.T) {
 	)
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
 	defer cancel()
-	c, recv := newCluster(t), newLedger(t)
+	c, recv := newCluster(t), newCountingReceiver(t)
 	var mu sync.Mutex
 	var arrivals []dispatchtest.Arrival
 	recv.Always(dispatchtest.Answer{By: func(a dispatchtest.Arrival) dispatchtest.Answer {

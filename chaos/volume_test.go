@@ -40,9 +40,9 @@ func volume(tb testing.TB, def int) int {
 	return n
 }
 
-// ledger is a webhook that keeps book of numbered events: how often each
-// arrived, and whether every time under the same webhook-id.
-type ledger struct {
+// countingReceiver is a webhook that counts the arrivals of numbered events, and checks that each
+// event always has the same webhook-id.
+type countingReceiver struct {
 	*dispatchtest.Receiver
 	seed maphash.Seed
 	down atomic.Bool // answers 503
@@ -54,14 +54,14 @@ type ledger struct {
 	renamed  int // of those, under another webhook-id
 }
 
-func newLedger(tb testing.TB) *ledger {
+func newCountingReceiver(tb testing.TB) *countingReceiver {
 	tb.Helper()
-	r := &ledger{Receiver: dispatchtest.New(tb, dispatchtest.Options{Forget: true}), seed: maphash.MakeSeed()}
+	r := &countingReceiver{Receiver: dispatchtest.New(tb, dispatchtest.Options{Forget: true}), seed: maphash.MakeSeed()}
 	r.Always(dispatchtest.Answer{By: r.take})
 	return r
 }
 
-func (r *ledger) take(a dispatchtest.Arrival) dispatchtest.Answer {
+func (r *countingReceiver) take(a dispatchtest.Arrival) dispatchtest.Answer {
 	if r.down.Load() {
 		return dispatchtest.Answer{Status: http.StatusServiceUnavailable}
 	}
@@ -94,14 +94,14 @@ func (r *ledger) take(a dispatchtest.Arrival) dispatchtest.Answer {
 }
 
 // has reports whether an event has arrived.
-func (r *ledger) has(n int) bool {
+func (r *countingReceiver) has(n int) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return n < len(r.ids) && r.ids[n] != 0
 }
 
 // until waits until so many distinct events have arrived.
-func (r *ledger) until(ctx context.Context, n int) error {
+func (r *countingReceiver) until(ctx context.Context, n int) error {
 	arrived := 0
 	if !r.Until(ctx, func() bool {
 		r.mu.Lock()
@@ -214,7 +214,7 @@ func post(ctx context.Context, client *http.Client, url string, body []byte) err
 }
 
 // missing tells what the cluster knows of an event that did not arrive.
-func (c *cluster) missing(ctx context.Context, r *ledger) string {
+func (c *cluster) missing(ctx context.Context, r *countingReceiver) string {
 	n := 0
 	for r.has(n) {
 		n++
@@ -251,7 +251,7 @@ func TestChaosExactlyOnce(t *testing.T) {
 	ctx, cancel := context.WithTimeout(context.Background(), 15*time.Minute)
 	defer cancel()
 	c := newCluster(t, "--account-event-rate", "1000000")
-	recv := newLedger(t)
+	recv := newCountingReceiver(t)
 	c.subscribe(ctx, "SMS", "hook", recv.URL, map[string]any{"windowSize": 50})
 	began := time.Now()
 	if err := c.stream(ctx, "SMS", 0, events, 200, false, 0); err != nil {
@@ -285,7 +285,7 @@ func TestChaosVolumeUnderKills(t *testing.T) {
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Minute)
 	defer cancel()
 	c := newCluster(t, "--account-event-rate", "1000000")
-	recv := newLedger(t)
+	recv := newCountingReceiver(t)
 	c.subscribe(ctx, "SMS", "hook", recv.URL, nil)
 	began := time.Now()
 	sent := make(chan error, 1)

@@ -91,7 +91,8 @@ type Options struct {
 	Pull     bool // compare the webhooks with polls of the same profiles
 	// Highest searches for the highest rate that holds, from Rate on and in place of Rounds.
 	Highest bool
-	// Confirm is for how long that rate must hold; 0: for Duration.
+	// Confirm is how long the highest rate must hold in a final, longer step. With 0 there is no such
+	// step, so the rate has held for Duration.
 	Confirm time.Duration
 
 	// Reference starts ServeReference. nil: no comparison.

@@ -13,42 +13,42 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestLedger(t *testing.T) {
+func TestTracker(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		l := newLedger(100, 2, 2) // events 100 and 101, then 102 and 103, each to two webhooks
-		l.begin(2000, time.Second)
-		l.begin(2000, time.Second)
+		tr := newTracker(100, 2, 2) // events 100 and 101, then 102 and 103, each to two webhooks
+		tr.begin(2000, time.Second)
+		tr.begin(2000, time.Second)
 		synctest.Wait()
 		<-time.After(10 * time.Millisecond)
-		l.arrived(100, 0) // before its answer
-		l.answered(0, nil)
-		l.answered(1, errors.New("503"))
+		tr.arrived(100, 0) // before its answer
+		tr.answered(0, nil)
+		tr.answered(1, errors.New("503"))
 		<-time.After(10 * time.Millisecond)
 		for _, a := range [][2]int{{100, 1}, {100, 1}, {101, 0}, {102, 0}, {99, 0}, {104, 0}, {101, 2}} {
-			l.arrived(a[0], a[1])
+			tr.arrived(a[0], a[1])
 		}
-		l.await(t.Context(), time.Minute)
+		tr.await(t.Context(), time.Minute)
 		want := Round{
 			Accepted: 2, Refused: 2, Refusal: "503", Refusals: Refusals{{Events: 2}}, BySecond: []int{3}, DrainSeconds: 0.01, Delivered: 3, Lost: 1, Repeated: 2,
 			AcceptedPerSecond: 200, DeliveredPerSecond: 150, Answer: Latency{10, 10, 10}, Arrival: Latency{20, 20, 20},
 		}
-		if d := cmp.Diff(want, l.round()); d != "" {
+		if d := cmp.Diff(want, tr.round()); d != "" {
 			t.Error(d)
 		}
 	})
 }
 
 // A request that finds no free connection when it is due has waited since then.
-func TestLedger_behindTheRate(t *testing.T) {
+func TestTracker_behindTheRate(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		l := newLedger(0, 1, 1)
-		for n, _, ok := l.begin(1000, time.Second); ok; n, _, ok = l.begin(1000, time.Second) {
+		tr := newTracker(0, 1, 1)
+		for n, _, ok := tr.begin(1000, time.Second); ok; n, _, ok = tr.begin(1000, time.Second) {
 			<-time.After(100 * time.Millisecond)
-			l.answered(n, nil)
+			tr.answered(n, nil)
 		}
-		if r := l.round(); r.Accepted != 10 || r.Answer.Max != 991 {
+		if r := tr.round(); r.Accepted != 10 || r.Answer.Max != 991 {
 			t.Errorf("%+v", r)
 		}
 	})
@@ -67,12 +67,12 @@ func TestBody_isCounted(t *testing.T) {
 		if err := json.Unmarshal(body, &events); err != nil || len(events) != 3 || len(events[2].Payload) != size {
 			t.Fatalf("%v: %s", err, body)
 		}
-		l := newLedger(MaxPending, 3, 1)
-		l.begin(0, time.Hour)
-		l.answered(0, nil)
-		r.count(l)
+		tr := newTracker(MaxPending, 3, 1)
+		tr.begin(0, time.Hour)
+		tr.answered(0, nil)
+		r.count(tr)
 		r.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest(http.MethodPost, r.webhook(0), strings.NewReader(string(body))))
-		if got := l.round(); got.Delivered != 3 || got.Lost+got.Repeated != 0 {
+		if got := tr.round(); got.Delivered != 3 || got.Lost+got.Repeated != 0 {
 			t.Errorf("%+v", got)
 		}
 	}

@@ -37,7 +37,8 @@ type Fleet struct {
 	// Of 100 hosts, FailingShare return 503 and HangingShare never respond.
 	FailingShare int `json:"failingShare"`
 	HangingShare int `json:"hangingShare"`
-	// OutageShare more of them hang for Outage in each round; 0: there is none.
+	// Outage is how long a further OutageShare of 100 hosts hang in each round. With 0 there is no
+	// outage.
 	Outage      time.Duration `json:"outageNs,omitempty"`
 	OutageShare int           `json:"outageShare,omitempty"`
 	// Skew gives the n-th host 1/n^Skew of the events of the first.
@@ -113,7 +114,7 @@ func (f Fleet) path(host int) string {
 	case place >= 100-f.HangingShare-f.FailingShare:
 		return failPath
 	case f.Outage > 0 && place >= 100-f.HangingShare-f.FailingShare-f.OutageShare:
-		return providerPath
+		return outagePath
 	}
 	return healthyPath
 }

@@ -52,10 +52,10 @@ func TestFleet_hosts(t *testing.T) {
 					return new(net.Dialer).DialContext(ctx, network, net.JoinHostPort(loopback, port))
 				}
 			}
-			l := newLedger(0, f.Hosts, 1)
-			l.begin(0, time.Hour)
-			l.answered(0, nil)
-			r.count(l)
+			tr := newTracker(0, f.Hosts, 1)
+			tr.begin(0, time.Hour)
+			tr.answered(0, nil)
+			r.count(tr)
 			origins, secure := map[string]bool{}, int64(0)
 			for i, webhook := range r.hosts {
 				req, _ := http.NewRequest(http.MethodPost, webhook, strings.NewReader(fmt.Sprint(numberMark, i, ",")))
@@ -75,8 +75,8 @@ func TestFleet_hosts(t *testing.T) {
 					t.Errorf("%s: %s, %s", webhook, got, resp.Status)
 				}
 			}
-			if len(origins) != f.Hosts || l.round().Delivered != f.Hosts || r.handshakes.Load() != secure {
-				t.Errorf("origins %v, %+v, %d handshakes", origins, l.round(), r.handshakes.Load())
+			if len(origins) != f.Hosts || tr.round().Delivered != f.Hosts || r.handshakes.Load() != secure {
+				t.Errorf("origins %v, %+v, %d handshakes", origins, tr.round(), r.handshakes.Load())
 			}
 		})
 	}
@@ -164,7 +164,7 @@ func TestFleet_answerTimes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newReceiver()
 		r.answer = 300 * time.Millisecond
-		r.count(newLedger(0, 1, 1))
+		r.count(newTracker(0, 1, 1))
 		serve := func(ctx context.Context, path string) time.Duration {
 			began := time.Now()
 			r.ServeHTTP(httptest.NewRecorder(), (&http.Request{URL: &url.URL{Path: path}, Body: http.NoBody}).WithContext(ctx))

@@ -10,66 +10,71 @@ import (
 const (
 	// MaxOutage is the longest outage.
 	MaxOutage = 10 * time.Minute
-	// maxRecovery is how long a round goes on posting after it, unless its backlog drains sooner.
-	// A circuit breaker probes every five minutes at least.
+	// maxRecovery is how long a round goes on posting after an outage, unless the backlog drains
+	// sooner. A circuit breaker probes at least every five minutes.
 	maxRecovery = 10 * time.Minute
 )
 
-// Outage is what was measured while some hosts hung, and afterwards.
+// Outage holds the measurements of a round in which some hosts hung for a while.
 type Outage struct {
-	// During and Draining are the times to the arrival at the other, healthy hosts: of the events that
-	// were posted during the outage, and after it until its backlog had drained.
+	// During and Draining are the delivery latencies at the hosts that stayed healthy. During covers
+	// the events posted during the outage, and Draining the events posted between its end and the
+	// moment when its backlog had drained.
 	During   Latency `json:"duringMs"`
 	Draining Latency `json:"drainingMs"`
-	// Backlog counts the deliveries that had not reached the hanging hosts when the outage
-	// ended, and DrainSeconds is from then until the last has.
+	// Backlog counts the deliveries that had not reached the hanging hosts when the outage ended.
+	// DrainSeconds is the time from then until the last of these deliveries arrived.
 	Backlog      int     `json:"backlog"`
 	DrainSeconds float64 `json:"drainSeconds"`
-	// Drained is false if the round has ended before that.
+	// Drained is false if the round ended before the backlog had drained.
 	Drained bool `json:"drained"`
 }
 
-// outage is the time after the lead-in of a round in which some hosts hang.
+// outage is the period in which some hosts hang, as durations since the start of the round. It begins
+// at the end of the lead-in.
 type outage struct {
 	from, to time.Duration
-	hits     func(event int) bool
+	// affects reports whether an event is for one of the hanging hosts.
+	affects func(event int) bool
 }
 
 // covers reports whether the hosts hang at a time of the round. A nil outage never does.
 func (o *outage) covers(at time.Duration) bool { return o != nil && o.from <= at && at < o.to }
 
-// spares reports whether an event is for a host that stays healthy.
-func (o *outage) spares(event int) bool { return o == nil || !o.hits(event) }
+// unaffected reports whether an event is for a host that stays healthy. With a nil outage, all hosts
+// do.
+func (o *outage) unaffected(event int) bool { return o == nil || !o.affects(event) }
 
-// backlog returns the size of the backlog, and when it had drained; now, if it has not.
-func (o *outage) backlog(l *ledger) (size int, at time.Duration, drained bool) {
+// backlog returns how many deliveries to the hanging hosts were missing when the outage ended, and
+// when the last of them arrived. If some are still missing, at is the current time.
+func (o *outage) backlog(tr *tracker) (size int, at time.Duration, drained bool) {
 	at, drained = o.to, true
-	l.each(func(event int, sent, arrived time.Duration) {
-		if sent < o.to && (arrived == 0 || arrived >= o.to) && o.hits(event) {
+	tr.each(func(event int, sent, arrived time.Duration) {
+		if sent < o.to && (arrived == 0 || arrived >= o.to) && o.affects(event) {
 			size, at, drained = size+1, max(at, arrived), drained && arrived != 0
 		}
 	})
 	if !drained {
-		at = l.now()
+		at = tr.now()
 	}
 	return size, at, drained
 }
 
 // await calls stop when the outage is over and its backlog has drained.
-func (o *outage) await(ctx context.Context, l *ledger, stop func()) {
+func (o *outage) await(ctx context.Context, tr *tracker, stop func()) {
 	for pause(ctx, o.to); ctx.Err() == nil; pause(ctx, time.Second) {
-		if _, _, drained := o.backlog(l); drained {
+		if _, _, drained := o.backlog(tr); drained {
 			stop()
 		}
 	}
 }
 
-func (o *outage) result(l *ledger) *Outage {
-	size, drainedAt, drained := o.backlog(l)
+func (o *outage) result(tr *tracker) *Outage {
+	size, drainedAt, drained := o.backlog(tr)
 	var during, draining []time.Duration
-	l.each(func(event int, sent, arrived time.Duration) {
+	tr.each(func(event int, sent, arrived time.Duration) {
 		switch {
-		case arrived <= 0 || o.hits(event):
+		case arrived <= 0 || o.affects(event):
 		case o.covers(sent):
 			during = append(during, arrived-sent)
 		case sent >= o.to && sent <= drainedAt:
@@ -79,7 +84,7 @@ func (o *outage) result(l *ledger) *Outage {
 	return &Outage{During: latencyOf(during), Draining: latencyOf(draining), Backlog: size, DrainSeconds: (drainedAt - o.to).Seconds(), Drained: drained}
 }
 
-// writeOutages writes those of the rounds of res.
+// writeOutages prints the outage measurements of each round of res.
 func writeOutages(w io.Writer, res *Result) {
 	for i := 0; i < len(res.Rounds) && res.Rounds[i].Outage != nil; i++ {
 		o, end := res.Rounds[i].Outage, "drained"

@@ -24,7 +24,7 @@ type retrier struct {
 func (c *retrier) RoundTrip(req *http.Request) (*http.Response, error) {
 	body, _ := io.ReadAll(req.Body)
 	path, delay := c.Fleet.path(c.traffic.host(c.posts)), 10*time.Millisecond
-	if l := c.receiver.ledger.Load(); l.outage.covers(l.now()) {
+	if tr := c.receiver.tracker.Load(); tr.outage.covers(tr.now()) {
 		delay *= 3
 	}
 	c.posts++

@@ -58,7 +58,7 @@ func (b *bench) poll(ctx context.Context, i int) error {
 		} else if err != nil {
 			return err
 		}
-		countEvents(b.receiver.ledger.Load(), page, i%b.FanOut)
+		countEvents(b.receiver.tracker.Load(), page, i%b.FanOut)
 		cursor, _, _ := bytes.Cut(bytes.TrimPrefix(page[max(0, bytes.LastIndex(page, []byte(cursorMark))):], []byte(cursorMark)), []byte{'"'})
 		if _, err := c.Confirm(context.WithoutCancel(ctx), s.Profile.ProfileID, string(cursor)); err != nil {
 			return err

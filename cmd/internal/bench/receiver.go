@@ -19,8 +19,8 @@ import (
 
 const (
 	healthyPath, failPath, hangPath = "/0", "/fail", "/hang"
-	// providerPath is healthy, except in an outage.
-	providerPath = "/provider"
+	// outagePath is the webhook of a host that hangs during an outage and is healthy otherwise.
+	outagePath = "/provider"
 	// maxBody is above every request that a node takes or makes.
 	maxBody = 64 << 20
 )
@@ -32,7 +32,7 @@ type receiver struct {
 	answer  time.Duration // the median
 	servers []*http.Server
 	serving sync.WaitGroup
-	ledger  atomic.Pointer[ledger]
+	tracker atomic.Pointer[tracker]
 	buffers sync.Pool
 
 	handshakes, resumed, unaccepted atomic.Int64
@@ -86,13 +86,13 @@ func (r *receiver) close() {
 func (r *receiver) webhook(i int) string { return r.url + "/" + strconv.Itoa(i) }
 
 // count sends arrivals to l from now on.
-func (r *receiver) count(l *ledger) { r.ledger.Store(l) }
+func (r *receiver) count(tr *tracker) { r.tracker.Store(tr) }
 
 // ServeHTTP is every webhook.
 func (r *receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	path := req.URL.Path
-	if l := r.ledger.Load(); path == providerPath {
-		if path = healthyPath; l != nil && l.outage.covers(l.now()) {
+	if tr := r.tracker.Load(); path == outagePath {
+		if path = healthyPath; tr != nil && tr.outage.covers(tr.now()) {
 			path = hangPath
 		}
 	}
@@ -116,24 +116,24 @@ func (r *receiver) read(req *http.Request, path string) int {
 		return http.StatusServiceUnavailable
 	}
 	webhook, err := strconv.Atoi(strings.TrimPrefix(path, "/"))
-	l := r.ledger.Load()
-	if failed != nil || err != nil || l == nil {
+	tr := r.tracker.Load()
+	if failed != nil || err != nil || tr == nil {
 		return http.StatusBadRequest
 	}
-	countEvents(l, body.Bytes(), webhook)
+	countEvents(tr, body.Bytes(), webhook)
 	return http.StatusOK
 }
 
 // countEvents finds the numbers of events without parsing JSON, which would take the
 // processor from the nodes.
-func countEvents(l *ledger, body []byte, webhook int) {
+func countEvents(tr *tracker, body []byte, webhook int) {
 	for part := range bytes.SplitSeq(body, []byte(numberMark)) {
 		if len(part) == 0 || part[0] < '0' || part[0] > '9' {
 			continue
 		}
 		digits, _, _ := bytes.Cut(part, []byte{','})
 		if n, err := strconv.Atoi(string(digits)); err == nil {
-			l.arrived(n, webhook)
+			tr.arrived(n, webhook)
 		}
 	}
 }

@@ -170,7 +170,7 @@ func (r *reference) work(ctx context.Context, transport *http.Transport) {
 	}
 }
 
-// send does not retry: the ledger shows what failed.
+// send does not retry: the tracker shows what failed.
 func (o outgoing) send(ctx context.Context, transport *http.Transport) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, o.url, bytes.NewReader(o.body))
 	if err != nil {

@@ -82,7 +82,8 @@ type Round struct {
 	// BySecond has the deliveries of each second, and DrainSeconds is from the last answer to the last of them.
 	BySecond     []int   `json:"deliveriesBySecond,omitempty"`
 	DrainSeconds float64 `json:"drainSeconds,omitempty"`
-	// Outage is nil without Fleet.Outage. Its hosts count as Delivered or Lost, but not for times and rates.
+	// Outage is nil unless Fleet.Outage is set. Deliveries to the hosts that hung count as Delivered
+	// or Lost, but not for latencies and rates.
 	Outage *Outage `json:"outage,omitempty"`
 
 	// HandshakesPer100 includes ResumedPer100.

@@ -25,9 +25,9 @@ const (
 type plan struct {
 	rate           int
 	leadIn, length time.Duration
-	outage         time.Duration // after the lead-in; the round then ends when its backlog has drained
+	outage         time.Duration // how long hosts hang after the lead-in; the round ends when their backlog has drained
 	step           bool          // of a search
-	confirmation   bool          // a long step
+	confirmation   bool          // the step is a long one that confirms the highest rate
 }
 
 // body is a request with the events from first on. With hosts, each names the account of its host.
@@ -68,23 +68,25 @@ func (s *subject) measure(ctx context.Context, p plan) error {
 // round posts, and waits for the webhooks.
 func (b *bench) round(ctx context.Context, s *subject, p plan) (Round, error) {
 	before, patience := s.sample(ctx), b.Patience
-	l := newLedger(b.next, b.Batch, b.FanOut)
-	if l.leadIn = p.leadIn; b.Fleet.Hosts > 0 {
-		l.expects = func(event int) bool { return b.Fleet.path(b.traffic.host(event)) == healthyPath || b.provides(event) }
+	tr := newTracker(b.next, b.Batch, b.FanOut)
+	if tr.leadIn = p.leadIn; b.Fleet.Hosts > 0 {
+		tr.expects = func(event int) bool {
+			return b.Fleet.path(b.traffic.host(event)) == healthyPath || b.inOutageShare(event)
+		}
 	}
 	posting, stop := context.WithCancel(ctx)
 	if p.outage > 0 {
-		l.outage = &outage{from: p.leadIn, to: p.leadIn + p.outage, hits: b.provides}
-		go l.outage.await(posting, l, stop)
+		tr.outage = &outage{from: p.leadIn, to: p.leadIn + p.outage, affects: b.inOutageShare}
+		go tr.outage.await(posting, tr, stop)
 	}
 	if p.step {
-		l.earlier, patience = b.receiver.ledger.Load(), min(patience, stepPatience)
-		go judge(posting, l, p, stop)
+		tr.earlier, patience = b.receiver.tracker.Load(), min(patience, stepPatience)
+		go judge(posting, tr, p, stop)
 	}
-	b.receiver.count(l)
+	b.receiver.count(tr)
 	var posters sync.WaitGroup
 	for c := range b.Connections {
-		posters.Go(func() { b.postFor(ctx, posting, l, s.urls[c%len(s.urls)], p) })
+		posters.Go(func() { b.postFor(ctx, posting, tr, s.urls[c%len(s.urls)], p) })
 	}
 	if p.leadIn > 0 {
 		pause(ctx, p.leadIn)
@@ -94,15 +96,15 @@ func (b *bench) round(ctx context.Context, s *subject, p plan) (Round, error) {
 	}
 	posters.Wait()
 	stop()
-	l.await(ctx, patience)
-	r := l.round()
-	b.next += len(l.requests) * b.Batch
-	r.use(before, s.sample(ctx), l.counted())
-	if l.outage != nil {
-		r.Outage = l.outage.result(l)
+	tr.await(ctx, patience)
+	r := tr.round()
+	b.next += len(tr.requests) * b.Batch
+	r.use(before, s.sample(ctx), tr.counted())
+	if tr.outage != nil {
+		r.Outage = tr.outage.result(tr)
 	}
 	if p.step {
-		r.Rate, r.Confirmation, r.Failure = p.rate, p.confirmation, l.verdict(p)
+		r.Rate, r.Confirmation, r.Failure = p.rate, p.confirmation, tr.verdict(p)
 	}
 	switch {
 	case ctx.Err() != nil:
@@ -118,31 +120,33 @@ func (b *bench) round(ctx context.Context, s *subject, p plan) (Round, error) {
 	return r, nil
 }
 
-// provides reports whether an event is for a host of the provider that has the outage.
-func (b *bench) provides(event int) bool { return b.Fleet.path(b.traffic.host(event)) == providerPath }
+// inOutageShare reports whether an event is for one of the hosts that hang during an outage.
+func (b *bench) inOutageShare(event int) bool {
+	return b.Fleet.path(b.traffic.host(event)) == outagePath
+}
 
 // postFor is one connection. When posting ends, the request under way still gets its answer.
-func (b *bench) postFor(ctx, posting context.Context, l *ledger, url string, p plan) {
+func (b *bench) postFor(ctx, posting context.Context, tr *tracker, url string, p plan) {
 	for posting.Err() == nil {
-		request, wait, ok := l.begin(p.rate, p.leadIn+p.length)
+		request, wait, ok := tr.begin(p.rate, p.leadIn+p.length)
 		if !ok {
 			return
 		}
 		if wait > 0 {
 			if pause(posting, wait); posting.Err() != nil {
-				l.drop(request)
+				tr.drop(request)
 				return
 			}
-			l.restart(request) // a timer that is late is not the cluster's doing
+			tr.restart(request) // a timer that is late is not the cluster's doing
 		}
-		first := l.first + request*b.Batch
+		first := tr.first + request*b.Batch
 		turn := first / b.Batch
 		resource, authorization := strconv.Itoa(turn/b.Accounts%(b.Destinations/b.FanOut)), b.accounts[turn%b.Accounts].authorization
 		if b.Fleet.Hosts > 0 {
 			authorization = "App " + b.Key.Reveal()
 		}
 		err := b.post(ctx, url, authorization, b.body(resource, first, b.Batch, b.traffic))
-		if l.answered(request, err); err != nil {
+		if tr.answered(request, err); err != nil {
 			pause(ctx, refusalPause)
 		}
 	}

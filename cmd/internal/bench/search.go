@@ -24,10 +24,12 @@ const (
 	// judgements is how often a step is judged while it runs.
 	judgements = 50
 
-	// UsualConfirmation is long enough for several garbage collections, flushes and a snapshot.
+	// UsualConfirmation is the default length of a confirmation, a long step that checks the rate that
+	// the short steps found. It is long enough for several garbage collections, flushes and a
+	// snapshot.
 	UsualConfirmation = time.Minute
-	// After a confirmation has failed, the next has stepDown times its rate. The last of
-	// maxConfirmations has less than a third of the first one's.
+	// stepDown is the factor by which the rate falls after a failed confirmation. The last of
+	// maxConfirmations runs at less than a third of the first one's rate.
 	stepDown         = 0.9
 	maxConfirmations = 12
 )
@@ -67,13 +69,13 @@ func nextRate(first int, steps []Round) int {
 	return int(next)
 }
 
-// confirmations returns the long steps that count.
+// confirmations returns the steps that are confirmations, without the ignored ones.
 func confirmations(steps []Round) []Round {
 	return slices.DeleteFunc(slices.Clone(steps), func(s Round) bool { return !s.Confirmation || s.Ignored })
 }
 
-// highest returns the step with the highest rate that held, or the zero Round. After a
-// confirmation, short steps do not count.
+// highest returns the step with the highest rate that held, or the zero Round. Once there is a
+// confirmation, only confirmations are considered.
 func highest(steps []Round) (best Round) {
 	if long := confirmations(steps); len(long) > 0 {
 		steps = long
@@ -89,11 +91,11 @@ func highest(steps []Round) (best Round) {
 // searcher is a subject during a search.
 type searcher struct {
 	*subject
-	ledgers []*ledger // of its steps
-	cold    bool      // its connections were closed
+	trackers []*tracker // of its steps
+	cold     bool       // its connections were closed
 }
 
-// nextStep is the plan of the next step. Its rate is 0 when the search is over.
+// nextStep returns the plan of the subject's next step. The plan's rate is 0 when the search is over.
 func (s *searcher) nextStep() plan {
 	p, steps := s.plan(), s.rounds[1:]
 	switch long := confirmations(steps); {
@@ -115,7 +117,7 @@ func (s *searcher) step(ctx context.Context, p plan) (*Round, error) {
 	s.Progress("step %d: %s at %d events/s for %s", len(s.rounds), s.name, p.rate, p.length)
 	p.step = true
 	err := s.measure(ctx, p)
-	s.ledgers = append(s.ledgers, s.receiver.ledger.Load())
+	s.trackers = append(s.trackers, s.receiver.tracker.Load())
 	return &s.rounds[len(s.rounds)-1], err
 }
 
@@ -176,28 +178,28 @@ func search(ctx context.Context, subjects []*subject) error {
 		}
 	}
 	for _, s := range all { // what was late in its step is not lost
-		for n, l := range s.ledgers {
-			l.await(ctx, s.Patience)
-			late, step := l.round(), &s.rounds[1+n]
+		for n, tr := range s.trackers {
+			tr.await(ctx, s.Patience)
+			late, step := tr.round(), &s.rounds[1+n]
 			step.Delivered, step.Lost, step.Repeated = late.Delivered, late.Lost, late.Repeated
 		}
 	}
 	return ctx.Err()
 }
 
-// verdict says why a step that is over has failed; empty: it has held.
-func (l *ledger) verdict(p plan) string {
-	failure := l.failure(0)
-	if failure == "" && float64(l.counted()+l.batch) < (1-maxSlip)*float64(p.rate)*p.length.Seconds() {
+// verdict returns why a finished step failed, or "" if its rate held.
+func (tr *tracker) verdict(p plan) string {
+	failure := tr.failure(0)
+	if failure == "" && float64(tr.counted()+tr.batch) < (1-maxSlip)*float64(p.rate)*p.length.Seconds() {
 		return "the posts fell behind: raise --connections"
 	}
 	return failure
 }
 
 // judge stops a step as soon as it has failed, which keeps its backlog small.
-func judge(ctx context.Context, l *ledger, p plan, stop func()) {
+func judge(ctx context.Context, tr *tracker, p plan, stop func()) {
 	for ; ctx.Err() == nil; pause(ctx, p.length/judgements) {
-		if l.failure(int(float64(p.rate)*p.length.Seconds())*l.fanOut) != "" {
+		if tr.failure(int(float64(p.rate)*p.length.Seconds())*tr.fanOut) != "" {
 			stop()
 		}
 	}
@@ -205,19 +207,19 @@ func judge(ctx context.Context, l *ledger, p plan, stop func()) {
 
 // failure says why the rate does not hold, as far as is known. While events are being posted,
 // planned is the number of deliveries that will count; afterwards it is 0.
-func (l *ledger) failure(planned int) string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+func (tr *tracker) failure(planned int) string {
+	tr.mu.Lock()
+	defer tr.mu.Unlock()
 	var times []time.Duration
-	late, now := 0, l.now()
-	for n, q := range l.requests {
+	late, now := 0, tr.now()
+	for n, q := range tr.requests {
 		switch {
-		case q.sent < l.leadIn, q.dropped:
+		case q.sent < tr.leadIn, q.dropped:
 			continue
 		case q.answered != 0 && !q.accepted:
 			return "events were refused"
 		}
-		for _, at := range l.arrivalsOf(n) {
+		for _, at := range tr.arrivalsOf(n) {
 			if at == unexpected {
 				continue
 			} else if at == 0 {
@@ -237,7 +239,7 @@ func (l *ledger) failure(planned int) string {
 	case planned > 0:
 	case half == 0:
 		return "too few events were posted"
-	case latencyOf(times[half:]).P50-latencyOf(times[:half]).P50 > maxSlip*milliseconds(l.posting()-l.leadIn)/2:
+	case latencyOf(times[half:]).P50-latencyOf(times[:half]).P50 > maxSlip*milliseconds(tr.posting()-tr.leadIn)/2:
 		return "the backlog grew"
 	}
 	return ""

@@ -41,11 +41,11 @@ func (q *queue) RoundTrip(req *http.Request) (*http.Response, error) {
 	}
 	body, _ := io.ReadAll(req.Body)
 	rate := q.rate
-	if q.tires > 0 && q.receiver.ledger.Load().now() > 10*time.Second {
+	if q.tires > 0 && q.receiver.tracker.Load().now() > 10*time.Second {
 		rate = q.tires
 	}
 	q.free = q.free.Add(time.Second / time.Duration(rate))
-	time.AfterFunc(time.Until(q.free)+q.delay, func() { countEvents(q.receiver.ledger.Load(), body, 0) })
+	time.AfterFunc(time.Until(q.free)+q.delay, func() { countEvents(q.receiver.tracker.Load(), body, 0) })
 	return &http.Response{StatusCode: http.StatusAccepted, Body: http.NoBody}, nil
 }
 
@@ -147,29 +147,29 @@ func TestNextRate_ends(t *testing.T) {
 // A step in which everything arrived at once has not held if fewer events were posted than its rate says.
 func TestVerdict_postsBehind(t *testing.T) {
 	t.Parallel()
-	l := newLedger(0, 1, 1)
-	l.requests, l.arrivals = slices.Repeat([]request{{answered: time.Second, accepted: true}}, 100), slices.Repeat([]time.Duration{1}, 100)
+	tr := newTracker(0, 1, 1)
+	tr.requests, tr.arrivals = slices.Repeat([]request{{answered: time.Second, accepted: true}}, 100), slices.Repeat([]time.Duration{1}, 100)
 	for rate, held := range map[int]bool{106: true, 107: false} {
-		if got := l.verdict(plan{rate: rate, length: time.Second}); (got == "") != held {
+		if got := tr.verdict(plan{rate: rate, length: time.Second}); (got == "") != held {
 			t.Errorf("%d a second: %q", rate, got)
 		}
 	}
 }
 
 // The lead-in counts in the sums only, and events for hosts that fail or hang are not waited for.
-func TestLedger_fleet(t *testing.T) {
+func TestTracker_fleet(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		l := newLedger(0, 2, 1)
-		l.leadIn, l.expects = time.Second, func(event int) bool { return event%2 == 0 }
+		tr := newTracker(0, 2, 1)
+		tr.leadIn, tr.expects = time.Second, func(event int) bool { return event%2 == 0 }
 		for n, took := range []time.Duration{time.Second, 10 * time.Millisecond} {
-			l.begin(2, time.Hour)
-			l.answered(n, nil)
+			tr.begin(2, time.Hour)
+			tr.answered(n, nil)
 			<-time.After(took)
-			l.arrived(2*n, 0)
+			tr.arrived(2*n, 0)
 		}
-		r := l.round()
-		if r.Accepted != 4 || l.counted() != 2 || r.Delivered != 2 || r.Lost != 0 || r.Arrival.Max != 10 || fmt.Sprint(r.BySecond) != "[0 2]" {
+		r := tr.round()
+		if r.Accepted != 4 || tr.counted() != 2 || r.Delivered != 2 || r.Lost != 0 || r.Arrival.Max != 10 || fmt.Sprint(r.BySecond) != "[0 2]" {
 			t.Errorf("%+v", r)
 		}
 	})
