@@ -21,7 +21,8 @@ const (
 	minFolderRate = 128 << 10 // bytes a second
 )
 
-// OpenFolder is Open for a place of scheduled backups. It does not touch a local folder, which may hang.
+// OpenFolder is like [Open], but always treats a local path as a folder, as scheduled backups need. It
+// does not access the folder, because its file system may hang.
 func OpenFolder(setting, location string) (*Place, error) {
 	if urlPattern.MatchString(location) {
 		return Open(setting, location)
@@ -29,7 +30,8 @@ func OpenFolder(setting, location string) (*Place, error) {
 	return &Place{setting: setting, path: location, folder: true}, nil
 }
 
-// createTemp creates the temporary file of a backup in dir or, if that is empty, in the system's directory.
+// createTemp creates the temporary file for the backup whose path or URL is where. The file is in dir,
+// or in the system's temporary directory if dir is empty.
 func createTemp(dir, where string) (*os.File, error) {
 	f, err := os.CreateTemp(dir, filepath.Base(where)+".*.part")
 	if err != nil && dir == "" {
@@ -47,9 +49,10 @@ func discard(f *os.File) error {
 	return nil
 }
 
-// prepare makes the folder of a dated name, and fails early if a name is taken.
+// prepare returns fs.ErrExist if name is taken, so that Save fails before it writes the backup. For a
+// dated name it also creates the folder.
 func (p *Place) prepare(name string) error {
-	if _, err := os.Lstat(p.at(name)); err == nil {
+	if _, err := os.Lstat(p.pathOf(name)); err == nil {
 		return fs.ErrExist
 	}
 	if name == "" {
@@ -58,7 +61,8 @@ func (p *Place) prepare(name string) error {
 	return os.MkdirAll(p.path, 0o700)
 }
 
-// publish gives a temporary file its name.
+// publish syncs the temporary file f and gives it its final path. It returns fs.ErrExist if that path
+// is taken.
 func publish(f *os.File, path string) error {
 	if err := f.Sync(); err != nil {
 		return err
@@ -76,12 +80,12 @@ func publish(f *os.File, path string) error {
 	return nil
 }
 
-// copyIn stores a backup that was verified elsewhere.
+// copyIn copies a backup that was verified in another directory to the local file name.
 func (p *Place) copyIn(r io.Reader, name string) (err error) {
 	if err := p.prepare(name); err != nil {
 		return err
 	}
-	where := p.at(name)
+	where := p.pathOf(name)
 	f, err := createTemp(filepath.Dir(where), where)
 	if err != nil {
 		return err
@@ -93,9 +97,9 @@ func (p *Place) copyIn(r io.Reader, name string) (err error) {
 	return publish(f, where)
 }
 
-// abandonable runs f, which writes size bytes, and returns even if f hangs in a file system.
-// Only one f runs at a time, because each that hangs holds a thread.
-func (p *Place) abandonable(ctx context.Context, size int64, f func() error) error {
+// withTimeout runs f, which writes size bytes, and returns after a timeout even if f hangs in a file
+// system. Only one f runs at a time, because each one that hangs holds a thread.
+func (p *Place) withTimeout(ctx context.Context, size int64, f func() error) error {
 	if !p.busy.CompareAndSwap(false, true) {
 		return errors.New("the file system has not responded since an earlier backup: check its mount")
 	}
@@ -134,8 +138,9 @@ func (p *Place) files(yield func(bucket.Entry, error) bool) {
 	}
 }
 
-// Prune deletes scheduled backups stored before latest, which Save has returned, so that keep are
-// left with it. What their crashes have left goes too. In a bucket it deletes nothing.
+// Prune deletes the oldest scheduled backups until keep are left, including latest, the path that Save
+// has returned. It deletes only files stored before latest, among them the temporary files that
+// crashes have left. In a bucket it deletes nothing.
 //
 // INV backup-prunes-own: the backups of other clusters stay.
 func (p *Place) Prune(ctx context.Context, latest string, keep int) error {
@@ -144,7 +149,7 @@ func (p *Place) Prune(ctx context.Context, latest string, keep int) error {
 	}
 	latest = filepath.Base(latest)
 	own, _ := parseName(latest)
-	return p.abandonable(ctx, 0, func() (failed error) {
+	return p.withTimeout(ctx, 0, func() (failed error) {
 		all, err := p.entries(ctx)
 		if err != nil {
 			return err
@@ -161,7 +166,7 @@ func (p *Place) Prune(ctx context.Context, latest string, keep int) error {
 			}
 		}
 		for _, name := range append(parts, whole[:max(0, len(whole)+1-keep)]...) {
-			failed = errors.Join(failed, os.Remove(p.at(name)))
+			failed = errors.Join(failed, os.Remove(p.pathOf(name)))
 		}
 		return failed
 	})

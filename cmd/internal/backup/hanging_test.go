@@ -17,7 +17,7 @@ func TestPlace_hangingFolder(t *testing.T) {
 		}
 		const size, limit = 10 * minFolderRate, folderTimeout + 10*time.Second
 		write := func(takes time.Duration) error {
-			return p.abandonable(t.Context(), size, func() error { time.Sleep(takes); return nil })
+			return p.withTimeout(t.Context(), size, func() error { time.Sleep(takes); return nil })
 		}
 		if err := write(limit + time.Second); err == nil || !strings.Contains(err.Error(), "more than 1m10s") {
 			t.Errorf("above the limit: %v", err)

@@ -19,25 +19,25 @@ const (
 // datedName also matches the API's downloads, which lack milliseconds and cluster, and temporary files.
 var datedName = regexp.MustCompile(`^belfry-(\d{8}T\d{6})(?:\.\d{3})?Z(?:-([0-9a-f]{1,12}))?(-scheduled)?\.backup(\.\d+\.part)?$`)
 
-// dated is what a dated name says.
-type dated struct {
-	at              time.Time // zero: its digits are no time
-	cluster         string    // the Unix milliseconds of its creation in hexadecimal; empty: unknown
-	scheduled, part bool
+// nameInfo holds the parts of a dated name.
+type nameInfo struct {
+	at              time.Time // zero if the digits are not a valid time
+	cluster         string    // the cluster's creation time, as Unix milliseconds in hexadecimal; empty if unknown
+	scheduled, part bool      // taken by the schedule; a temporary file
 }
 
-func parseName(name string) (d dated, ok bool) {
+func parseName(name string) (d nameInfo, ok bool) {
 	m := datedName.FindStringSubmatch(name)
 	if m == nil {
 		return d, false
 	}
 	at, _ := time.Parse("20060102T150405", m[1])
-	return dated{at: at, cluster: m[2], scheduled: m[3] != "", part: m[4] != ""}, true
+	return nameInfo{at: at, cluster: m[2], scheduled: m[3] != "", part: m[4] != ""}, true
 }
 
-func makeName(at, founded time.Time, scheduled bool) string {
+func makeName(at, clusterCreated time.Time, scheduled bool) string {
 	name := nameStart + at.UTC().Format(nameTime)
-	if ms := founded.UnixMilli(); ms > 0 {
+	if ms := clusterCreated.UnixMilli(); ms > 0 {
 		name += fmt.Sprintf("-%x", ms)
 	}
 	if scheduled {
@@ -46,8 +46,8 @@ func makeName(at, founded time.Time, scheduled bool) string {
 	return name + nameEnd
 }
 
-// describe names the cluster for people.
-func (d dated) describe() string {
+// describe identifies the backup's cluster by its creation time, for error messages.
+func (d nameInfo) describe() string {
 	ms, err := strconv.ParseInt(d.cluster, 16, 64)
 	if err != nil {
 		return "cluster unknown"

@@ -9,15 +9,16 @@ import (
 	"time"
 )
 
-// maxAhead is how far a name may be ahead of the reader's clock before its place in the order is in doubt.
+// maxAhead is how far the time in a backup's name may be ahead of this machine's clock. Beyond it, the
+// order of the backups is uncertain.
 const maxAhead = time.Minute
 
 // entry is a file with a dated name.
 type entry struct {
-	dated
+	nameInfo
 	name string
-	// stored is the time in its name, or that of its file if that is earlier. A copy has a later
-	// file time, so only a wrong clock makes it earlier.
+	// stored is the time in the name, or the file's modification time if that is earlier. Copying
+	// makes the modification time later, so only a wrong clock makes it earlier.
 	stored time.Time
 }
 
@@ -45,8 +46,9 @@ func (p *Place) entries(ctx context.Context) (all []entry, _ error) {
 	return all, nil
 }
 
-// newest returns the name of the newest of one cluster's backups, which are in the order of entries.
-// If a clock was wrong, it returns the one that is probably the newest, and an error.
+// newest returns the name of the newest backup. The backups must be of one cluster, and sorted as
+// entries sorts them. If a clock was wrong, it returns the backup that is probably the newest, and an
+// error.
 //
 // INV backup-no-guess: the last name must also be the last that was stored, and not in the future.
 func (p *Place) newest(backups []entry) (string, error) {
@@ -57,19 +59,20 @@ func (p *Place) newest(backups []entry) (string, error) {
 	if named.name == stored.name {
 		return named.name, nil
 	}
-	return stored.name, fmt.Errorf("a clock is or was wrong, so name the backup that you want: %s was probably stored last, but %s has a later date; \"belfry backup verify\" shows which has the later entry", p.at(stored.name), p.at(named.name))
+	return stored.name, fmt.Errorf("a clock is or was wrong, so name the backup that you want: %s was probably stored last, but %s has a later date; \"belfry backup verify\" shows which has the later entry", p.pathOf(stored.name), p.pathOf(named.name))
 }
 
-// backdate sets the file time of the cluster's backups that are dated after now to just before
-// latest, which is new. Unlike a bucket, a folder has no clock of its own that would record their order.
+// backdate finds the cluster's backups that are dated after now, and sets their modification time to
+// just before latest, the backup that was just saved. Unlike a bucket, a folder has no clock of its
+// own that would record their order.
 func (p *Place) backdate(ctx context.Context, latest string, now time.Time) {
 	own, _ := parseName(latest)
 	// The backup is stored. If this fails, newest still refuses until their date.
-	_ = p.abandonable(ctx, 0, func() error {
+	_ = p.withTimeout(ctx, 0, func() error {
 		all, err := p.entries(ctx)
 		for _, e := range all {
 			if e.cluster == own.cluster && e.stored.After(now) {
-				_ = os.Chtimes(p.at(e.name), time.Time{}, own.at.Add(-time.Second))
+				_ = os.Chtimes(p.pathOf(e.name), time.Time{}, own.at.Add(-time.Second))
 			}
 		}
 		return err

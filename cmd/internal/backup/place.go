@@ -21,17 +21,18 @@ import (
 	"example.com/belfry/fsm/datafile"
 )
 
-// urlPattern also finds other schemes and a missing slash, which must not become local files.
+// urlPattern matches locations that are meant as URLs. It includes other schemes and s3: with a
+// missing slash, so that these are rejected and do not become local files.
 var urlPattern = regexp.MustCompile(`^(s3:|[A-Za-z][A-Za-z0-9+]+://)`)
 
-// Place is a file, a folder, or a key or a prefix in a bucket.
+// Place is where backups are stored: a local file or folder, or a key or prefix in a bucket.
 type Place struct {
-	setting string         // names the place in errors
-	path    string         // without the options of a URL
+	setting string         // the flag or argument that gave the location, for errors
+	path    string         // a local path, or a URL without its options
 	bucket  *bucket.Bucket // nil: path is local
 	folder  bool           // path holds backups with dated names
-	busy    atomic.Bool    // see abandonable
-	keyed   bool           // path may also be a key, as it is not a whole bucket
+	busy    atomic.Bool    // a call of withTimeout is running, or hangs
+	hasKey  bool           // the URL has a path below the bucket, so an object may have that name
 }
 
 // Open returns the place at location, a path or an s3:// URL. It is a folder if it ends in a
@@ -50,7 +51,7 @@ func Open(setting, location string) (*Place, error) {
 		return nil, fmt.Errorf("%s: %w", setting, err)
 	}
 	path, _, _ := strings.Cut(location, "?")
-	return &Place{setting: setting, path: u.String(), bucket: b, keyed: u.Prefix != "", folder: u.Prefix == "" || strings.HasSuffix(path, "/")}, nil
+	return &Place{setting: setting, path: u.String(), bucket: b, hasKey: u.Prefix != "", folder: u.Prefix == "" || strings.HasSuffix(path, "/")}, nil
 }
 
 // Close closes idle connections.
@@ -68,29 +69,32 @@ func (p *Place) String() string {
 	return p.path
 }
 
-// at returns the path or URL of a name. The empty name is the place itself.
-func (p *Place) at(name string) string {
+// pathOf returns the path or URL of the file name in the place. The empty name is the place itself.
+func (p *Place) pathOf(name string) string {
 	if name == "" {
 		return p.path
 	}
 	return strings.TrimSuffix(p.path, "/") + "/" + name
 }
 
-// Source is where a backup comes from.
+// Source tells [Place.Save] how to write, verify and name a backup.
 type Source struct {
-	// Write writes the backup. Check verifies the file that it was written to, and returns
-	// when its cluster was created.
+	// Write writes the backup.
 	Write func(io.Writer) error
-	Check func(path string) (founded time.Time, err error)
-	// Scratch is the directory of that file. Empty: beside a local backup, or the system's.
+	// Check verifies the file that Write has filled, and returns when the backup's cluster was
+	// created.
+	Check func(path string) (clusterCreated time.Time, err error)
+	// Scratch is the directory of that temporary file. If it is empty, the file is beside a local
+	// backup, or in the system's temporary directory for a bucket.
 	Scratch string
-	// Scheduled makes the place a folder, and the backup one that Prune may delete.
+	// Scheduled treats the place as a folder, and marks the backup as one that Prune may delete.
 	Scheduled bool
-	// At is the time in a dated name. Zero: that of this machine.
+	// At is the time to put in a dated name. If it is zero, this machine's clock is used.
 	At time.Time
 }
 
-// Save stores a backup and returns its path or URL. If that is taken, the error is fs.ErrExist.
+// Save stores a backup and returns its path or URL. If a file has that name already, the error is
+// fs.ErrExist.
 //
 // INV backup-verified-or-absent: a backup gets its name only after its check, and replaces nothing.
 func (p *Place) Save(ctx context.Context, from Source) (where string, err error) {
@@ -106,56 +110,56 @@ func (p *Place) Save(ctx context.Context, from Source) (where string, err error)
 	}
 	if p.bucket == nil && scratch == "" {
 		if err := p.prepare(name); err != nil {
-			return "", p.failed(p.at(name), err)
+			return "", p.wrapError(p.pathOf(name), err)
 		}
-		scratch = filepath.Dir(p.at(name))
+		scratch = filepath.Dir(p.pathOf(name))
 	}
-	f, err := createTemp(scratch, p.at(name))
+	f, err := createTemp(scratch, p.pathOf(name))
 	if err != nil {
-		return "", p.failed(p.at(name), err)
+		return "", p.wrapError(p.pathOf(name), err)
 	}
 	defer func() { err = errors.Join(err, discard(f)) }()
-	founded, err := from.fill(ctx, f)
+	clusterCreated, err := from.writeAndCheck(ctx, f)
 	if err != nil {
 		return "", err
 	}
 	if name != "" {
-		name = makeName(began, founded, from.Scheduled)
+		name = makeName(began, clusterCreated, from.Scheduled)
 	}
-	where = p.at(name)
+	where = p.pathOf(name)
 	info, err := f.Stat()
 	switch {
 	case err != nil:
 	case p.bucket != nil:
-		if err = p.bucket.Create(ctx, name, f, info.Size()); err == nil && name != "" && p.keyed {
-			p.writeSignpost(ctx, name)
+		if err = p.bucket.Create(ctx, name, f, info.Size()); err == nil && name != "" && p.hasKey {
+			p.writePointer(ctx, name)
 		}
 	case from.Scratch == "":
 		err = publish(f, where)
 	default:
-		err = p.abandonable(ctx, info.Size(), func() error { return p.copyIn(io.NewSectionReader(f, 0, info.Size()), name) })
+		err = p.withTimeout(ctx, info.Size(), func() error { return p.copyIn(io.NewSectionReader(f, 0, info.Size()), name) })
 	}
 	if err == nil && p.bucket == nil && name != "" {
 		p.backdate(ctx, name, began.Add(time.Since(start)))
 	}
-	return where, p.failed(where, err)
+	return where, p.wrapError(where, err)
 }
 
-// fill writes the backup to f and checks it.
-func (s Source) fill(ctx context.Context, f *os.File) (founded time.Time, err error) {
+// writeAndCheck writes the backup to f and verifies it.
+func (s Source) writeAndCheck(ctx context.Context, f *os.File) (clusterCreated time.Time, err error) {
 	if err := s.Write(f); err != nil {
-		return founded, err
+		return clusterCreated, err
 	}
-	switch founded, err = s.Check(f.Name()); {
+	switch clusterCreated, err = s.Check(f.Name()); {
 	case err == nil:
-		return founded, nil
+		return clusterCreated, nil
 	case datafile.Lacking(err) != nil || errors.Is(err, fs.ErrNotExist) || ctx.Err() != nil:
-		return founded, fmt.Errorf("the backup cannot be verified: %w", err)
+		return clusterCreated, fmt.Errorf("the backup cannot be verified: %w", err)
 	}
-	return founded, fmt.Errorf("the backup is incomplete: %w", err)
+	return clusterCreated, fmt.Errorf("the backup is incomplete: %w", err)
 }
 
-// takenError says that a name is taken.
+// takenError reports that a file with the backup's name exists already.
 type takenError struct{ setting, where string }
 
 // Error implements error.
@@ -166,7 +170,8 @@ func (e takenError) Error() string {
 // Unwrap returns fs.ErrExist.
 func (takenError) Unwrap() error { return fs.ErrExist }
 
-func (p *Place) failed(where string, err error) error {
+// wrapError adds the name of the setting to an error from saving at where. It returns nil for nil.
+func (p *Place) wrapError(where string, err error) error {
 	switch {
 	case err == nil:
 		return nil

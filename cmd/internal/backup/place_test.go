@@ -115,10 +115,10 @@ func TestPlace_otherCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		p := open(t, dir)
-		save := func(founded time.Time) string {
+		save := func(clusterCreated time.Time) string {
 			time.Sleep(time.Hour)
 			from := source("", nil)
-			from.Scheduled, from.Check = true, func(string) (time.Time, error) { return founded, nil }
+			from.Scheduled, from.Check = true, func(string) (time.Time, error) { return clusterCreated, nil }
 			where, err := p.Save(t.Context(), from)
 			if err := errors.Join(err, p.Prune(t.Context(), where, 1)); err != nil {
 				t.Fatal(err)
@@ -126,9 +126,9 @@ func TestPlace_otherCluster(t *testing.T) {
 			return where
 		}
 		lost := save(time.Now())
-		founded := time.Now()
-		save(founded)
-		empty := save(founded)
+		clusterCreated := time.Now()
+		save(clusterCreated)
+		empty := save(clusterCreated)
 		expectFiles(t, dir, filepath.Base(lost), filepath.Base(empty))
 		want := fmt.Sprintf(": %s (cluster created 2000-01-01T00:00:00Z), %s (cluster created 2000-01-01T01:00:00Z)", lost, empty)
 		if _, err := p.Read(t.Context(), nil, nil); err == nil || !strings.HasSuffix(err.Error(), want) {

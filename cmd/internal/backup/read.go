@@ -25,31 +25,33 @@ var (
 
 // Found is the backup that Read has chosen.
 type Found struct {
-	// Where is its path or URL.
+	// Where is the backup's path or URL.
 	Where string
-	// Stored is the time in its name, or else that of its file. It is zero if neither is known.
+	// Stored is the time in the backup's name, or else its modification time. It is zero if neither is
+	// known.
 	Stored time.Time
 }
 
-// Read calls use with a local file of the backup. In a folder that is the newest one. A key is a
-// folder too, as --backup-to needs no slash: check, which changes nothing, tells whether it is both.
+// Read calls use with the path of a local file that holds the backup. In a folder it chooses the
+// newest backup. A URL without a last slash may be a key or a prefix, because --backup-to needs no
+// slash. Read then calls check, which must change nothing, to learn whether the key is a backup.
 func (p *Place) Read(ctx context.Context, check, use func(path string) error) (Found, error) {
-	name, doubt := p.choose(ctx, check)
-	if doubt != nil && !errors.Is(doubt, errUnlisted) { // reading a key needs no permission to list
-		return Found{}, fmt.Errorf("%s: %w", p.path, doubt)
+	name, chooseErr := p.choose(ctx, check)
+	if chooseErr != nil && !errors.Is(chooseErr, errUnlisted) { // reading a key needs no permission to list
+		return Found{}, fmt.Errorf("%s: %w", p.path, chooseErr)
 	}
 	stored, err := p.read(ctx, name, use)
-	if err != nil && doubt != nil {
-		err = fmt.Errorf("%w; %w", err, doubt)
+	if err != nil && chooseErr != nil {
+		err = fmt.Errorf("%w; %w", err, chooseErr)
 	}
-	d, _ := parseName(filepath.Base(p.at(name)))
-	return Found{p.at(name), cmp.Or(d.at, stored)}, err
+	d, _ := parseName(filepath.Base(p.pathOf(name)))
+	return Found{p.pathOf(name), cmp.Or(d.at, stored)}, err
 }
 
-// choose returns the name to read. The empty one is the place itself.
+// choose returns the name of the backup to read. The empty name is the place itself.
 //
-// INV backup-no-guess: it chooses neither between a key and a prefix, nor between clusters. After
-// a disaster, the newest backup is that of the empty cluster that has started in place of the lost one.
+// INV backup-no-guess: it chooses neither between a key and a prefix, nor between clusters. After a
+// disaster, the newest backup is that of the empty cluster that has started in place of the lost one.
 func (p *Place) choose(ctx context.Context, check func(path string) error) (string, error) {
 	if !p.folder && (p.bucket == nil || datedName.MatchString(filepath.Base(p.path))) {
 		return "", nil
@@ -63,8 +65,8 @@ func (p *Place) choose(ctx context.Context, check func(path string) error) (stri
 	var last string
 	if len(names) > 0 {
 		last = slices.Max(names)
-	} else if p.keyed {
-		last = p.readSignpost(ctx)
+	} else if p.hasKey {
+		last = p.readPointer(ctx)
 	}
 	if !p.folder {
 		if last == "" && err == nil {
@@ -86,7 +88,7 @@ func (p *Place) choose(ctx context.Context, check func(path string) error) (stri
 	case err != nil:
 		return "", err
 	case last == "":
-		if p.keyed && p.folder {
+		if p.hasKey && p.folder {
 			if hidden, _ := p.bucket.Has(ctx, ""); hidden {
 				return "", errors.New("the server lists no backups below it, but a file has the prefix's name and may hide them: move that file to another key and try again")
 			}
@@ -104,13 +106,13 @@ func (p *Place) choose(ctx context.Context, check func(path string) error) (stri
 	return "", fmt.Errorf("it has backups of %d clusters, so name the one that you want; a cluster that was created after the loss is probably empty. The newest of each: %s", len(names), strings.Join(list, ", "))
 }
 
-// describe names a backup with its cluster.
+// describe returns a backup's path or URL and its cluster, for error messages.
 func (p *Place) describe(name string) string {
 	d, _ := parseName(name)
-	return fmt.Sprintf("%s (%s)", p.at(name), d.describe())
+	return fmt.Sprintf("%s (%s)", p.pathOf(name), d.describe())
 }
 
-// list returns the backups of each cluster, those of the oldest cluster first.
+// list returns the complete backups, grouped by cluster, with the oldest cluster first.
 func (p *Place) list(ctx context.Context) (clusters [][]entry, _ error) {
 	all, err := p.entries(ctx)
 	of := map[string][]entry{}
@@ -125,9 +127,10 @@ func (p *Place) list(ctx context.Context) (clusters [][]entry, _ error) {
 	return clusters, err
 }
 
-// read calls use with a local file of a name, and returns when that was last written.
+// read calls use with a local path of the file name, which it downloads if it is in a bucket. It
+// returns the file's modification time.
 func (p *Place) read(ctx context.Context, name string, use func(path string) error) (modified time.Time, err error) {
-	where := p.at(name)
+	where := p.pathOf(name)
 	if p.bucket == nil {
 		if info, err := os.Stat(where); err == nil { // else use says what is wrong
 			modified = info.ModTime()

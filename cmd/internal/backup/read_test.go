@@ -124,7 +124,7 @@ func TestPlace_keyOrPrefix(t *testing.T) {
 		"a key, list forbidden": {store{files: key, list: 403}, url, itself},
 		"list forbidden":        {store{list: 403}, url, "allow s3:ListBucket"},
 		"all forbidden":         {store{key: 403, list: 403}, url, "allow s3:GetObject"},
-		"a foreign signpost":    {store{files: map[string]string{"prod": "old backup", "prod/" + signpost: strings.Repeat("x", maxSignpost+1)}}, url, itself},
+		"a foreign signpost":    {store{files: map[string]string{"prod": "old backup", "prod/" + pointerName: strings.Repeat("x", maxPointerSize+1)}}, url, itself},
 	} {
 		t.Run(name, func(t *testing.T) {
 			tt.store.start(t)

@@ -30,16 +30,18 @@ import (
 )
 
 const (
-	// partSize is the most that Create sends in one request, unless that would take more than maxParts.
+	// partSize is the most bytes that Create sends in one request, unless the file would then need
+	// more than maxParts.
 	partSize = 16 << 20
-	// maxParts is the limit of S3.
+	// maxParts is S3's limit on the parts of an upload.
 	maxParts = 10_000
 	// abortTimeout bounds the removal of the parts of an upload that has failed.
 	abortTimeout = 5 * time.Second
 	// maxPages bounds a listing. A page has up to 1,000 names.
 	maxPages = 1000
-	// markName is the metadata by which Create knows its own file.
-	markName = "belfry-upload"
+	// nonceKey is the metadata key of a random value by which Create recognizes the file that it has
+	// uploaded.
+	nonceKey = "belfry-upload"
 )
 
 // Bucket is a prefix in a bucket. Its methods take names below that prefix; the empty name is the
@@ -64,9 +66,10 @@ func Open(place config.BucketURL) (*Bucket, error) {
 // Close closes idle connections and ends a search for credentials.
 func (b *Bucket) Close() { b.server.close() }
 
-// Put stores a gzip file in one request, so s3:PutObject is the only permission that it needs.
-// The name must stand for the contents: a file that has it is either replaced or kept. The error
-// is [fs.ErrPermission] if the bucket refuses, which it may do only because the name is taken.
+// Put stores a gzip file in one request, so s3:PutObject is the only permission that it needs. The
+// same name must always mean the same contents, because an existing file may be either replaced or
+// kept. The error is [fs.ErrPermission] if the bucket refuses the write, which may also mean just that
+// the name is taken.
 func (b *Bucket) Put(ctx context.Context, name string, body []byte) error {
 	put := func(condition *string) error {
 		return b.put(ctx, name, "application/gzip", io.NewSectionReader(bytes.NewReader(body), 0, int64(len(body))), condition, nil)
@@ -91,9 +94,10 @@ func (b *Bucket) Put(ctx context.Context, name string, body []byte) error {
 	return err
 }
 
-// Create stores size bytes of file without holding them in memory. A name other than the empty one
-// must be new, as a dated one is. The error is [fs.ErrExist] if the name is taken, except on a server
-// that neither knows If-None-Match nor shows the file: that one replaces it.
+// Create stores size bytes of file without holding them in memory. The caller must choose a name that
+// has not been used, such as one with a timestamp, unless it is the empty name. The error is
+// [fs.ErrExist] if the name is taken. A server that ignores If-None-Match and does not let Create see
+// the existing file replaces it.
 func (b *Bucket) Create(ctx context.Context, name string, file io.ReaderAt, size int64) error {
 	if name == "" {
 		if taken, err := b.Has(ctx, name); taken {
@@ -102,15 +106,15 @@ func (b *Bucket) Create(ctx context.Context, name string, file io.ReaderAt, size
 			return err
 		}
 	}
-	mark := rand.Text()
-	err := b.upload(ctx, name, file, size, map[string]string{markName: mark})
+	nonce := rand.Text()
+	err := b.upload(ctx, name, file, size, map[string]string{nonceKey: nonce})
 	if r, ok := errors.AsType[*refusalError](err); !ok || !r.repeated || r.status >= http.StatusInternalServerError {
 		return err
 	}
 	// The retry may have met the file of the first try, whose response was lost.
 	stored, unknown := b.head(ctx, name)
 	switch {
-	case unknown == nil && stored.Metadata[markName] == mark:
+	case unknown == nil && stored.Metadata[nonceKey] == nonce:
 		return nil
 	case unknown == nil || !errors.Is(err, fs.ErrExist):
 		return err
@@ -127,7 +131,7 @@ func (b *Bucket) upload(ctx context.Context, name string, file io.ReaderAt, size
 			return b.put(ctx, name, contentType, io.NewSectionReader(file, 0, size), condition, metadata)
 		})
 	}
-	upload, err := call(ctx, b.server, b.toWrite(true), (*s3.Client).CreateMultipartUpload, &s3.CreateMultipartUploadInput{
+	upload, err := call(ctx, b.server, b.writePermissions(true), (*s3.Client).CreateMultipartUpload, &s3.CreateMultipartUploadInput{
 		Bucket: &b.place.Bucket, Key: b.key(name), ContentType: new(contentType), Metadata: metadata,
 		ServerSideEncryption: types.ServerSideEncryption(b.place.Encryption), SSEKMSKeyId: optional(b.place.KMSKey),
 	})
@@ -150,7 +154,8 @@ func (b *Bucket) upload(ctx context.Context, name string, file io.ReaderAt, size
 	return err
 }
 
-// ifAbsent writes with If-None-Match, and again without it if the server does not implement it.
+// ifAbsent calls write with the condition If-None-Match: *, and again without a condition if the
+// server does not implement that header.
 func ifAbsent(write func(condition *string) error) error {
 	err := write(new("*"))
 	if r, ok := errors.AsType[*refusalError](err); ok && (r.status == http.StatusNotImplemented || r.code == "NotImplemented") {
@@ -164,7 +169,7 @@ func (b *Bucket) put(ctx context.Context, name, contentType string, body *io.Sec
 	if err != nil {
 		return err
 	}
-	return b.server.do(ctx, b.toWrite(false), func(at func(*s3.Options)) error {
+	return b.server.do(ctx, b.writePermissions(false), func(at func(*s3.Options)) error {
 		stored, err := b.server.client.PutObject(ctx, &s3.PutObjectInput{
 			Bucket: &b.place.Bucket, Key: b.key(name), Body: fromStart(body), ContentMD5: sum, ContentType: &contentType, IfNoneMatch: condition, Metadata: metadata,
 			ServerSideEncryption: types.ServerSideEncryption(b.place.Encryption), SSEKMSKeyId: optional(b.place.KMSKey),
@@ -172,14 +177,16 @@ func (b *Bucket) put(ctx context.Context, name, contentType string, body *io.Sec
 		if err != nil {
 			return err
 		}
-		return confirmed(stored.ETag)
+		return checkETag(stored.ETag)
 	})
 }
 
-// confirmed checks the ETag of an upload. A weak one is that of a web page.
+// checkETag returns an error unless the response to an upload has a strong ETag. A weak ETag comes
+// from a web page, not from S3.
 //
-// INV bucket-etag-confirms: a success without it is a failure, since a proxy that has lost its route may send one.
-func confirmed(etag *string) error {
+// INV bucket-etag-confirms: a success without a strong ETag is a failure, since a proxy that has lost
+// its route may send one.
+func checkETag(etag *string) error {
 	if tag := strings.Trim(aws.ToString(etag), `"`); tag == "" || strings.HasPrefix(tag, "W/") {
 		return errUnconfirmed
 	}
@@ -195,7 +202,7 @@ func (b *Bucket) putParts(ctx context.Context, name string, id *string, file io.
 		if err != nil {
 			return err
 		}
-		if err := b.server.do(ctx, b.toWrite(true), func(at func(*s3.Options)) error {
+		if err := b.server.do(ctx, b.writePermissions(true), func(at func(*s3.Options)) error {
 			part, err := b.server.client.UploadPart(ctx, &s3.UploadPartInput{
 				Bucket: &b.place.Bucket, Key: b.key(name), UploadId: id, PartNumber: &number, Body: fromStart(body), ContentMD5: sum,
 			}, at)
@@ -203,28 +210,29 @@ func (b *Bucket) putParts(ctx context.Context, name string, id *string, file io.
 				return err
 			}
 			parts = append(parts, types.CompletedPart{ETag: part.ETag, PartNumber: new(number)})
-			return confirmed(part.ETag)
+			return checkETag(part.ETag)
 		}); err != nil {
 			return err
 		}
 	}
 	return ifAbsent(func(condition *string) error {
-		stored, err := call(ctx, b.server, b.toWrite(true), (*s3.Client).CompleteMultipartUpload, &s3.CompleteMultipartUploadInput{
+		stored, err := call(ctx, b.server, b.writePermissions(true), (*s3.Client).CompleteMultipartUpload, &s3.CompleteMultipartUploadInput{
 			Bucket: &b.place.Bucket, Key: b.key(name), UploadId: id, MultipartUpload: &types.CompletedMultipartUpload{Parts: parts}, IfNoneMatch: condition,
 		})
 		if err != nil {
 			return err
 		}
-		return confirmed(stored.ETag)
+		return checkETag(stored.ETag)
 	})
 }
 
-// Note stores a short text, and replaces an earlier one.
-func (b *Bucket) Note(ctx context.Context, name, text string) error {
+// PutText stores a short text file, and replaces an existing file of that name.
+func (b *Bucket) PutText(ctx context.Context, name, text string) error {
 	return b.put(ctx, name, "text/plain", io.NewSectionReader(strings.NewReader(text), 0, int64(len(text))), nil, nil)
 }
 
-// Has reports whether a name has a file that is not empty. Some servers show a prefix as an empty file.
+// Has reports whether a file with this name exists and is not empty. Some servers show a prefix as an
+// empty file.
 func (b *Bucket) Has(ctx context.Context, name string) (bool, error) {
 	file, err := b.head(ctx, name)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -240,11 +248,12 @@ func (b *Bucket) head(ctx context.Context, name string) (*s3.HeadObjectOutput, e
 // File is a file that is being downloaded.
 type File struct {
 	io.ReadCloser
-	// Modified is when it was stored, or zero if the server does not say.
+	// Modified is when the file was stored, or zero if the server does not say.
 	Modified time.Time
 }
 
-// Get returns a file as a stream, which ctx bounds too. The error is [fs.ErrNotExist] if there is none.
+// Get opens a file for download. Reading from the file fails once ctx ends. The error is
+// [fs.ErrNotExist] if there is no such file.
 func (b *Bucket) Get(ctx context.Context, name string) (*File, error) {
 	file, err := call(ctx, b.server, "s3:GetObject on the prefix, and kms:Decrypt if a KMS key encrypts the file", (*s3.Client).GetObject, &s3.GetObjectInput{
 		Bucket: &b.place.Bucket, Key: b.key(name),
@@ -258,12 +267,12 @@ func (b *Bucket) Get(ctx context.Context, name string) (*File, error) {
 // Entry is a file in a listing.
 type Entry struct {
 	Name string
-	// Modified is when it was stored, or zero if that is not known.
+	// Modified is when the file was stored, or zero if that is not known.
 	Modified time.Time
 }
 
 // List yields the files whose names begin with start and have no further slash, in the server's order.
-// An error ends it.
+// The sequence ends after an error.
 func (b *Bucket) List(ctx context.Context, start string) iter.Seq2[Entry, error] {
 	folder := strings.TrimPrefix(*b.key("")+"/", "/")
 	return func(yield func(Entry, error) bool) {
@@ -290,8 +299,8 @@ func (b *Bucket) List(ctx context.Context, start string) iter.Seq2[Entry, error]
 
 func (b *Bucket) key(name string) *string { return new(path.Join(b.place.Prefix, name)) }
 
-// toWrite names the permissions that a write needs.
-func (b *Bucket) toWrite(inParts bool) string {
+// writePermissions lists the permissions that a write needs, for error messages.
+func (b *Bucket) writePermissions(inParts bool) string {
 	const put = "s3:PutObject on the prefix"
 	kms := "kms:GenerateDataKey"
 	if inParts {
@@ -315,7 +324,8 @@ func checksum(body *io.SectionReader) (*string, error) {
 	return new(base64.StdEncoding.EncodeToString(sum.Sum(nil))), nil
 }
 
-// fromStart returns a reader of its own, because an earlier request may still read from another.
+// fromStart returns a new reader for the whole of body, because an earlier request may still be using
+// the previous reader.
 func fromStart(body *io.SectionReader) *io.SectionReader {
 	return io.NewSectionReader(body, 0, body.Size())
 }

@@ -61,7 +61,7 @@ func TestBucket_Put_refused(t *testing.T) {
 func TestClient_longRefusal(t *testing.T) {
 	t.Parallel()
 	s := serve(t, func(w http.ResponseWriter, _ *http.Request, _ string) {
-		refuse(w, http.StatusForbidden, "AccessDenied", strings.Repeat(" ", maxRefusal))
+		refuse(w, http.StatusForbidden, "AccessDenied", strings.Repeat(" ", maxErrorBody))
 	})
 	r, _ := http.NewRequest(http.MethodGet, s.URL, nil)
 	answer, err := client{s.Client().Transport}.Do(r)
@@ -69,7 +69,7 @@ func TestClient_longRefusal(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer answer.Body.Close()
-	if text, _ := io.ReadAll(answer.Body); len(text) != maxRefusal {
+	if text, _ := io.ReadAll(answer.Body); len(text) != maxErrorBody {
 		t.Errorf("got %d bytes", len(text))
 	}
 }
@@ -181,9 +181,9 @@ func TestBucket_Create_responseLost(t *testing.T) {
 		"no sign of the file": {"dated", 1, 403, hidden, "403"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			mark, lost := "", false
+			nonce, lost := "", false
 			s := serve(t, func(w http.ResponseWriter, r *http.Request, _ string) {
-				mark = cmp.Or(mark, r.Header.Get("X-Amz-Meta-"+markName))
+				nonce = cmp.Or(nonce, r.Header.Get("X-Amz-Meta-"+nonceKey))
 				switch last := r.Header.Get("If-None-Match") != ""; {
 				case last && !lost:
 					lost = true
@@ -195,7 +195,7 @@ func TestBucket_Create_responseLost(t *testing.T) {
 				case tt.file == hidden:
 					w.WriteHeader(http.StatusForbidden)
 				case tt.file == own:
-					w.Header().Set("X-Amz-Meta-"+markName, mark)
+					w.Header().Set("X-Amz-Meta-"+nonceKey, nonce)
 				}
 			})
 			environment(t, s.URL)

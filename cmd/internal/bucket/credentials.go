@@ -26,13 +26,14 @@ import (
 const (
 	// credentialsTimeout bounds the search for credentials, with all its requests and programs.
 	credentialsTimeout = time.Minute
-	// keysFor is how long keys without an expiry are used before their source is read again.
-	keysFor = 10 * time.Second
+	// staticKeysTTL is how long keys without an expiry are used before their source is read again.
+	staticKeysTTL = 10 * time.Second
 
-	setKeys = "no AWS credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
+	noCredentials = "no AWS credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
 )
 
-// checkCredentials finds the mistakes that need no request.
+// checkCredentials reports the mistakes in the credential settings that can be found without a
+// request.
 func (s *settings) checkCredentials() error {
 	p, podRole := &s.profile, s.env.WebIdentityTokenFilePath+s.env.ContainerCredentialsRelativePath+s.env.ContainerCredentialsEndpoint != ""
 	switch {
@@ -42,7 +43,7 @@ func (s *settings) checkCredentials() error {
 	case p.RoleARN != "" && p.MFASerial != "":
 		return errors.New("mfa_serial in the AWS profile needs somebody to type a code: use a role without it, or credential_process")
 	case s.unusable == nil && !s.profileHasCredentials() && !podRole && s.env.EC2IMDSClientEnableState == imds.ClientDisabled:
-		return errors.New(setKeys)
+		return errors.New(noCredentials)
 	}
 	return nil
 }
@@ -52,7 +53,8 @@ func (s *settings) profileHasCredentials() bool {
 	return p.Credentials.HasKeys() || p.SourceProfileName+p.CredentialSource+p.WebIdentityTokenFile+p.CredentialProcess+p.SSORoleName+p.LoginSession != ""
 }
 
-// retrieve reads the files anew, because other programs replace the keys in them.
+// retrieve returns the current credentials. It reads AWS's files again each time, because other
+// programs replace the keys in them.
 func retrieve(ctx context.Context, transport *http.Transport) (aws.Credentials, error) {
 	ctx, cancel := context.WithTimeout(ctx, credentialsTimeout)
 	defer cancel()
@@ -74,7 +76,7 @@ func retrieve(ctx context.Context, transport *http.Transport) (aws.Credentials, 
 	if err != nil || !keys.HasKeys() {
 		return aws.Credentials{}, s.explain(err)
 	}
-	left := keysFor
+	left := staticKeysTTL
 	if keys.CanExpire {
 		left = time.Until(keys.Expires) / 5 * 4
 	}
@@ -82,7 +84,7 @@ func retrieve(ctx context.Context, transport *http.Transport) (aws.Credentials, 
 	return keys, nil
 }
 
-// source lets the SDK choose where credentials come from.
+// source returns the credentials provider that the SDK chooses for these settings.
 func (s *settings) source(ctx context.Context, transport *http.Transport) (aws.CredentialsProvider, error) {
 	// The SDK adds AWS_CA_BUNDLE only to a client of its own type.
 	client := awshttp.NewBuildableClient().WithTimeout(connectTimeout).WithTransportOptions(func(t *http.Transport) {
@@ -91,8 +93,8 @@ func (s *settings) source(ctx context.Context, transport *http.Transport) (aws.C
 			t.TLSClientConfig.RootCAs = roots.Clone()
 		}
 	})
-	if agent := s.agent(client); agent != nil {
-		return agent, nil
+	if provider := s.containerProvider(client); provider != nil {
+		return provider, nil
 	}
 	endpoint, err := s.endpoint("STS")
 	if err != nil && s.profile.RoleARN != "" {
@@ -136,9 +138,10 @@ func (s *settings) source(ctx context.Context, transport *http.Transport) (aws.C
 	return s.withoutShell(loaded.Credentials), err
 }
 
-// agent returns the service that a pod shows its token file to, if that is the source. The SDK
-// would refuse plain HTTP to any host but this machine and Amazon's agents.
-func (s *settings) agent(client endpointcreds.HTTPClient) aws.CredentialsProvider {
+// containerProvider returns a provider for the container credentials endpoint, to which a pod sends
+// its token file. It returns nil if the settings name another source. The SDK's own choice would
+// refuse plain HTTP to any host but this machine and Amazon's agents.
+func (s *settings) containerProvider(client endpointcreds.HTTPClient) aws.CredentialsProvider {
 	address, file := s.env.ContainerCredentialsEndpoint, os.Getenv("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE")
 	if address == "" || file == "" || s.profileHasCredentials() || s.profile.RoleARN+s.env.WebIdentityTokenFilePath+s.env.ContainerCredentialsRelativePath != "" {
 		return nil
@@ -152,12 +155,13 @@ func (s *settings) agent(client endpointcreds.HTTPClient) aws.CredentialsProvide
 	})
 }
 
-// uncommented is the other reading of a secret key such as KEY;note or `KEY`. Servers other than
-// Amazon's allow all these characters in a key, so only the server can tell which is meant.
-type uncommented struct{ aws.CredentialsProvider }
+// commentStripper is a provider that removes a trailing comment or enclosing quotes from the secret
+// key, as in KEY;note or `KEY`. Servers other than Amazon's allow all these characters in a key, so
+// only the server can tell which form is meant.
+type commentStripper struct{ aws.CredentialsProvider }
 
 // Retrieve implements aws.CredentialsProvider.
-func (u uncommented) Retrieve(ctx context.Context) (aws.Credentials, error) {
+func (u commentStripper) Retrieve(ctx context.Context) (aws.Credentials, error) {
 	keys, err := u.CredentialsProvider.Retrieve(ctx)
 	keys.SecretAccessKey = withoutComment(keys.SecretAccessKey)
 	return keys, err
@@ -171,7 +175,8 @@ func withoutComment(value string) string {
 	return strings.Trim(value, `"'`)
 }
 
-// withoutShell replaces the SDK's way of running credential_process, and returns other sources as they are.
+// withoutShell replaces the SDK's provider for credential_process with a [process]. It returns other
+// providers unchanged.
 func (s *settings) withoutShell(source aws.CredentialsProvider) aws.CredentialsProvider {
 	if !aws.IsCredentialsProvider(source, (*processcreds.Provider)(nil)) {
 		return source
@@ -183,12 +188,13 @@ func (s *settings) withoutShell(source aws.CredentialsProvider) aws.CredentialsP
 	return process(p.CredentialProcess)
 }
 
-// explain keeps only those parts of an error that cannot quote a token, a key or an answer.
+// explain turns an error from the search for credentials into advice. It keeps only the parts of err
+// that cannot quote a token, a key or a response.
 func (s *settings) explain(err error) *credentialsError {
 	if own, ok := errors.AsType[*credentialsError](err); ok {
 		return own
 	}
-	text := setKeys + ", or give the machine or pod a role"
+	text := noCredentials + ", or give the machine or pod a role"
 	if s.profile.RoleARN != "" {
 		text = `cannot assume the role_arn of the AWS profile: check it with "aws sts get-caller-identity"`
 	} else if s.profileHasCredentials() {

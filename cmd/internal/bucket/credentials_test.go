@@ -236,7 +236,7 @@ func TestBucket_keysRotate(t *testing.T) {
 		for _, step := range []struct {
 			wait time.Duration
 			want string
-		}{{0, "old"}, {keysFor - 1, "old"}, {1, "new"}} {
+		}{{0, "old"}, {staticKeysTTL - 1, "old"}, {1, "new"}} {
 			time.Sleep(step.wait)
 			if got, err := source.Retrieve(t.Context()); got.AccessKeyID != step.want || err != nil {
 				t.Errorf("after %s: got %q, %v", step.wait, got.AccessKeyID, err)

@@ -15,13 +15,14 @@ import (
 )
 
 var (
-	errorCode = regexp.MustCompile(`^(KMS\.|kms:)?[A-Za-z]{1,40}$`)
-	laterTry  = regexp.MustCompile(`\battempt=[2-9]`)
+	errorCode   = regexp.MustCompile(`^(KMS\.|kms:)?[A-Za-z]{1,40}$`)
+	retryHeader = regexp.MustCompile(`\battempt=[2-9]`)
 )
 
 var errUnconfirmed = errors.New("the response has no ETag of S3, so the file may not be stored: check the endpoint, and any proxy in front of it")
 
-// remedies has the refusals that no other name and no permission would avoid.
+// remedies maps S3 error codes to advice. It has the errors that neither another file name nor a
+// permission would avoid.
 var remedies = map[string]string{ //nolint:gosec // names of errors, not credentials
 	"NoSuchBucket":                 "create the bucket",
 	"InvalidAccessKeyId":           "check the AWS credentials",
@@ -37,22 +38,24 @@ var remedies = map[string]string{ //nolint:gosec // names of errors, not credent
 	"KMS.DisabledException":        "enable the KMS key",
 }
 
-// refusalError is an answer other than a success. It leaves out the server's text, which may repeat
-// the request with its session token.
+// refusalError is an error response of the server. It leaves out the server's message, which may
+// repeat the request with its session token.
 type refusalError struct {
 	status       int
 	code, remedy string
-	// repeated says that it answers the SDK's retry, so the first try may have succeeded.
+	// repeated reports whether this is the response to the SDK's retry, so that the first try may have
+	// succeeded.
 	repeated bool
 }
 
+// refusalOf extracts the status and the S3 error code from an error of the SDK.
 func refusalOf(err error) *refusalError {
 	r := &refusalError{status: status(err)}
 	if api, ok := errors.AsType[smithy.APIError](err); ok && errorCode.MatchString(api.ErrorCode()) && api.ErrorCode() != "UnknownError" {
 		r.code = api.ErrorCode()
 	}
 	if answer, ok := errors.AsType[*smithyhttp.ResponseError](err); ok && r.status != 0 && answer.Response.Request != nil {
-		r.repeated = laterTry.MatchString(answer.Response.Request.Header.Get("Amz-Sdk-Request"))
+		r.repeated = retryHeader.MatchString(answer.Response.Request.Header.Get("Amz-Sdk-Request"))
 	}
 	return r
 }
@@ -68,8 +71,8 @@ func (r *refusalError) Error() string {
 	return text
 }
 
-// Is sorts refusals into the errors of package fs. Servers that keep a file from being replaced
-// agree on no status or code, so fs.ErrPermission is every 4xx that has no other known cause.
+// Is maps the response to the errors of package fs. Servers that keep a file from being replaced agree
+// on no status or code, so fs.ErrPermission is every 4xx that has no other known cause.
 func (r *refusalError) Is(target error) bool {
 	known := remedies[r.code] != ""
 	switch {
@@ -83,7 +86,7 @@ func (r *refusalError) Is(target error) bool {
 	return false
 }
 
-// status returns the status of the answer that caused err, or 0.
+// status returns the HTTP status of the response that caused err, or 0 if there was no response.
 func status(err error) int {
 	if r, ok := errors.AsType[*refusalError](err); ok {
 		return r.status
@@ -94,8 +97,8 @@ func status(err error) int {
 	return 0
 }
 
-// credentialsError is a failure before any request to the bucket. It wraps nothing, so that neither
-// the SDK nor do takes the answer of another service for the bucket's.
+// credentialsError is a failure to get credentials, before any request to the bucket. It wraps no
+// error, so that neither the SDK nor server.do mistakes another service's response for the bucket's.
 type credentialsError struct{ text string }
 
 func (e *credentialsError) Error() string { return e.text }
@@ -103,7 +106,8 @@ func (e *credentialsError) Error() string { return e.text }
 // RetryableError keeps the SDK from asking for credentials again at once.
 func (*credentialsError) RetryableError() bool { return false }
 
-// explain replaces an error of the SDK, of a request to server that needs these permissions.
+// explain turns the SDK's error for a request to server into one that has advice and no secrets. needs
+// lists the permissions that the request requires.
 func explain(err error, server, needs string) error {
 	if cause, ok := errors.AsType[*credentialsError](err); ok {
 		return cause

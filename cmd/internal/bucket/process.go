@@ -24,12 +24,13 @@ const (
 	outputDelay = time.Second
 )
 
-// process is the value of credential_process. The SDK would need a shell, which the container image
-// lacks, would copy the program's messages to the log, and quotes its output in errors.
+// process is a credentials provider that runs the command line in credential_process. The SDK's
+// provider needs a shell, which the container image lacks, copies the program's messages to the log,
+// and quotes its output in errors.
 type process string
 
-// Retrieve implements aws.CredentialsProvider. A # or ; that follows no space is part of an
-// argument, unless the program works only without it.
+// Retrieve implements aws.CredentialsProvider. A # or ; that follows no space is first treated as part
+// of an argument. If the program then fails, it is run again with the line cut off there.
 func (p process) Retrieve(ctx context.Context) (aws.Credentials, error) {
 	keys, err := p.run(ctx)
 	if i := strings.IndexAny(string(p), "#;"); err != nil && i > 0 && !strings.ContainsAny(string(p[:i]), `"'`) {
@@ -76,21 +77,23 @@ func (p process) run(ctx context.Context) (aws.Credentials, error) {
 
 const shell = "/bin/sh"
 
-// forShell matches the words that mean something only to a shell: operators, and paths such as $HOME/keys.
-var forShell = regexp.MustCompile(`^(\||\|\||&&|<|2>/dev/null|(~|\$\w+|\$\{\w+\})/.*)$`)
+// shellSyntax matches the words that mean something only to a shell: operators, and paths such as
+// $HOME/keys.
+var shellSyntax = regexp.MustCompile(`^(\||\|\||&&|<|2>/dev/null|(~|\$\w+|\$\{\w+\})/.*)$`)
 
-// command returns the first reading of the line that names a program. The SDK has dropped its first
-// and last character if both are quotes, also those of `"program" "argument"`. What names no
-// program, such as ~/bin/keys, or has a word for the shell is left to the shell.
+// command returns the program to run and its arguments. The SDK drops the line's first and last
+// character if both are quotes, even in `"program" "argument"`. So the line is tried as it is and with
+// the quotes put back, and the first form that names a program is used. A line that names no program,
+// such as ~/bin/keys, or that has shell syntax is run by the shell.
 func (p process) command() []string {
 	line := string(p)
-	for _, reading := range []string{line, `"` + line + `"`, `'` + line + `'`} {
-		words := split(reading)
+	for _, candidate := range []string{line, `"` + line + `"`, `'` + line + `'`} {
+		words := split(candidate)
 		if len(words) == 0 || !isProgram(words[0]) {
 			continue
 		}
-		if slices.ContainsFunc(words, forShell.MatchString) && isProgram(shell) {
-			return []string{shell, "-c", reading}
+		if slices.ContainsFunc(words, shellSyntax.MatchString) && isProgram(shell) {
+			return []string{shell, "-c", candidate}
 		}
 		return words
 	}
@@ -141,7 +144,8 @@ func split(line string) (words []string) {
 	return words
 }
 
-// output fails once it is longer than maxOutput, which closes the program's pipe.
+// output collects what the program prints. Write fails beyond maxOutput bytes, which closes the
+// program's pipe.
 type output []byte
 
 func (o *output) Write(p []byte) (int, error) {

@@ -21,14 +21,16 @@ import (
 const (
 	// defaultRegion signs requests until the server names another.
 	defaultRegion = "us-east-1"
-	// maxCorrections is how often a request is repeated on another route: for the region, and for the key.
+	// maxCorrections is how often a request is repeated with a corrected route: once for the region,
+	// and once for the form of the secret key.
 	maxCorrections = 2
 )
 
 var (
 	// amazonHost matches the names of Amazon S3, also those of VPC endpoints.
 	amazonHost = regexp.MustCompile(`^((bucket|accesspoint)\.vpce-[^.]+\.)?s3(-[a-z][^.]*|express[^.]*)?\.(dualstack\.)?([a-z]+(-[a-z]+)+-\d+\.)?(vpce\.)?amazonaws\.com(\.cn)?$`)
-	// publicHost matches those that the SDK would choose for some region.
+	// publicHost matches the public regional host names of Amazon S3, which the SDK would choose
+	// itself.
 	publicHost   = regexp.MustCompile(`^s3[.-](dualstack\.)?[a-z]+(-[a-z]+)+-\d+\.amazonaws\.com(\.cn)?$`)
 	regionInHost = regexp.MustCompile(`[.-]([a-z]+(?:-[a-z]+)+-\d+)(?:\.vpce)?\.amazonaws\.com(?:\.cn)?$`)
 	regionName   = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9-]{0,62}$`)
@@ -45,11 +47,11 @@ type server struct {
 	route atomic.Pointer[route]
 }
 
-// route is how a request reaches the bucket.
+// route holds the request settings that an error response can correct.
 type route struct {
-	region string
-	moved  bool // the endpoint is Amazon's for another region
-	cut    bool // the secret key ends at a comment
+	region        string
+	wrongEndpoint bool // the configured endpoint is Amazon's for another region, so the SDK chooses one
+	stripComment  bool // the secret key is used without what looks like a trailing comment
 }
 
 func openServer(bucket string) (*server, error) {
@@ -115,7 +117,8 @@ func (s *server) close() {
 	s.transport.CloseIdleConnections()
 }
 
-// call is do for a request without a body to read.
+// call runs the SDK operation op through s.do and returns its output. The input must have no body,
+// because it may be sent more than once.
 func call[In, Out any](ctx context.Context, s *server, needs string, op func(*s3.Client, context.Context, In, ...func(*s3.Options)) (Out, error), in In) (out Out, err error) {
 	err = s.do(ctx, needs, func(at func(*s3.Options)) (err error) {
 		out, err = op(s.client, ctx, in, at)
@@ -124,8 +127,8 @@ func call[In, Out any](ctx context.Context, s *server, needs string, op func(*s3
 	return out, err
 }
 
-// do makes a request that needs these permissions, and repeats it if the refusal shows
-// another route. A route is remembered only when it has worked.
+// do runs request, and repeats it if the error response shows that the route was wrong. A route is
+// remembered only when it has worked. needs lists the required permissions, for the error message.
 func (s *server) do(ctx context.Context, needs string, request func(at func(*s3.Options)) error) error {
 	r := s.route.Load()
 	if r == nil {
@@ -151,20 +154,22 @@ func (s *server) do(ctx context.Context, needs string, request func(at func(*s3.
 	return nil
 }
 
-// correct returns the route to try after r has ended with err, or r.
+// correct returns the route to try after a request with route r ended with err. It returns r if err
+// suggests no change.
 func (s *server) correct(ctx context.Context, r route, err error) route {
 	if region := regionOf(err); region != "" {
-		r.region, r.moved = region, r.moved || status(err) < http.StatusBadRequest && publicHost.MatchString(s.endpoint.Host)
+		r.region, r.wrongEndpoint = region, r.wrongEndpoint || status(err) < http.StatusBadRequest && publicHost.MatchString(s.endpoint.Host)
 	}
 	if refusalOf(err).code == "SignatureDoesNotMatch" {
 		if keys, err := s.client.Options().Credentials.Retrieve(ctx); err == nil && withoutComment(keys.SecretAccessKey) != keys.SecretAccessKey {
-			r.cut = !r.cut
+			r.stripComment = !r.stripComment
 		}
 	}
 	return r
 }
 
-// locate asks for the bucket's region. That needs no permission, because a refusal names it too.
+// locate asks the server for the bucket's region. That needs no permission, because an error response
+// names the region too.
 func (s *server) locate(ctx context.Context) (string, error) {
 	answer, err := s.client.GetBucketLocation(ctx, &s3.GetBucketLocationInput{Bucket: &s.bucket})
 	switch {
@@ -181,10 +186,10 @@ func (s *server) locate(ctx context.Context) (string, error) {
 func (s *server) name() string { return cmp.Or(s.endpoint.String(), "Amazon S3") }
 
 func (r *route) apply(o *s3.Options) {
-	if r.cut {
-		o.Credentials = uncommented{o.Credentials}
+	if r.stripComment {
+		o.Credentials = commentStripper{o.Credentials}
 	}
-	if r.moved {
+	if r.wrongEndpoint {
 		o.BaseEndpoint = nil
 	}
 	if o.BaseEndpoint != nil && !regionName.MatchString(r.region) {
@@ -213,8 +218,9 @@ func regionOf(err error) string {
 	return ""
 }
 
-// plainRequests takes out two additions of the SDK that S3 does not need. Google's servers and
-// some proxies change Accept-Encoding, which breaks a signature that covers it.
+// plainRequests removes two additions of the SDK that S3 does not need: the Accept-Encoding header and
+// the query parameter x-id. Google's servers and some proxies change Accept-Encoding, which breaks a
+// signature that covers it.
 func plainRequests(stack *middleware.Stack) error {
 	_, _ = stack.Finalize.Remove("DisableAcceptEncodingGzip") // the transport asks for no compression
 	return stack.Build.Add(middleware.BuildMiddlewareFunc("RemoveOperationName", func(ctx context.Context, in middleware.BuildInput, next middleware.BuildHandler) (middleware.BuildOutput, middleware.Metadata, error) {

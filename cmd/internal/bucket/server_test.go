@@ -214,7 +214,7 @@ func TestWatched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		near, far := net.Pipe()
 		defer near.Close()
-		c, begin := watched{near}, time.Now()
+		c, begin := idleTimeoutConn{near}, time.Now()
 		go func() { _, _ = io.Copy(io.Discard, far) }()
 		time.AfterFunc(stallTimeout-1, func() { _, _ = c.Write([]byte{0}) })
 		if _, err := c.Read([]byte{0}); !errors.Is(err, os.ErrDeadlineExceeded) || time.Since(begin) != 2*stallTimeout-1 {

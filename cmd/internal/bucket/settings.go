@@ -19,17 +19,18 @@ import (
 
 var (
 	variableName = regexp.MustCompile(`AWS_[A-Z0-9_]+`)
-	// defaultHeader and anyHeader find the sections that are called [profile NAME] in the copy.
+	// defaultHeader and anyHeader match the section headers that copyFiles rewrites as [profile NAME].
 	defaultHeader = regexp.MustCompile(`(?m)^[ \t]*\[[ \t]*default[ \t]*\]`)
 	anyHeader     = regexp.MustCompile(`(?m)^[ \t]*\[[ \t]*(?:(profile)[ \t]+)?`)
-	// commented has the values that end at a comment, which the SDK keeps if it is nested or follows no space.
+	// commented matches the settings whose value ends at a # or ;. The SDK would keep such a comment
+	// in the value if the setting is nested or no space precedes the comment.
 	commented = regexp.MustCompile(`(?im)^([ \t]*(?:region|endpoint_url|ca_bundle|aws_access_key_id|aws_session_token|sso_(?:region|account_id|role_name))[ \t]*[=:][^#;\n]*).*$`)
 
 	// unusedLines are settings without effect here, whose values the SDK checks all the same.
 	unusedLines = lines(`retry_mode|max_attempts|defaults_mode|\w+_checksum_\w+|\w*compression\w*|account_id_endpoint_mode|disable_clock_skew_correction`)
 	// strayLines make the SDK reject a profile that lacks the lines they belong with.
 	strayLines = []*regexp.Regexp{lines(`source_profile|credential_source|web_identity_token_file`), lines(`sso_session`), lines(`aws_secret_access_key`)}
-	// sourceLines are all that say where keys come from.
+	// sourceLines are all the settings that say where credentials come from.
 	sourceLines = lines(`aws_\w+|source_profile|credential_\w+|web_identity_token_file|sso_\w+`)
 )
 
@@ -41,9 +42,10 @@ func lines(names string) *regexp.Regexp {
 type settings struct {
 	env     awsconfig.EnvConfig
 	profile awsconfig.SharedConfig
-	// unusable says why the credentials in the profile are left out.
+	// unusable is why the profile's credentials are ignored, or nil if they are not.
 	unusable error
-	// paths are those of the config file and the credentials file, and text is a copy of both.
+	// paths are the paths of the config file and the credentials file. text is the merged and cleaned
+	// copy of both files that the SDK reads.
 	paths [2]string
 	text  []byte
 }
@@ -73,8 +75,9 @@ func readSettings() (s *settings, err error) {
 	return s, nil
 }
 
-// readVariables unsets those that the SDK rejects, such as the AWS CLI's AWS_RETRY_MODE=legacy.
-// It checks only switches and numbers, never credentials, a region or the bucket's endpoint.
+// readVariables reads AWS's environment variables. It unsets the variables that the SDK rejects, such
+// as the AWS CLI's AWS_RETRY_MODE=legacy. The SDK checks only switches and numbers, never credentials,
+// a region or the bucket's endpoint.
 func readVariables() (awsconfig.EnvConfig, error) {
 	for {
 		env, err := awsconfig.NewEnvConfig()
@@ -87,8 +90,8 @@ func readVariables() (awsconfig.EnvConfig, error) {
 	}
 }
 
-// copyFiles appends the credentials file to the config file. From two files the SDK would merge
-// only some settings, and neither endpoint_url nor the halves of a key pair.
+// copyFiles sets s.text to the config file followed by the credentials file. From two files the SDK
+// would merge only some settings, and neither endpoint_url nor the halves of a key pair.
 func (s *settings) copyFiles() error {
 	var texts [2][]byte
 	for i, f := range []struct{ variable, name string }{{"AWS_CONFIG_FILE", "config"}, {"AWS_SHARED_CREDENTIALS_FILE", "credentials"}} {
@@ -110,7 +113,7 @@ func (s *settings) copyFiles() error {
 	return nil
 }
 
-// load reads the chosen profile.
+// load parses the selected profile from s.text into s.profile.
 func (s *settings) load() error {
 	return s.withFiles(func(config, credentials []string) (err error) {
 		s.profile, err = awsconfig.LoadSharedConfigProfile(context.Background(), cmp.Or(s.env.SharedConfigProfile, "default"), func(o *awsconfig.LoadSharedConfigOptions) {
@@ -124,8 +127,9 @@ func (s *settings) load() error {
 	})
 }
 
-// withFiles lets the SDK read the copy. It reads only from paths, and the copy may hold keys, so
-// that goes through a pipe. On a system without /dev/fd it gets the files as they are.
+// withFiles calls read with paths from which the SDK can read s.text. The SDK reads only from paths,
+// and the text may hold keys, so it goes through a pipe. On a system without /dev/fd, read gets the
+// paths of the original files.
 func (s *settings) withFiles(read func(config, credentials []string) error) error {
 	r, w, err := os.Pipe()
 	if err != nil {
@@ -145,7 +149,7 @@ func (s *settings) withFiles(read func(config, credentials []string) error) erro
 	return read([]string{path}, []string{os.DevNull})
 }
 
-// profileError leaves out texts of the SDK that may quote a line of the files.
+// profileError replaces the SDK's error about a profile, whose text may quote a line of the files.
 func profileError(err error) error {
 	if e, ok := errors.AsType[awsconfig.SharedConfigAssumeRoleError](err); ok {
 		return fmt.Errorf("the source_profile %q of the AWS profile does not exist or has no credentials", e.Profile)

@@ -25,10 +25,11 @@ const (
 	connectTimeout = 10 * time.Second
 	// stallTimeout ends a request that has neither sent nor received anything for so long.
 	stallTimeout = 2 * time.Minute
-	// tries lets the SDK repeat a request once, after at most maxPause. The caller repeats the rest.
+	// tries lets the SDK repeat a request once, after at most maxPause. Further retries are up to the
+	// caller.
 	tries, maxPause = 2, time.Second
-	// maxRefusal is how much of an answer other than a success is read.
-	maxRefusal = 64 << 10
+	// maxErrorBody is how many bytes of an error response are read.
+	maxErrorBody = 64 << 10
 
 	regionHeader = "X-Amz-Bucket-Region"
 )
@@ -60,8 +61,8 @@ func newTransport(bundle string) (*http.Transport, error) {
 	}, nil
 }
 
-// proxy follows HTTPS_PROXY as other AWS clients do. A proxy would answer a request for
-// this machine's role with its own.
+// proxy follows HTTPS_PROXY as other AWS clients do, except for the metadata service: a proxy would
+// answer a request for this machine's role with its own role.
 func proxy(r *http.Request) (*url.URL, error) {
 	if ip := net.ParseIP(r.URL.Hostname()); ip.IsLinkLocalUnicast() || strings.HasPrefix(r.URL.Hostname(), "fd00:ec2:") {
 		return nil, nil
@@ -74,26 +75,28 @@ func dial(ctx context.Context, network, address string) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return watched{c}, nil
+	return idleTimeoutConn{c}, nil
 }
 
-// watched is a connection that fails after stallTimeout without progress in either direction.
-type watched struct{ net.Conn }
+// idleTimeoutConn is a connection that fails after stallTimeout without progress in either direction.
+type idleTimeoutConn struct{ net.Conn }
 
-func (c watched) Read(p []byte) (int, error) {
+func (c idleTimeoutConn) Read(p []byte) (int, error) {
 	_ = c.SetDeadline(time.Now().Add(stallTimeout)) // if it is closed, Read says so
 	return c.Conn.Read(p)
 }
 
-func (c watched) Write(p []byte) (int, error) {
+func (c idleTimeoutConn) Write(p []byte) (int, error) {
 	_ = c.SetDeadline(time.Now().Add(stallTimeout)) // if it is closed, Write says so
 	return c.Conn.Write(p)
 }
 
-// client follows no redirect, so that files and session tokens go only to the endpoint.
+// client is the SDK's HTTP client. It follows no redirect, so that files and session tokens go only to
+// the endpoint.
 type client struct{ transport http.RoundTripper }
 
-// Do copies the region in the body of a refusal, which the SDK drops, to its header.
+// Do sends a request. If the body of an error response names a region, Do copies it to the region
+// header, because the SDK drops it from the body.
 func (c client) Do(r *http.Request) (*http.Response, error) {
 	answer, err := c.transport.RoundTrip(r)
 	if err != nil {
@@ -102,7 +105,7 @@ func (c client) Do(r *http.Request) (*http.Response, error) {
 	if answer.StatusCode < http.StatusMultipleChoices {
 		return answer, nil
 	}
-	text, _ := io.ReadAll(io.LimitReader(answer.Body, maxRefusal)) // the status is enough
+	text, _ := io.ReadAll(io.LimitReader(answer.Body, maxErrorBody)) // the status is enough
 	_ = answer.Body.Close()
 	answer.Body = io.NopCloser(bytes.NewReader(text))
 	var body struct{ Region string }
