@@ -15,8 +15,8 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// example returns the first one of a body that can be a payload, and warns of those before it.
-// schema may be empty.
+// example returns the first example of a request body that is a valid payload, and warns of each
+// example that it skips. media is the body's media type object. schema may be empty.
 func (d *document) example(media *node, schema json.RawMessage) json.RawMessage {
 	compiled := sync.OnceValue(func() *payloadschema.Schema { // takes long, and many webhooks have no example
 		s, _ := payloadschema.Compile(schema) // without a schema, any example fits
@@ -49,8 +49,10 @@ func (d *document) example(media *node, schema json.RawMessage) json.RawMessage 
 	return nil
 }
 
-// exampleValue follows references, also those in place of a value. The specification does not
-// have these, but tools that bundle documents do.
+// exampleValue returns the value of the example n. wrapped means that n is an Example Object, with the
+// value in a field. References are followed, also a $ref in place of the value itself, unless
+// hasRefField says that it may be data. The specification does not allow such a $ref, but tools that
+// bundle documents do.
 func (d *document) exampleValue(n *node, wrapped, hasRefField bool) (gjson.Result, error) {
 	for range maxHops {
 		ref := n.value("$ref")
@@ -58,7 +60,7 @@ func (d *document) exampleValue(n *node, wrapped, hasRefField bool) (gjson.Resul
 		case wrapped && ref.Type == gjson.String, !hasRefField && isReference(n.Result):
 			fragment, local := strings.CutPrefix(ref.Str, "#")
 			if !local {
-				return gjson.Result{}, fmt.Errorf("refers to %s, which is outside the document: %s", ref.Str, bundle)
+				return gjson.Result{}, fmt.Errorf("refers to %s, which is outside the document: %s", ref.Str, bundleAdvice)
 			}
 			if n = d.root.at(fragment); n == nil || n == d.root {
 				return gjson.Result{}, fmt.Errorf("refers to %s, which is not in the document", ref.Str)
@@ -71,7 +73,7 @@ func (d *document) exampleValue(n *node, wrapped, hasRefField bool) (gjson.Resul
 		case n.get("value") != nil:
 			n, wrapped = n.get("value"), false
 		case n.get("externalValue") != nil:
-			return gjson.Result{}, fmt.Errorf("is at %s, which is outside the document: %s", n.value("externalValue").Str, bundle)
+			return gjson.Result{}, fmt.Errorf("is at %s, which is outside the document: %s", n.value("externalValue").Str, bundleAdvice)
 		default:
 			return gjson.Result{}, errors.New("has no value")
 		}
@@ -92,7 +94,8 @@ func isReference(v gjson.Result) bool {
 	return true
 }
 
-// innerReference names the first reference inside a payload, which test events would send in place of its target.
+// innerReference returns an error that names the first $ref inside a payload, if there is one. Test
+// events would send that $ref in place of its target.
 func innerReference(v gjson.Result) error {
 	if v.Type != gjson.JSON || !strings.Contains(v.Raw, `"$ref"`) {
 		return nil
@@ -108,8 +111,8 @@ func innerReference(v gjson.Result) error {
 	return nil
 }
 
-// checkPayload says why a value cannot be an example. hasRefField says that the schema has a field
-// called $ref somewhere, so that what looks like a reference may be data.
+// checkPayload returns why v cannot be an example payload, or nil. hasRefField means that the schema
+// has a field called $ref somewhere, so that an object with $ref may be data.
 func checkPayload(v gjson.Result, schema *payloadschema.Schema, hasRefField bool) error {
 	switch {
 	case v.IsArray():
@@ -120,7 +123,7 @@ func checkPayload(v gjson.Result, schema *payloadschema.Schema, hasRefField bool
 		return errors.New("is not a JSON object, or has keys that JSON does not allow")
 	}
 	payload := json.RawMessage(compact(v))
-	if err := storable(payload, model.MaxExampleSize); err != nil {
+	if err := checkStorable(payload, model.MaxExampleSize); err != nil {
 		return err
 	}
 	if err := innerReference(v); err != nil && !hasRefField {

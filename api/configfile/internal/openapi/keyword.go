@@ -2,7 +2,8 @@ package openapi
 
 import "strings"
 
-// dialect says what the keywords of a schema mean. Later ones have more keywords.
+// dialect is a version of JSON Schema, which determines the meaning of keywords. Later versions have
+// more keywords.
 type dialect int
 
 const (
@@ -12,11 +13,12 @@ const (
 	draft7
 	draft2019
 	draft2020
-	// openAPI30 has all keywords here, since its documents use them although it does not.
+	// openAPI30 sorts last and so has every keyword, because 3.0 documents use keywords that OpenAPI
+	// 3.0 does not define.
 	openAPI30
 )
 
-// with returns the dialect that a $schema names, or d if it is empty.
+// with returns the dialect that uri, the value of $schema, names. It returns d if uri is empty.
 func (d dialect) with(uri string) dialect {
 	_, name, _ := strings.Cut(strings.TrimSuffix(uri, "#"), "://")
 	switch {
@@ -31,11 +33,11 @@ func (d dialect) with(uri string) dialect {
 	}[name]
 }
 
-// holding is what the value of a keyword is.
-type holding int
+// valueKind is the kind of value that a keyword holds.
+type valueKind int
 
 const (
-	anAnnotation holding = iota // also of all keywords that are not listed
+	anAnnotation valueKind = iota // also of all keywords that are not listed
 	aRule
 	aReference
 	aSchema
@@ -43,13 +45,17 @@ const (
 	aMap  // of schemas
 )
 
+// keyword describes a keyword of JSON Schema.
 type keyword struct {
-	holds holding
-	// since is the first dialect that has it. What is kept of unknown ones only describes fields.
+	holds valueKind
+	// since is the first dialect that has the keyword. The keywords without it are kept even in an
+	// unknown dialect, where they only describe fields.
 	since dialect
-	// inPlace says that its schemas apply to the value itself, not to a part of it.
+	// inPlace means that the keyword's subschemas apply to the value itself, not to a property or
+	// item.
 	inPlace bool
-	// omitted says that it speaks of the document, or is expressed by other keywords.
+	// omitted means that the keyword is not copied to the output, because it describes the document or
+	// is expressed by other keywords.
 	omitted bool
 }
 
@@ -88,7 +94,7 @@ var keywords = func() map[string]keyword {
 	return all
 }()
 
-// subschemas returns those in a member of a schema, which may be nil.
+// subschemas returns the schemas in the value of the keyword m. m may be nil.
 func subschemas(m *node) []*node {
 	if m == nil {
 		return nil

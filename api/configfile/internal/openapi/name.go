@@ -9,15 +9,15 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// nameParts finds what lies between the spaces and signs that a name cannot have. Letters outside
-// ASCII stay in it, because a name would lose its meaning without them.
+// nameParts matches the runs of characters between the spaces and signs that an event name cannot
+// have. It also matches letters outside ASCII, because a name would lose its meaning without them.
 var nameParts = regexp.MustCompile(`[\pL\pM\pN._/:-]+`)
 
 // namer gives each webhook of a document a valid name of its own.
 type namer struct {
 	*document
 	source string
-	// owners has the webhook that gets each name.
+	// owners maps each event name to the webhook that gets it.
 	owners map[string]*node
 }
 
@@ -34,7 +34,8 @@ func newNamer(d *document, source string, hooks []*node) namer {
 	return n
 }
 
-// name returns the name of a webhook's event type, or "" if it is skipped. It warns unless the name is as written.
+// name returns the name of a webhook's event type, or "" if the webhook is skipped. It warns if the
+// webhook is skipped or renamed.
 func (n namer) name(item, op *node) string {
 	written, err := n.written(item, op)
 	if err != nil {
@@ -57,7 +58,7 @@ func (n namer) name(item, op *node) string {
 	return name
 }
 
-// written returns the name that the document has for a webhook.
+// written returns a webhook's name as the document has it, taken from the place that n.source selects.
 func (n namer) written(item, op *node) (string, error) {
 	if field, ok := strings.CutPrefix(n.source, NamesField); ok {
 		if values := n.refs.allowed(n.content(op).get("schema"), field); len(values) == 1 && values[0].Str != "" {

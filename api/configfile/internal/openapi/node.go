@@ -10,7 +10,7 @@ import (
 	"github.com/tidwall/gjson"
 )
 
-// node is a value of the document, with its place. Members are read when they are first asked for.
+// node is a JSON value of the document, with its position. Its members are parsed on first use.
 type node struct {
 	gjson.Result
 	name   string
@@ -18,14 +18,15 @@ type node struct {
 	list   []*node
 	byName map[string]*node
 
-	// top is the outermost schema around the node, such as a component; nil: there is none.
+	// top is the outermost schema around the node, such as a component, or nil if there is none.
 	top *node
 	// resource is the nearest schema with an $id, or else the document.
 	resource *resource
 	dialect  dialect
 }
 
-// members are those of an object or the items of an array. Of two with one name, the last counts.
+// members returns the members of an object or the items of an array. If an object repeats a name, the
+// last value counts.
 func (n *node) members() []*node {
 	if n == nil || !n.IsObject() && !n.IsArray() {
 		return nil
@@ -51,13 +52,13 @@ func (n *node) members() []*node {
 	return n.list
 }
 
-// holdsSchema reports whether a member of a node that is in no schema is one.
+// holdsSchema reports whether the member name of n is a schema. n itself must be outside any schema.
 func (n *node) holdsSchema(name string) bool {
 	return name == "schema" && n.parent != nil && n.parent.name == "content" ||
 		slices.Contains([]string{"/components/schemas", "/definitions", "/$defs"}, n.pointer())
 }
 
-// get returns what is below the node by these names; nil: nothing.
+// get returns the descendant at this path of member names, or nil if there is none.
 func (n *node) get(names ...string) *node {
 	for _, name := range names {
 		if n.members() == nil {
@@ -68,7 +69,7 @@ func (n *node) get(names ...string) *node {
 	return n
 }
 
-// value is that of a member, which need not exist.
+// value returns the value of a member, or the zero Result if there is no such member.
 func (n *node) value(name string) gjson.Result {
 	if m := n.get(name); m != nil {
 		return m.Result
@@ -97,7 +98,7 @@ func (n *node) pointer() string {
 	return strings.Join(steps, "")
 }
 
-// at follows a JSON pointer that is the fragment of a URL; nil: it leads nowhere.
+// at returns the node that a JSON pointer in a URL fragment leads to from n, or nil if there is none.
 func (n *node) at(fragment string) *node {
 	if plain, err := url.PathUnescape(fragment); err == nil {
 		fragment = plain

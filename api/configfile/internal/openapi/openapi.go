@@ -38,8 +38,9 @@ const (
 	maxHops = 32
 )
 
-// Read returns the event types of a document, which must be valid JSON, in its order.
-// Warnings name what was left out or loosened, in which event types, and at which places.
+// Read returns the event types of a document, which must be valid JSON, in the document's order. names
+// selects the source of the event names. The warnings say what was left out or loosened, in which
+// event types, and at which places.
 func Read(doc []byte, names string) (events []model.EventType, warnings []string, err error) {
 	if !slices.Contains([]string{"", NamesKey, NamesOperationID, NamesGitHub}, names) && (!strings.HasPrefix(names, NamesField) || names == NamesField) {
 		return nil, nil, fmt.Errorf("names must be %s, %s, %s or %sNAME", NamesKey, NamesOperationID, NamesGitHub, NamesField)
@@ -89,20 +90,25 @@ func Read(doc []byte, names string) (events []model.EventType, warnings []string
 	return nil, nil, errors.New(`has no webhooks: expected an OpenAPI document with "webhooks" or "x-webhooks"`)
 }
 
+// document is an OpenAPI document that is being imported.
 type document struct {
-	root        *node
-	refs        *resolver
-	whole       *converter
+	root *node
+	refs *resolver
+	// whole converts schemas without leaving anything out to save space.
+	whole *converter
+	// hasReadOnly is set for an OpenAPI 3.0 document that mentions readOnly.
 	hasReadOnly bool
-	workLeft    int
-	// metaschema says which values a keyword can have, and verdicts has what it said.
+	// workLeft is the remaining budget for schema variants; see baseWork.
+	workLeft int
+	// metaschema validates the values of keywords, and validCache holds its results.
 	metaschema *payloadschema.Schema
-	verdicts   map[string]bool
-	// losses are those of the webhook that is being read.
+	validCache map[string]bool
+	// losses collects the losses of the webhook that is being read.
 	losses []loss
 }
 
-// metaschema is part of the library, and is not fetched.
+// metaschema returns the compiled metaschema of JSON Schema 2020-12. The library has it built in, so
+// nothing is fetched.
 var metaschema = sync.OnceValues(func() (*payloadschema.Schema, error) {
 	return payloadschema.Compile([]byte(`{"$ref":"https://json-schema.org/draft/2020-12/schema"}`))
 })
@@ -115,9 +121,9 @@ func newDocument(doc []byte) (*document, error) {
 	meta, err := metaschema()
 	d := &document{
 		root: root, refs: newResolver(root), hasReadOnly: root.dialect == openAPI30 && strings.Contains(root.Raw, `"readOnly"`), workLeft: baseWork + workPerByte*len(doc),
-		metaschema: meta, verdicts: map[string]bool{},
+		metaschema: meta, validCache: map[string]bool{},
 	}
-	d.whole = &converter{document: d, definitions: map[string]*reading{}}
+	d.whole = &converter{document: d, definitions: map[string]*convertedSchema{}}
 	return d, err
 }
 
@@ -128,26 +134,26 @@ func (d *document) warn(at *node, format string, args ...any) {
 // valid reports whether a keyword without subschemas can have this value.
 func (d *document) valid(keyword, value string) bool {
 	schema := "{" + quote(keyword) + ":" + value + "}"
-	verdict, known := d.verdicts[schema]
+	verdict, known := d.validCache[schema]
 	if !known {
 		verdict = d.metaschema.Check([]byte(schema)) == nil
-		d.verdicts[schema] = verdict
+		d.validCache[schema] = verdict
 	}
 	return verdict
 }
 
-const bundle = "bundle the document to include it"
+const bundleAdvice = "bundle the document to include it"
 
-// missing is the loss of a reference that leads nowhere.
+// missing returns the loss for a $ref that cannot be resolved. effect says what follows from that.
 func missing(ref *node, effect string) loss {
 	if ref.Type == gjson.String && !strings.HasPrefix(ref.Str, "#") {
-		return lost(ref.parent, "$ref %s is outside the document and was not fetched, so "+effect+": "+bundle, ref.Str)
+		return lost(ref.parent, "$ref %s is outside the document and was not fetched, so "+effect+": "+bundleAdvice, ref.Str)
 	}
 	return lost(ref.parent, "$ref %s was not found in the document, or not only once, so "+effect, ref.String())
 }
 
-// resolved follows the references of an object that is not a schema. What they do not lead to is
-// nil, with a warning that names the effect.
+// resolved follows the $ref chain of an object that is not a schema, and returns its target. If there
+// is no target, it returns nil and adds a warning that ends with effect.
 func (d *document) resolved(n *node, effect string) *node {
 	for range maxHops {
 		ref := n.get("$ref")
@@ -176,7 +182,8 @@ func (d *document) operation(item *node) *node {
 
 const noBody = "there is no schema or example"
 
-// content describes the body of an operation: the JSON one, if it has several.
+// content returns the media type object of an operation's request body. Of several, it prefers the one
+// for JSON.
 func (d *document) content(op *node) *node {
 	all := d.resolved(op.get("requestBody"), noBody).get("content").members()
 	if len(all) == 0 {
@@ -198,8 +205,9 @@ func (d *document) event(op *node) model.EventType {
 	return t
 }
 
-// payloadSchema is the schema of an event in a body. A payload is an object, so the schema of a list
-// would reject them all.
+// payloadSchema returns the schema of one event, given the schema of a request body. If the body is a
+// list, that is the schema of its items: a payload is an object, so the list's schema would reject
+// every event.
 func (d *document) payloadSchema(body *node) json.RawMessage {
 	var other, items *node
 	d.refs.walk(body, allOf, func(n *node) bool {

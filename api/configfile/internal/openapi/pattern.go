@@ -5,8 +5,9 @@ import (
 	"strings"
 )
 
-// spaces are what \s matches in JavaScript, whose expressions schemas have. In Go, it is only ASCII.
-// They begin and end with a class, so that a hyphen beside them makes no range.
+// spaces lists the characters that \s matches in JavaScript, whose regular expressions JSON Schema
+// uses. In Go, \s matches only ASCII. The list begins and ends with a class, so that a hyphen beside
+// it makes no range.
 const spaces = `\s\v\x{FEFF}\p{Z}`
 
 var (
@@ -14,7 +15,8 @@ var (
 	surrogate    = regexp.MustCompile(`^\\u[dD][89a-fA-F]`)
 )
 
-// goPattern returns a regular expression in Go's syntax, unless that cannot express it.
+// goPattern translates a JavaScript regular expression to Go's syntax. It returns false if Go cannot
+// express the pattern.
 func goPattern(pattern string) (string, bool) {
 	var out strings.Builder
 	class, opened := "", 0 // how the open class began, and at which token

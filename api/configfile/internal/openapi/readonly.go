@@ -11,10 +11,12 @@ import (
 // property can be declared in one schema and required in another that describes the same value:
 // a peer. Only documents of 3.0 that mention readOnly have peers.
 
+// combines reports whether a keyword is allOf, anyOf or oneOf.
 func combines(keyword string) bool { return strings.HasSuffix(keyword, "Of") }
 
-// describing returns n and the schemas that it is combined of, without going into those that are skipped.
-func (d *document) describing(n *node, skipped func(*node) bool) (all []*node) {
+// combinedSchemas returns n and the schemas that it includes through references, allOf, anyOf and
+// oneOf. It leaves out, and does not descend into, the schemas for which skipped returns true.
+func (d *document) combinedSchemas(n *node, skipped func(*node) bool) (all []*node) {
 	if !d.hasReadOnly {
 		return nil
 	}
@@ -29,8 +31,9 @@ func (d *document) describing(n *node, skipped func(*node) bool) (all []*node) {
 	return all
 }
 
-// below returns what peers say of the part of their value that a keyword, or a property by its name, describes.
-func (d *document) below(peers []*node, keyword, name string) (all []*node) {
+// childSchemas returns the schemas that peers apply to one child of their value: to the property name
+// if keyword is "properties", or else to the items or the additional properties.
+func (d *document) childSchemas(peers []*node, keyword, name string) (all []*node) {
 	d.workLeft -= len(peers)
 	for _, peer := range peers {
 		var part *node
@@ -43,20 +46,23 @@ func (d *document) below(peers []*node, keyword, name string) (all []*node) {
 			}
 		}
 		if part != nil {
-			all = append(all, d.describing(part, nil)...)
+			all = append(all, d.combinedSchemas(part, nil)...)
 		}
 	}
 	return all
 }
 
-// readOnly reports whether one of the schemas of a value declares a property so.
+// readOnly reports whether one of the schemas of a value declares the property readOnly.
 func (d *document) readOnly(schemas []*node, property string) bool {
-	return slices.ContainsFunc(d.below(schemas, "properties", property), func(n *node) bool { return n.value("readOnly").Type == gjson.True })
+	return slices.ContainsFunc(d.childSchemas(schemas, "properties", property), func(n *node) bool { return n.value("readOnly").Type == gjson.True })
 }
 
-// peersIn returns a function for the peers of each schema in a keyword, given those of the schema that has it.
+// peersIn returns a function that gives the peers of each subschema of the keyword m. outer are the
+// peers of the schema that contains m.
 func (d *document) peersIn(m *node, outer []*node) func(sub *node) []*node {
-	with := func(skipped func(*node) bool) []*node { return slices.Concat(outer, d.describing(m.parent, skipped)) }
+	with := func(skipped func(*node) bool) []*node {
+		return slices.Concat(outer, d.combinedSchemas(m.parent, skipped))
+	}
 	var peers []*node
 	switch {
 	case !d.hasReadOnly, d.workLeft < 0, m.name == "not", m.name == "if": // in these, required asks and does not demand
@@ -75,14 +81,14 @@ func (d *document) peersIn(m *node, outer []*node) func(sub *node) []*node {
 			if d.workLeft < 0 {
 				return nil
 			}
-			return d.below(others, m.name, sub.name)
+			return d.childSchemas(others, m.name, sub.name)
 		}
 	}
 	return func(*node) []*node { return peers }
 }
 
-// waives reports whether a peer makes a property optional that n requires, at any depth.
-func (d *document) waives(peer, n *node, seen map[[2]*node]bool) (found bool) {
+// makesOptional reports whether peer declares a property readOnly that n requires, at any depth.
+func (d *document) makesOptional(peer, n *node, seen map[[2]*node]bool) (found bool) {
 	d.refs.walk(n, allOf, func(part *node) bool {
 		found = found || part == peer
 		return !found
@@ -98,7 +104,7 @@ func (d *document) waives(peer, n *node, seen map[[2]*node]bool) (found bool) {
 		found = slices.ContainsFunc(part.get("required").members(), func(name *node) bool { return d.readOnly([]*node{peer}, name.Str) })
 		for _, keyword := range []string{"properties", "items", "additionalProperties"} {
 			for _, sub := range subschemas(part.get(keyword)) {
-				found = found || slices.ContainsFunc(d.below([]*node{peer}, keyword, sub.name), func(p *node) bool { return d.waives(p, sub, seen) })
+				found = found || slices.ContainsFunc(d.childSchemas([]*node{peer}, keyword, sub.name), func(p *node) bool { return d.makesOptional(p, sub, seen) })
 			}
 		}
 		return true

@@ -15,19 +15,23 @@ import (
 // documentURL is the address of the document, against which references and ids are resolved.
 const documentURL = "openapi:///"
 
-// resource is the document, or a schema in it that has an id.
+// resource is a schema resource in the sense of JSON Schema: the document, or a schema in it that has
+// an $id.
 type resource struct {
 	root *node
-	// id is its address, and url is the same unless another resource had it first.
+	// id is the resource's absolute $id. url is the same address, made unique if an earlier resource
+	// has that id.
 	id  string
 	url *url.URL
-	// place is the pointer of its entry in the outline, and defs are the $defs of that entry.
+	// place is the JSON pointer of the resource's entry in the outline (see resolver), and defs is the
+	// $defs object of that entry.
 	place string
 	defs  map[string]any
-	// anchors has every schema that claims a name. $recursiveAnchor is the dynamic anchor "".
+	// anchors and dynamic map each anchor and dynamic anchor to the schemas that declare it.
+	// $recursiveAnchor is the dynamic anchor "".
 	anchors, dynamic map[string][]*node
-	// contested says that a different schema has the same id.
-	contested bool
+	// ambiguous means that a different schema has the same id.
+	ambiguous bool
 }
 
 // resolver asks the schema library where references lead.
@@ -38,14 +42,17 @@ type resource struct {
 type resolver struct {
 	document *resource
 	byURL    map[string]*resource
-	// entries are the schemas that the entries of the outline stand for, by their names in $defs.
+	// entries maps the name of each outline entry in $defs to the schema that it stands for.
 	entries map[string]*node
 	// dynamic has the dynamic anchors of all resources.
 	dynamic map[string][]*node
 
+	// library resolves the reference in asked, and its callback stores the target's location in
+	// answer.
 	library       *jsonschema.Compiler
 	asked, answer string
-	targets       map[*node]*node
+	// targets caches the results of target.
+	targets map[*node]*node
 }
 
 func newResolver(root *node) *resolver {
@@ -72,14 +79,15 @@ func newResolver(root *node) *resolver {
 	return r
 }
 
+// errAnswered stops the library's compilation once it has resolved the reference.
 var errAnswered = errors.New("answered")
 
 func newResource(root *node, address *url.URL) *resource {
 	return &resource{root: root, url: address, defs: map[string]any{}, anchors: map[string][]*node{}, dynamic: map[string][]*node{}}
 }
 
-// index finds the dialects, ids and anchors. It goes by keywords, because "$id" can also be the
-// name of a field or part of an example.
+// index records the dialects, ids and anchors in and below n. It descends only through keywords that
+// hold schemas, because "$id" can also be the name of a field or part of an example.
 func (r *resolver) index(n *node) {
 	has := func(text string) bool { return strings.Contains(n.Raw, text) }
 	if !n.IsObject() || !has(`"$schema"`) && !has(`"$id"`) && !has(`nchor"`) && (n.dialect != draft4 || !has(`"id"`)) {
@@ -102,7 +110,8 @@ func (r *resolver) index(n *node) {
 	}
 }
 
-// declare records what a schema says about itself, before its members are read and inherit it.
+// declare records the dialect, id and anchors of the schema n. It must run before n's members are
+// parsed, because they inherit the dialect and the resource.
 func (r *resolver) declare(n *node) {
 	own := n.Map()
 	n.dialect = n.dialect.with(own["$schema"].Str)
@@ -132,11 +141,12 @@ func (r *resolver) declare(n *node) {
 
 var anchorName = regexp.MustCompile(`^[A-Za-z_][-A-Za-z0-9._]*$`)
 
+// identify makes the schema n a resource with this address.
 func (r *resolver) identify(n *node, address *url.URL) {
 	id := address.String()
 	// Documents whose references were expanded have many copies of a schema, each with the id.
 	for first := r.byURL[address.String()]; first != nil; first = r.byURL[address.String()] {
-		first.contested = first.contested || compact(first.root.Result) != compact(n.Result)
+		first.ambiguous = first.ambiguous || compact(first.root.Result) != compact(n.Result)
 		address.RawQuery += "&copy=" + strconv.Itoa(len(r.byURL))
 	}
 	n.resource = newResource(n, address)
@@ -145,38 +155,40 @@ func (r *resolver) identify(n *node, address *url.URL) {
 }
 
 func (r *resolver) outlineAnchors(in *resource) {
-	for name, claims := range in.anchors {
-		if n := agreed(claims); n != nil {
+	for name, declarations := range in.anchors {
+		if n := unambiguous(declarations); n != nil {
 			r.outline(in, n, map[string]any{"$anchor": name})
 		}
 	}
 }
 
-// outline adds an entry that stands for a schema, and returns its pointer.
+// outline adds an entry for the schema n to the outline of a resource, and returns the entry's JSON
+// pointer.
 func (r *resolver) outline(in *resource, n *node, entry map[string]any) string {
 	name := "belfry-outline-" + strconv.Itoa(len(r.entries))
 	in.defs[name], r.entries[name] = entry, n
 	return in.place + "/$defs/" + name
 }
 
-// agreed is the schema that a name means; nil: none claims it, or different ones do.
-func agreed(claims []*node) *node {
-	if len(claims) == 0 || slices.ContainsFunc(claims[1:], func(n *node) bool { return compact(n.Result) != compact(claims[0].Result) }) {
+// unambiguous returns the schema that an anchor means, given the schemas that declare the anchor. It
+// returns nil if there are none or if they differ.
+func unambiguous(declarations []*node) *node {
+	if len(declarations) == 0 || slices.ContainsFunc(declarations[1:], func(n *node) bool { return compact(n.Result) != compact(declarations[0].Result) }) {
 		return nil
 	}
-	return claims[0]
+	return declarations[0]
 }
 
-// nearest is agreed, but prefers the claims in the same outermost schema as n. Schemas without an
-// id share the anchors of the document, but their authors often count on having their own.
-func nearest(claims []*node, n *node) *node {
-	if near := slices.DeleteFunc(slices.Clone(claims), func(c *node) bool { return c.top != n.top }); len(near) > 0 {
-		return agreed(near)
+// nearest is like unambiguous, but prefers the declarations in the same outermost schema as n. Schemas
+// without an id share the anchors of the document, but their authors often count on having their own.
+func nearest(declarations []*node, n *node) *node {
+	if near := slices.DeleteFunc(slices.Clone(declarations), func(c *node) bool { return c.top != n.top }); len(near) > 0 {
+		return unambiguous(near)
 	}
-	return agreed(claims)
+	return unambiguous(declarations)
 }
 
-// target returns the schema that the value of a keyword such as $ref leads to; nil: none.
+// target returns the schema that a reference keyword such as $ref points to, or nil if there is none.
 func (r *resolver) target(ref *node) *node {
 	if ref == nil || ref.Type != gjson.String {
 		return nil
@@ -197,6 +209,8 @@ func (r *resolver) target(ref *node) *node {
 	return n
 }
 
+// ask has the library resolve ref against the resource from. It returns the target, or nil if that is
+// not in the document or is ambiguous.
 func (r *resolver) ask(from *resource, ref string) *node {
 	address, fragment, _ := strings.Cut(ref, "#")
 	if own, err := from.url.Parse(address); err == nil && own.String() == from.id && from.url.Opaque == "" || address == from.id {
@@ -219,13 +233,14 @@ func (r *resolver) ask(from *resource, ref string) *node {
 		}
 		n, pointer = r.entries[name], strings.TrimPrefix(pointer, "/$defs/"+name)
 	}
-	if address != "" && n.resource.contested {
+	if address != "" && n.resource.ambiguous {
 		return nil
 	}
 	return n.at(pointer)
 }
 
-// dynamicName returns the dynamic anchor that a reference names, if it is such a reference.
+// dynamicName returns the name of the dynamic anchor that a $dynamicRef or $recursiveRef points to. ok
+// is false for a reference that resolves statically.
 func (r *resolver) dynamicName(ref *node) (name string, ok bool) {
 	target := r.target(ref)
 	if ref.name == "$dynamicRef" {
@@ -235,8 +250,9 @@ func (r *resolver) dynamicName(ref *node) (name string, ok bool) {
 	return "", ref.name == "$recursiveRef" && target.value("$recursiveAnchor").Type == gjson.True
 }
 
-// walk visits a schema and those that apply to the same value through references and the keywords
-// that it follows, each once. It does not go on from those for which visit returns false.
+// walk calls visit once for n and for each schema that n reaches through references and through the
+// keywords for which follows returns true. It does not descend into a schema for which visit returns
+// false.
 func (r *resolver) walk(n *node, follows func(keyword string) bool, visit func(*node) bool) {
 	seen := map[*node]bool{}
 	for queue := []*node{n}; len(queue) > 0; queue = queue[1:] {
@@ -263,7 +279,8 @@ func inPlace(keyword string) bool { return keywords[keyword].inPlace }
 
 func allOf(keyword string) bool { return keyword == "allOf" }
 
-// allowed returns the only values that a schema allows in a field; empty: it does not say.
+// allowed returns the values to which a schema restricts a field with enum or const. The result is
+// empty if there is no such restriction.
 func (r *resolver) allowed(schema *node, field string) (values []gjson.Result) {
 	r.walk(schema, allOf, func(part *node) bool {
 		r.walk(part.get("properties", field), allOf, func(of *node) bool {

@@ -13,66 +13,72 @@ import (
 	"github.com/tidwall/gjson"
 )
 
-// baseWork, and workPerByte for each byte of a document, bound the bytes read and the schemas
-// visited for variants: those that mean something else by where they are used. Cycles and dynamic
-// anchors can make their number exponential.
+// baseWork, plus workPerByte for each byte of the document, is the budget for variants, in bytes read
+// and schemas visited. A variant is a copy of a schema whose meaning depends on the scope in which it
+// is used. Cycles and dynamic anchors can make the number of variants exponential.
 const baseWork, workPerByte = 1_000_000, 4
 
-// reading is a schema of the document as it is understood in one setting, in JSON Schema 2020-12.
-type reading struct {
+// convertedSchema is a schema of the document, translated to JSON Schema 2020-12 for one scope.
+type convertedSchema struct {
 	at      *node
 	members []member
-	// literal stands in place of the members, if it is not empty.
+	// literal, if it is not empty, is the JSON text to write in place of the members.
 	literal string
-	// orNull says that null is allowed whatever the members say.
+	// orNull means that null is allowed whatever the members say.
 	orNull bool
-	// loose says that it may accept more than the schema does, by itself or through one that it uses.
+	// loose means that this schema, or one that it uses, may accept more than the original does.
 	loose bool
-	// blind says that it may evaluate fewer properties or items than the schema does.
-	blind bool
+	// underEvaluates means that this schema may evaluate fewer properties or items than the original
+	// does, which would make unevaluatedProperties and unevaluatedItems stricter.
+	underEvaluates bool
+	// users are the schemas that contain this one or refer to it.
 	users []user
-	// losses are its own, without those of its parts.
+	// losses are the losses of this schema itself, without those of its subschemas.
 	losses []loss
 
-	// Those that references lead to have a name in $defs, and are written once.
+	// The target of a reference is written only once. name is its name in $defs, text its cached JSON,
+	// and uses lists the definitions that text refers to.
 	name, text string
-	uses       []*reading
+	uses       []*convertedSchema
 }
 
+// user is a schema that uses another one. inPlace means that both apply to the same value.
 type user struct {
-	*reading
+	*convertedSchema
 	inPlace bool
 }
 
-// member is a keyword with its text, or with its schemas and, for a map, their keys.
+// member is a keyword of a converted schema. Its value is either text, or the subschemas in parts. For
+// a map of subschemas, keys has their names.
 type member struct {
 	name, text string
-	holds      holding
-	parts      []*reading
+	holds      valueKind
+	parts      []*convertedSchema
 	keys       []string
 }
 
-// loosen marks a reading and all that use it.
-func (r *reading) loosen(blind bool) {
-	if r.loose && (r.blind || !blind) {
+// loosen marks r and every schema that uses it as loose. underEvaluates spreads only to the schemas
+// that apply to the same value.
+func (r *convertedSchema) loosen(underEvaluates bool) {
+	if r.loose && (r.underEvaluates || !underEvaluates) {
 		return
 	}
-	r.loose, r.blind = true, r.blind || blind
+	r.loose, r.underEvaluates = true, r.underEvaluates || underEvaluates
 	for _, u := range r.users {
-		u.loosen(blind && u.inPlace)
+		u.loosen(underEvaluates && u.inPlace)
 	}
 }
 
-// lose records that a rule is not kept.
-func (r *reading) lose(l loss, blind bool) {
+// lose records that a rule of the original is not kept, and marks r as loose.
+func (r *convertedSchema) lose(l loss, underEvaluates bool) {
 	r.losses = append(r.losses, l)
-	r.loosen(blind)
+	r.loosen(underEvaluates)
 }
 
-// allLosses returns those of a reading and of all that it uses.
-func (r *reading) allLosses() (all []loss) {
-	seen := map[*reading]bool{}
-	for queue := []*reading{r}; len(queue) > 0; queue = queue[1:] {
+// allLosses returns the losses of r and of every schema that r uses, directly or indirectly.
+func (r *convertedSchema) allLosses() (all []loss) {
+	seen := map[*convertedSchema]bool{}
+	for queue := []*convertedSchema{r}; len(queue) > 0; queue = queue[1:] {
 		if next := queue[0]; next.loose && !seen[next] {
 			seen[next], all = true, append(all, next.losses...)
 			for _, m := range next.members {
@@ -83,30 +89,33 @@ func (r *reading) allLosses() (all []loss) {
 	return all
 }
 
-// use records that r has a part, which a cycle may still be reading.
-func (r *reading) use(part *reading, inPlace bool) *reading {
+// use records that r uses part, and returns part. In a cycle, part may not be fully converted yet, and
+// may loosen r later.
+func (r *convertedSchema) use(part *convertedSchema, inPlace bool) *convertedSchema {
 	part.users = append(part.users, user{r, inPlace})
 	if part.loose {
-		r.loosen(part.blind && inPlace)
+		r.loosen(part.underEvaluates && inPlace)
 	}
 	return part
 }
 
-// setting is what the meaning of a schema depends on besides its text.
-type setting struct {
+// scope is the context in which a schema is used, as far as it affects the schema's meaning.
+type scope struct {
 	// peers are other schemas of the same value, which may declare properties readOnly.
 	peers []*node
-	// open are the targets of the references that have led here without leaving the value.
+	// open are the targets of the references that were followed to get here and that apply to the same
+	// value. Reaching one of them again is a cycle.
 	open []*node
-	// dynamic has the outermost schema for each dynamic anchor; nil: different ones claim it.
+	// dynamic maps each dynamic anchor to the outermost schema that declares it, or to nil if
+	// different schemas do.
 	dynamic map[string]*node
 }
 
-// entering adds the dynamic anchors of a schema's resource.
-func (s setting) entering(n *node) setting {
-	for name, claims := range n.resource.dynamic {
+// entering returns s with the dynamic anchors of n's resource added.
+func (s scope) entering(n *node) scope {
+	for name, declarations := range n.resource.dynamic {
 		if _, bound := s.dynamic[name]; !bound {
-			wider := map[string]*node{name: nearest(claims, n)}
+			wider := map[string]*node{name: nearest(declarations, n)}
 			maps.Copy(wider, s.dynamic)
 			s.dynamic = wider
 		}
@@ -114,8 +123,9 @@ func (s setting) entering(n *node) setting {
 	return s
 }
 
-// suffix distinguishes the names of a schema's variants, the same in each import.
-func (s setting) suffix() string {
+// suffix returns a hash of the scope, which distinguishes the names of a schema's variants and is the
+// same in every import. It is "" for an empty scope.
+func (s scope) suffix() string {
 	var facts []string
 	for _, n := range s.peers {
 		facts = append(facts, n.pointer())
@@ -138,23 +148,24 @@ func (s setting) suffix() string {
 	return "!v" + strconv.FormatUint(h.Sum64(), 36)
 }
 
-// converter reads the schemas of a document.
+// converter translates the schemas of a document to JSON Schema 2020-12.
 type converter struct {
 	*document
-	definitions map[string]*reading // by name
-	// To make a schema smaller, bare omits examples and extensions, and only, unless it is nil,
-	// has the schemas to which references are followed.
+	definitions map[string]*convertedSchema // by name
+	// bare omits examples and extensions, to make a schema smaller.
 	bare bool
+	// only, unless it is nil, limits the schemas to which references are followed. Other references
+	// accept any value.
 	only map[*node]bool
 }
 
-func (c *converter) read(n *node, s setting) *reading {
-	r := &reading{at: n}
+func (c *converter) read(n *node, s scope) *convertedSchema {
+	r := &convertedSchema{at: n}
 	c.fill(r, s)
 	return r
 }
 
-func (c *converter) fill(r *reading, s setting) {
+func (c *converter) fill(r *convertedSchema, s scope) {
 	n := r.at
 	if !n.IsObject() {
 		if r.literal = strconv.FormatBool(n.Type != gjson.False); !n.IsBool() {
@@ -185,7 +196,7 @@ func (c *converter) fill(r *reading, s setting) {
 	r.nullable()
 }
 
-func (c *converter) annotation(r *reading, m *node) {
+func (c *converter) annotation(r *convertedSchema, m *node) {
 	if m.name == "format" && m.dialect <= draft7 {
 		r.lose(lost(m, "format is not checked, also in schemas of draft 4, 6 or 7"), false)
 	}
@@ -195,7 +206,7 @@ func (c *converter) annotation(r *reading, m *node) {
 	}
 }
 
-func (c *converter) rule(r *reading, m *node, s setting) {
+func (c *converter) rule(r *convertedSchema, m *node, s scope) {
 	name, text := m.name, compact(m.Result)
 	switch name {
 	case "minimum", "maximum":
@@ -236,9 +247,10 @@ func (c *converter) rule(r *reading, m *node, s setting) {
 
 const invalidKeyword = "the value of %s is not valid in JSON Schema and is not checked"
 
-// required omits what OpenAPI 3.0 requires only of responses: a webhook is a request.
-func (c *converter) required(r *reading, m *node, s setting) string {
-	schemas := slices.Concat(s.peers, c.describing(r.at, nil))
+// required returns the JSON list of the required keyword m without the readOnly properties. OpenAPI
+// 3.0 requires these only of responses, and a webhook is a request.
+func (c *converter) required(r *convertedSchema, m *node, s scope) string {
+	schemas := slices.Concat(s.peers, c.combinedSchemas(r.at, nil))
 	if c.hasReadOnly && c.workLeft < 0 { // peers may be missing
 		r.lose(lost(m, "the schemas refer to each other in too many ways, so required is not checked"), false)
 		return list(nil)
@@ -255,7 +267,7 @@ func (c *converter) required(r *reading, m *node, s setting) string {
 	return list(names)
 }
 
-func (c *converter) reference(r *reading, m *node, s setting) {
+func (c *converter) reference(r *convertedSchema, m *node, s scope) {
 	target := c.refs.target(m)
 	if name, ok := c.refs.dynamicName(m); ok {
 		if outermost, bound := s.dynamic[name]; bound {
@@ -272,19 +284,19 @@ func (c *converter) reference(r *reading, m *node, s setting) {
 	default:
 		s.peers = c.peersIn(m, s.peers)(target)
 		if def := c.definition(target, s); def != nil {
-			r.members = append(r.members, member{name: "$ref", holds: aReference, parts: []*reading{r.use(def, true)}})
+			r.members = append(r.members, member{name: "$ref", holds: aReference, parts: []*convertedSchema{r.use(def, true)}})
 		} else {
 			r.lose(lost(m, "the schemas refer to each other in too many ways, so a reference accepts any value"), true)
 		}
 	}
 }
 
-// definition reads the target of a reference, once for all settings that make no difference to it.
-// It returns nil for a variant when no work is left.
-func (c *converter) definition(n *node, outer setting) *reading {
-	s := setting{dynamic: outer.dynamic}
+// definition converts the target of a reference. Scopes that do not differ in anything that affects
+// the target share one result. It returns nil if a variant is needed and the work budget is used up.
+func (c *converter) definition(n *node, outer scope) *convertedSchema {
+	s := scope{dynamic: outer.dynamic}
 	for _, peer := range outer.peers {
-		if !slices.Contains(s.peers, peer) && (c.waives(peer, n, map[[2]*node]bool{}) || c.workLeft < 0) {
+		if !slices.Contains(s.peers, peer) && (c.makesOptional(peer, n, map[[2]*node]bool{}) || c.workLeft < 0) {
 			s.peers = append(s.peers, peer)
 		}
 	}
@@ -315,7 +327,7 @@ func (c *converter) definition(n *node, outer setting) *reading {
 	if suffix != "" {
 		c.workLeft -= len(n.Raw)
 	}
-	r := &reading{at: n, name: name}
+	r := &convertedSchema{at: n, name: name}
 	c.definitions[name], s.open = r, append(s.open, n)
 	c.fill(r, s)
 	return r
@@ -323,8 +335,9 @@ func (c *converter) definition(n *node, outer setting) *reading {
 
 var oddCharacter = regexp.MustCompile(`[^A-Za-z0-9._-]`)
 
-// definitionName is a name in $defs that needs no escapes in a reference. Components keep
-// theirs, which cannot have the ! that marks a replaced character.
+// definitionName returns the name in $defs for the schema at a JSON pointer. The name needs no escapes
+// in a reference. Components keep their names, which cannot contain the ! that marks a replaced
+// character.
 func definitionName(pointer string) string {
 	return oddCharacter.ReplaceAllStringFunc(strings.TrimPrefix(pointer, "/components/schemas/"), func(s string) string {
 		if s == "/" {
@@ -334,8 +347,8 @@ func definitionName(pointer string) string {
 	})
 }
 
-// applicator reads a keyword that holds schemas.
-func (c *converter) applicator(r *reading, m *node, s setting) {
+// applicator converts a keyword that holds subschemas, and adds it to r.
+func (c *converter) applicator(r *convertedSchema, m *node, s scope) {
 	out := member{name: m.name, holds: keywords[m.name].holds}
 	// Before 2020-12, a list in items is a tuple, and additionalItems is for what follows it.
 	tuple := r.at.value("items").IsArray() && (m.dialect < draft2020 || r.at.get("prefixItems") == nil)
@@ -368,7 +381,7 @@ func (c *converter) applicator(r *reading, m *node, s setting) {
 		case !ok:
 			r.lose(lost(sub, "a pattern of properties cannot be written in RE2 syntax, so they are not checked, and other properties are accepted"), true)
 		case m.name == "dependencies" && sub.IsArray() && c.valid("required", sub.Raw):
-			out.keys, out.parts = append(out.keys, key), append(out.parts, &reading{literal: compact(sub.Result)})
+			out.keys, out.parts = append(out.keys, key), append(out.parts, &convertedSchema{literal: compact(sub.Result)})
 		default:
 			s.peers = peersOf(sub)
 			out.keys, out.parts = append(out.keys, key), append(out.parts, r.use(c.read(sub, s), inPlace(m.name)))
@@ -381,7 +394,8 @@ func (c *converter) applicator(r *reading, m *node, s setting) {
 	r.members = append(r.members, out)
 }
 
-// overlaps reports whether a oneOf has a discriminator whose values its alternatives do not spell out.
+// overlaps reports whether a oneOf relies on its discriminator: its alternatives do not restrict the
+// discriminator's field to distinct values, so a value may match several.
 func (c *converter) overlaps(oneOf *node) bool {
 	field := oneOf.parent.get("discriminator", "propertyName")
 	if field == nil || len(oneOf.members()) == 1 {
@@ -398,8 +412,10 @@ func (c *converter) overlaps(oneOf *node) bool {
 	})
 }
 
-// dependent handles the keywords that apply to whatever others have left.
-func (c *converter) dependent(r *reading) {
+// dependent handles the keywords that apply to the properties or items that other keywords do not
+// cover. It drops additionalProperties or items if part of such another keyword was lost, and records
+// a loss where unevaluatedItems has changed its meaning since draft 2019-09.
+func (c *converter) dependent(r *convertedSchema) {
 	for first, rest := range map[string]string{"properties": "additionalProperties", "patternProperties": "additionalProperties", "prefixItems": "items"} {
 		m := r.at.get(first)
 		if m != nil && m.dialect >= keywords[first].since && len(r.member(first).parts) < len(m.members()) {
@@ -416,9 +432,10 @@ func (c *converter) dependent(r *reading) {
 	}
 }
 
-// nullable allows null wherever a schema says so. By the letter, that takes OpenAPI 3.0, a type
-// beside it and no other rule against it, but documents mean it everywhere.
-func (r *reading) nullable() {
+// nullable makes r accept null if the original has nullable: true. By the specification that works
+// only in OpenAPI 3.0, with a type beside it and no other rule against null, but documents mean it
+// everywhere.
+func (r *convertedSchema) nullable() {
 	if r.at.value("nullable").Type != gjson.True {
 		return
 	}
@@ -445,8 +462,8 @@ func (r *reading) nullable() {
 	}
 }
 
-// member returns the one with this name, or an empty one.
-func (r *reading) member(name string) member {
+// member returns the keyword with this name, or the zero member.
+func (r *convertedSchema) member(name string) member {
 	if i := slices.IndexFunc(r.members, func(m member) bool { return m.name == name }); i >= 0 {
 		return r.members[i]
 	}
@@ -454,5 +471,5 @@ func (r *reading) member(name string) member {
 }
 
 func (m member) loose() bool {
-	return slices.ContainsFunc(m.parts, func(r *reading) bool { return r.loose })
+	return slices.ContainsFunc(m.parts, func(r *convertedSchema) bool { return r.loose })
 }

@@ -7,16 +7,17 @@ import (
 )
 
 const (
-	// maxAlike is how many warnings of one kind are spelled out.
-	maxAlike = 10
-	// maxTypes and maxPlaces are how many of each a warning names.
+	// maxPerKind is how many warnings of one kind are spelled out.
+	maxPerKind = 10
+	// maxTypes and maxPlaces are how many event types and places a warning lists.
 	maxTypes, maxPlaces = 10, 3
 )
 
-// loss is something that is given up at a place of the document.
+// loss records that a part of the document was left out or loosened in the import. Losses become
+// warnings.
 type loss struct {
 	at *node
-	// kind is the text before its details were filled in.
+	// kind is the format string of text, by which similar losses are grouped.
 	kind, text string
 }
 
@@ -24,20 +25,20 @@ func lost(at *node, format string, args ...any) loss {
 	return loss{at, format, fmt.Sprintf(format, args...)}
 }
 
-// warning is a text with all the event types and places that it applies to.
+// warning is a message with all the event types and places that it applies to.
 type warning struct {
 	text  string
-	types distinct[string]
-	at    distinct[*node]
+	types orderedSet[string]
+	at    orderedSet[*node]
 }
 
-// distinct is a list without repeats.
-type distinct[T comparable] struct {
+// orderedSet is a set that keeps the order of insertion.
+type orderedSet[T comparable] struct {
 	list []T
 	has  map[T]bool
 }
 
-func (d *distinct[T]) add(v T) {
+func (d *orderedSet[T]) add(v T) {
 	if d.has == nil {
 		d.has = map[T]bool{}
 	}
@@ -46,9 +47,10 @@ func (d *distinct[T]) add(v T) {
 	}
 }
 
-// report makes few warnings of many losses: one for each text, and one for all texts of a kind beyond maxAlike.
+// report groups losses into warnings. Each distinct text gets one warning. Beyond maxPerKind texts of
+// one kind, the remaining texts share a warning.
 type report struct {
-	kinds  distinct[string]
+	kinds  orderedSet[string]
 	byKind map[string][]*warning
 }
 
@@ -57,19 +59,19 @@ func (r *report) add(eventType string, losses []loss) {
 		r.byKind = map[string][]*warning{}
 	}
 	for _, l := range losses {
-		alike := r.byKind[l.kind]
-		i := slices.IndexFunc(alike, func(w *warning) bool { return w.text == l.text })
+		sameKind := r.byKind[l.kind]
+		i := slices.IndexFunc(sameKind, func(w *warning) bool { return w.text == l.text })
 		if i < 0 {
-			if len(alike) <= maxAlike {
-				alike = append(alike, &warning{text: l.text})
+			if len(sameKind) <= maxPerKind {
+				sameKind = append(sameKind, &warning{text: l.text})
 			} else {
-				alike[maxAlike].text = "more of the same kind as the previous warning"
+				sameKind[maxPerKind].text = "more of the same kind as the previous warning"
 			}
-			i, r.byKind[l.kind] = len(alike)-1, alike
+			i, r.byKind[l.kind] = len(sameKind)-1, sameKind
 		}
 		r.kinds.add(l.kind)
-		alike[i].types.add(eventType)
-		alike[i].at.add(l.at)
+		sameKind[i].types.add(eventType)
+		sameKind[i].at.add(l.at)
 	}
 }
 

@@ -42,13 +42,13 @@ func TestRead_warningsNameTypesAndPlaces(t *testing.T) {
 
 func TestRead_oneCauseHidesNoOther(t *testing.T) {
 	t.Parallel()
-	for n, rest := range map[int]string{maxAlike + 1: "event type t10.id: $ref 10.json", 300: "t19.id and 280 more: more of the same kind"} {
+	for n, rest := range map[int]string{maxPerKind + 1: "event type t10.id: $ref 10.json", 300: "t19.id and 280 more: more of the same kind"} {
 		var hooks []string
 		for i := range n {
 			hooks = append(hooks, hook(fmt.Sprint("t", i), "json", fmt.Sprintf(`'schema':{'$ref':'%d.json'}`, i)))
 		}
 		got, err := warningsOf("", append(hooks, hook("last", "json", `'example':[]`))...)
-		if err != nil || len(got) != maxAlike+2 || !strings.Contains(got[maxAlike], rest) || !strings.Contains(got[maxAlike+1], "last.id: an example") {
+		if err != nil || len(got) != maxPerKind+2 || !strings.Contains(got[maxPerKind], rest) || !strings.Contains(got[maxPerKind+1], "last.id: an example") {
 			t.Errorf("%d files: %q, %v", n, got, err)
 		}
 	}

@@ -11,28 +11,29 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// schema makes one that needs no document and that a node takes, also to validate with. One that
-// is too large loses its examples, then the definitions that are farthest from its root, then all.
+// schema converts n to a self-contained schema that a node can store and validate with. A schema that
+// exceeds a node's limits first loses its examples, then the definitions that are farthest from its
+// root, and at last is replaced by anyPayload.
 func (d *document) schema(n *node) json.RawMessage {
 	text, root, defs := d.whole.standalone(n)
-	refusal := usable(text)
-	if refusal == nil {
+	reason := checkUsable(text)
+	if reason == nil {
 		d.losses = append(d.losses, root.allLosses()...)
 		return text
 	}
 	for keep := len(defs); ; keep /= 2 {
-		c := &converter{document: d, definitions: map[string]*reading{}, bare: true, only: map[*node]bool{d.refs.target(n.get("$ref")): true}}
+		c := &converter{document: d, definitions: map[string]*convertedSchema{}, bare: true, only: map[*node]bool{d.refs.target(n.get("$ref")): true}}
 		for _, def := range defs[:keep] {
 			c.only[def.at] = true
 		}
 		text, root, _ = c.standalone(n)
-		switch err := usable(text); {
+		switch err := checkUsable(text); {
 		case err == nil && keep == len(defs):
-			d.warn(n, "the schema was imported without examples, defaults and extensions, because it %s", refusal)
+			d.warn(n, "the schema was imported without examples, defaults and extensions, because it %s", reason)
 		case err == nil:
-			d.warn(n, "the schema accepts any value for %d of its %d components, because it %s", len(defs)-keep, len(defs), refusal)
+			d.warn(n, "the schema accepts any value for %d of its %d components, because it %s", len(defs)-keep, len(defs), reason)
 		case keep == 0:
-			d.warn(n, "the schema was replaced by one that accepts any payload, because it %s", refusal)
+			d.warn(n, "the schema was replaced by one that accepts any payload, because it %s", reason)
 			return anyPayload
 		default:
 			continue
@@ -42,11 +43,13 @@ func (d *document) schema(n *node) json.RawMessage {
 	}
 }
 
-// anyPayload stands for a schema that is given up, since validate refuses a type without one.
+// anyPayload replaces a schema that cannot be imported, since a node refuses validate for an event
+// type without a schema.
 var anyPayload = json.RawMessage("{}")
 
-func usable(schema json.RawMessage) error {
-	if err := storable(schema, model.MaxSchemaSize); err != nil {
+// checkUsable returns why a node could not store a schema or validate with it, or nil.
+func checkUsable(schema json.RawMessage) error {
+	if err := checkStorable(schema, model.MaxSchemaSize); err != nil {
 		return err
 	}
 	if err := payloadschema.CheckLimits(schema); err != nil {
@@ -55,8 +58,9 @@ func usable(schema json.RawMessage) error {
 	return nil
 }
 
-// storable says why a node would refuse the request that has this example or schema.
-func storable(value json.RawMessage, most int) error {
+// checkStorable returns why a node would reject a request that contains this example or schema, or
+// nil. most is the limit on its size in bytes.
+func checkStorable(value json.RawMessage, most int) error {
 	const levelsAround = 5 // in a configuration: its channels, one of them, its events, one of them
 	sent, err := json.Marshal(value)
 	if len(sent) > most {
@@ -71,17 +75,18 @@ func storable(value json.RawMessage, most int) error {
 	return nil
 }
 
-// standalone writes a schema with all that it refers to in its $defs, which it also returns, the nearest first.
-func (c *converter) standalone(n *node) (schema json.RawMessage, root *reading, defs []*reading) {
-	root = c.read(n, setting{})
+// standalone returns the JSON text of n, with every schema that n refers to in its $defs. It also
+// returns the converted root and these definitions, the nearest to the root first.
+func (c *converter) standalone(n *node) (schema json.RawMessage, root *convertedSchema, defs []*convertedSchema) {
+	root = c.read(n, scope{})
 	// Readers are to see the fields of the payload first, not a reference.
 	if ref := root.member("$ref"); len(n.members()) == 1 && ref.parts != nil && ref.parts[0].literal == "" {
 		root = ref.parts[0]
 	}
-	var queue []*reading
+	var queue []*convertedSchema
 	text := c.write(root, &queue)
 	var out object
-	for seen := map[*reading]bool{}; len(queue) > 0; queue = queue[1:] {
+	for seen := map[*convertedSchema]bool{}; len(queue) > 0; queue = queue[1:] {
 		if def := queue[0]; !seen[def] {
 			if seen[def] = true; def.text == "" {
 				def.text = c.write(def, &def.uses)
@@ -96,11 +101,12 @@ func (c *converter) standalone(n *node) (schema json.RawMessage, root *reading, 
 	return json.RawMessage(text), root, defs
 }
 
-// write returns the text of a reading, and adds the definitions that it refers to to uses.
+// write returns the JSON text of r, and appends the definitions that the text refers to to uses.
 //
-// INV openapi-never-tightens: where a match counts against a value, a loose schema would reject
-// what the document allows. Those keywords are left out, or written so that no match counts against it.
-func (c *converter) write(r *reading, uses *[]*reading) string {
+// INV openapi-never-tightens: under keywords such as not and oneOf, a match can reject a value, so a
+// loose subschema would reject values that the document allows. These keywords are then left out, or
+// rewritten so that an extra match rejects nothing.
+func (c *converter) write(r *convertedSchema, uses *[]*convertedSchema) string {
 	if r.literal != "" {
 		return r.literal
 	}
@@ -114,7 +120,7 @@ func (c *converter) write(r *reading, uses *[]*reading) string {
 		}
 	}
 	of := func(name string) string { return c.writeMember(r.member(name), uses) }
-	unsure := func(m member, effect string) {
+	warnLoosened := func(m member, effect string) {
 		l := lost(r.at.get(m.name), "%s depends on a schema that may accept more than the document does, so %s", m.name, effect)
 		if !slices.Contains(r.losses, l) { // a root is written for each of its webhooks
 			r.losses = append(r.losses, l)
@@ -122,13 +128,13 @@ func (c *converter) write(r *reading, uses *[]*reading) string {
 	}
 	for _, m := range r.members {
 		switch {
-		case m.name == "not" && m.loose(), m.name == "maxContains" && r.member("contains").loose(), strings.HasPrefix(m.name, "unevaluated") && m.parts != nil && r.blind:
-			unsure(m, "it is not checked")
+		case m.name == "not" && m.loose(), m.name == "maxContains" && r.member("contains").loose(), strings.HasPrefix(m.name, "unevaluated") && m.parts != nil && r.underEvaluates:
+			warnLoosened(m, "it is not checked")
 		case m.name == "oneOf" && m.loose():
-			unsure(m, "a value may match several alternatives")
+			warnLoosened(m, "a value may match several alternatives")
 			add("anyOf", of("oneOf"))
 		case m.name == "if" && m.loose():
-			unsure(m, "a value may match either then or else")
+			warnLoosened(m, "a value may match either then or else")
 			add("anyOf", `[{"allOf":[`+of("if")+","+of("then")+"]},"+of("else")+"]")
 		case (m.name == "then" || m.name == "else") && r.member("if").loose():
 		case m.name == "allOf":
@@ -147,8 +153,8 @@ func (c *converter) write(r *reading, uses *[]*reading) string {
 	return out.String()
 }
 
-// writeMember returns the value of a keyword, or true for one that is missing.
-func (c *converter) writeMember(m member, uses *[]*reading) string {
+// writeMember returns the JSON text of a keyword's value, or "true" for the zero member.
+func (c *converter) writeMember(m member, uses *[]*convertedSchema) string {
 	switch m.holds {
 	case aReference:
 		*uses = append(*uses, m.parts[0])
@@ -171,7 +177,7 @@ func (c *converter) writeMember(m member, uses *[]*reading) string {
 	return m.text
 }
 
-func (c *converter) writeParts(m member, uses *[]*reading) (texts []string) {
+func (c *converter) writeParts(m member, uses *[]*convertedSchema) (texts []string) {
 	for _, part := range m.parts {
 		texts = append(texts, c.write(part, uses))
 	}
