@@ -221,3 +221,21 @@ func restoreCommand(o *Options) *cobra.Command {
 	f.BoolVar(&r.Drill, "drill", false, "create a practice cluster that never connects to webhooks, token endpoints, the archive or the backup store; cannot be undone")
 	return cmd
 }
+
+// progressWriter shows how much was written.
+type progressWriter struct {
+	o    *Options
+	to   io.Writer
+	n    int64
+	told time.Time
+}
+
+func (w *progressWriter) Write(b []byte) (int, error) {
+	n, err := w.to.Write(b)
+	w.n += int64(n)
+	if time.Since(w.told) > progressPause {
+		w.told = time.Now()
+		w.o.progress("%d MiB", w.n>>20)
+	}
+	return n, err
+}

@@ -14,14 +14,6 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// upgradeRemedy explains the 404 of a route that always has something to return.
-func upgradeRemedy(err error) error {
-	if model.CodeOf(err) == model.CodeNotFound {
-		return errors.New("the node runs an earlier release, which has only the built-in channels and no defaults: upgrade all nodes first")
-	}
-	return err
-}
-
 func getChannelCommand(x *objects) *cobra.Command {
 	var events []string
 	cmd := &cobra.Command{

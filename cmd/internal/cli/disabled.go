@@ -6,25 +6,7 @@ import (
 	"time"
 
 	"example.com/belfry/api/client"
-	"example.com/belfry/dispatch/event"
 )
-
-// disabling says who disabled a profile, when and why, and what becomes of its events.
-func (r *remote) disabling(x event.WebhookHealth) string {
-	text := "Profile " + harmless(x.ProfileID) + " of " + harmless(x.Account) + " was disabled"
-	if x.DisabledReason != "" {
-		text += " by belfry"
-	} else if x.DisabledBy != "" {
-		text += " by " + harmless(x.DisabledBy)
-	}
-	if !x.DisabledAt.IsZero() {
-		text += " (" + r.showTime(x.DisabledAt) + ")"
-	}
-	if x.DisabledReason == "" {
-		return text + ". New events are skipped; \"belfry recover-events\" can send those that are still kept."
-	}
-	return text + ": " + harmless(x.DisabledReason) + ". Fix its URL and enable it; \"belfry recover-events\" then sends the missed events."
-}
 
 // noteSwitch says what follows from a change that disabled or enabled a profile: that events are
 // skipped, or how to recover those that it has missed. The change is made, so it never fails.

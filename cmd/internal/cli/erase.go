@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -14,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/belfry/api/client"
-	"example.com/belfry/config"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -320,19 +318,4 @@ func eventCount(n int, estimated bool) string {
 		return "1 event"
 	}
 	return fmt.Sprintf("%d events", n)
-}
-
-// readRetention returns the seconds of a payload retention, or JSON's null for none.
-func readRetention(text string) (any, error) {
-	switch text {
-	case "default":
-		return json.RawMessage("null"), nil
-	case "until-delivered":
-		return 0, nil
-	}
-	d, err := config.ParseDuration(text)
-	if err != nil || d < 0 || d%time.Second != 0 {
-		return nil, usage("--payload-retention must be whole seconds such as 90s, 24h or 7d, until-delivered or default, got %q", text)
-	}
-	return int64(d / time.Second), nil
 }

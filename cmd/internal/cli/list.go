@@ -2,7 +2,6 @@ package cli
 
 import (
 	"encoding/json"
-	"fmt"
 	"io"
 )
 
@@ -58,12 +57,3 @@ func (l *list) end() error {
 	}
 	return err
 }
-
-// note tells people something that is no part of the answer.
-func (o *Options) note(format string, args ...any) error {
-	_, err := fmt.Fprintf(o.Stderr, format+"\n", args...)
-	return err
-}
-
-// warn tells people of something that is valid, but probably not what they meant.
-func (o *Options) warn(text string) { fmt.Fprintln(o.Stderr, "belfry: warning: "+harmless(text)) }

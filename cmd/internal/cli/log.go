@@ -21,18 +21,6 @@ const (
 	briefFlush = 500 * time.Millisecond
 )
 
-// terminal reports whether standard error is one.
-func (o *Options) terminal() bool { return isTerminal(o.Stderr) }
-
-func isTerminal(w io.Writer) bool {
-	f, ok := w.(*os.File)
-	if !ok {
-		return false
-	}
-	st, err := f.Stat()
-	return err == nil && st.Mode()&os.ModeCharDevice != 0
-}
-
 // isJSON says what a value of --log-format means here.
 func (o *Options) isJSON(format string) bool {
 	return format == "json" || format != "text" && !o.terminal()

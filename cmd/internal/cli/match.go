@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"encoding/json"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -66,17 +65,4 @@ func matchCommand(o *Options) *cobra.Command {
 		return o.note("more non-matching subscriptions are not shown")
 	}
 	return cmd
-}
-
-// givenAs are the members that flags name, in a type of the client.
-func givenAs[T any](cmd *cobra.Command, options []option) (out T, err error) {
-	given := map[string]any{}
-	if err := members(cmd.Flags(), options, given); err != nil {
-		return out, err
-	}
-	b, err := json.Marshal(given)
-	if err != nil {
-		return out, err
-	}
-	return out, json.Unmarshal(b, &out)
 }

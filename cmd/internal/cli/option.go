@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/url"
 	"strings"
@@ -161,4 +162,32 @@ func parameters(f *pflag.FlagSet, options []option) (url.Values, error) {
 		}
 	}
 	return q, nil
+}
+
+// readRetention returns the seconds of a payload retention, or JSON's null for none.
+func readRetention(text string) (any, error) {
+	switch text {
+	case "default":
+		return json.RawMessage("null"), nil
+	case "until-delivered":
+		return 0, nil
+	}
+	d, err := config.ParseDuration(text)
+	if err != nil || d < 0 || d%time.Second != 0 {
+		return nil, usage("--payload-retention must be whole seconds such as 90s, 24h or 7d, until-delivered or default, got %q", text)
+	}
+	return int64(d / time.Second), nil
+}
+
+// givenAs are the members that flags name, in a type of the client.
+func givenAs[T any](cmd *cobra.Command, options []option) (out T, err error) {
+	given := map[string]any{}
+	if err := members(cmd.Flags(), options, given); err != nil {
+		return out, err
+	}
+	b, err := json.Marshal(given)
+	if err != nil {
+		return out, err
+	}
+	return out, json.Unmarshal(b, &out)
 }

@@ -3,10 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"path"
-	"slices"
 	"time"
 
 	"example.com/belfry/api/client"
@@ -67,10 +64,4 @@ func revealed(ctx context.Context, c *client.Client, profileID string) (client.S
 			return s, err
 		}
 	}
-}
-
-// lacks reports whether a node has rejected one of the fields as a whole, as older releases do.
-func lacks(err error, fields ...string) bool {
-	e, ok := errors.AsType[*model.Error](err)
-	return ok && slices.ContainsFunc(e.Violations(), func(v model.FieldError) bool { return slices.Contains(fields, path.Base(v.Field)) })
 }

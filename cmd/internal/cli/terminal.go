@@ -85,24 +85,6 @@ func (o *Options) progress(format string, args ...any) {
 	}
 }
 
-// progressWriter shows how much was written.
-type progressWriter struct {
-	o    *Options
-	to   io.Writer
-	n    int64
-	told time.Time
-}
-
-func (w *progressWriter) Write(b []byte) (int, error) {
-	n, err := w.to.Write(b)
-	w.n += int64(n)
-	if time.Since(w.told) > progressPause {
-		w.told = time.Now()
-		w.o.progress("%d MiB", w.n>>20)
-	}
-	return n, err
-}
-
 // ask puts a question and reads the answer of one line. A hidden one is not shown
 // while it is typed.
 func (o *Options) ask(ctx context.Context, question string, hidden bool) (string, error) {
@@ -167,3 +149,24 @@ func (r *remote) showTime(t time.Time) string {
 	}
 	return t.Local().Format(time.RFC3339) //nolint:gosmopolitan // it is for whoever sits at this terminal
 }
+
+// terminal reports whether standard error is one.
+func (o *Options) terminal() bool { return isTerminal(o.Stderr) }
+
+func isTerminal(w io.Writer) bool {
+	f, ok := w.(*os.File)
+	if !ok {
+		return false
+	}
+	st, err := f.Stat()
+	return err == nil && st.Mode()&os.ModeCharDevice != 0
+}
+
+// note tells people something that is no part of the answer.
+func (o *Options) note(format string, args ...any) error {
+	_, err := fmt.Fprintf(o.Stderr, format+"\n", args...)
+	return err
+}
+
+// warn tells people of something that is valid, but probably not what they meant.
+func (o *Options) warn(text string) { fmt.Fprintln(o.Stderr, "belfry: warning: "+harmless(text)) }
