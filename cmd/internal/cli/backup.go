@@ -18,15 +18,6 @@ import (
 // backupTime is how long a backup may take to arrive.
 const backupTime = 15 * time.Minute
 
-// RestoreOptions say what becomes of a backup: the first node of a new cluster.
-type RestoreOptions struct {
-	Backup, NodeID, DataDir, PeerAddress string
-	// MasterKeyFile, unless it is empty, must open the secrets of the backup.
-	MasterKeyFile string
-	// Drill makes it a cluster that sends nothing.
-	Drill bool
-}
-
 func backupCommand(o *Options) *cobra.Command {
 	return group(&cobra.Command{
 		Use:   "backup",

@@ -56,7 +56,7 @@ func benchCommand(o *Options) *cobra.Command {
 				b.Rounds = 1
 			}
 			if err := cmp.Or(fleetDefaults(cmd.Flags(), &b.Load), b.Validate()); err != nil {
-				return usageError{err}
+				return usageError{err: err}
 			}
 			if issuer != "" {
 				root, err := tls.LoadX509KeyPair(issuer, issuer)
@@ -64,7 +64,7 @@ func benchCommand(o *Options) *cobra.Command {
 					b.Authority, err = bench.NewAuthority(b.Fleet.TLS, &root)
 				}
 				if err != nil {
-					return usageError{fmt.Errorf("--issuer: %w", err)}
+					return usageError{err: fmt.Errorf("--issuer: %w", err)}
 				}
 			}
 			if b.Admin, err = r.client(o); err != nil {

@@ -15,13 +15,13 @@ func catchUpFilters() []option {
 
 func catchUpCommand(o *Options) *cobra.Command {
 	var run askingRun
-	x := &objects{o: o, r: &remote{}, k: kindByName("replay")}
+	x := newRunner(o)
 	cmd := &cobra.Command{
 		Use: "catch-up SUBSCRIPTION --from TIME", Short: "Send past events to a new or corrected subscription",
 		Long: leadsToRecovery + "This sends one subscription the kept events that it matches and its profile does not have, oldest\n" +
 			"first. It counts them, asks for confirmation, and starts a replay (see \"belfry replay\").",
 		Example: "  belfry catch-up reports --from 2h --dry-run\n  belfry catch-up reports --channel SMS --from 2026-12-31T00:00:00Z --yes",
-		Args:    takes(1, "the ID of a subscription"), ValidArgsFunction: completeIDs(o, x.r, kindByName("subscription")),
+		Args:    takes(1, "the ID of a subscription"), ValidArgsFunction: completeKind(o, x.r, "subscription"),
 	}
 	run.register(x, cmd, catchUpFilters())
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -30,11 +30,7 @@ func catchUpCommand(o *Options) *cobra.Command {
 			return err
 		}
 		if f.SubscriptionID = args[0]; f.Channel == "" {
-			subs := &objects{o: o, r: x.r, k: kindByName("subscription")}
-			if err := subs.open(); err != nil {
-				return err
-			}
-			if f.Channel, err = subs.channelOf(cmd.Context(), args[0]); model.CodeOf(err) == model.CodeForbidden {
+			if f.Channel, err = subscriptionChannel(cmd.Context(), o, x.r, args[0]); model.CodeOf(err) == model.CodeForbidden {
 				return usage("--channel is required, because this key cannot look up the subscription")
 			} else if err != nil {
 				return err

@@ -81,7 +81,7 @@ func (x *objects) read(cmd *cobra.Command, file string, stored bool) (map[string
 			return nil, usage("--file: %w", err)
 		}
 		if object, err = x.files.Object(file, b); err != nil {
-			return nil, usageError{err}
+			return nil, usageError{err: err}
 		}
 		if err := noteReading(x.o, x.files, stored); err != nil {
 			return nil, err

@@ -57,7 +57,7 @@ func (x *objects) showChannel(ctx context.Context, name string, events []string)
 		}
 	}
 	if x.r.output != outputTable || len(events) > 0 {
-		return x.r.printObject(x.o, c)
+		return x.printObject(c)
 	}
 	l := x.r.list(x.o, "event types", "EVENT", "STATUS", "DESCRIPTION")
 	for _, t := range c.Events {
@@ -132,7 +132,7 @@ func (f *channelFlags) change() (name string, u client.ChannelUpdate, imported [
 	name, _ = object["name"].(string)
 	delete(object, "name")
 	if u, err = f.files.ChannelUpdate(f.file, object); err != nil {
-		return "", u, nil, usageError{err}
+		return "", u, nil, usageError{err: err}
 	}
 	s := f.cmd.Flags()
 	optional(f.cmd, "description", s.GetString, &u.Description)
@@ -151,7 +151,7 @@ func (f *channelFlags) change() (name string, u client.ChannelUpdate, imported [
 	}
 	imported, warnings, err := configfile.OpenAPIEvents(f.openAPI, b, f.names)
 	if err != nil {
-		return "", u, nil, usageError{err}
+		return "", u, nil, usageError{err: err}
 	}
 	for _, w := range warnings {
 		err = errors.Join(err, f.o.note("warning: %s", harmless(w)))

@@ -15,9 +15,6 @@ import (
 	"example.com/belfry/api/client"
 )
 
-// waitEvery is between two looks of a command that waits.
-const waitEvery = 200 * time.Millisecond
-
 func clusterCommand(o *Options) *cobra.Command {
 	cmd := group(&cobra.Command{
 		Use:   "cluster",
@@ -80,14 +77,6 @@ func nodesTable(w *tabwriter.Writer, nodes []client.Node, h client.ClusterHealth
 	}
 	if h.Backups.IntervalSeconds > 0 {
 		fmt.Fprintf(w, "Backups: %s.\n", backupsState(h.Backups, h.At))
-	}
-}
-
-func writeNodeWarnings(w *tabwriter.Writer, h client.ClusterHealth) {
-	for _, n := range h.Nodes {
-		for _, warning := range n.Warnings {
-			fmt.Fprintf(w, "Warning: node %s: %s\n", n.NodeID, harmless(warning))
-		}
 	}
 }
 
@@ -277,19 +266,19 @@ func awaitEmpty(ctx context.Context, o *Options, c *client.Client, id string, li
 }
 
 func undrainCommand(o *Options, r *remote) *cobra.Command {
-	return r.on(o, "undrain NODE", "Let a drained node deliver again", "%s is no longer drained", (*client.Client).UndrainNode)
+	return nodeCommand(o, r, "undrain NODE", "Let a drained node deliver again", "%s is no longer drained", (*client.Client).UndrainNode)
 }
 
 func removeCommand(o *Options, r *remote) *cobra.Command {
-	cmd := r.on(o, "remove NODE", "Permanently remove a node from the cluster", "%s was removed", (*client.Client).RemoveNode)
+	cmd := nodeCommand(o, r, "remove NODE", "Permanently remove a node from the cluster", "%s was removed", (*client.Client).RemoveNode)
 	cmd.Long = "A running node finishes its requests in flight and then stops. It cannot rejoin with its old data\n" +
 		"directory. The command fails while the node has history that no other node has. See\n" +
 		"\"belfry cluster copies\"."
 	return cmd
 }
 
-// on makes a command that does one thing to one node.
-func (r *remote) on(o *Options, use, short, done string, do func(*client.Client, context.Context, string) error) *cobra.Command {
+// nodeCommand makes a command that does one thing to one node.
+func nodeCommand(o *Options, r *remote, use, short, done string, do func(*client.Client, context.Context, string) error) *cobra.Command {
 	return &cobra.Command{
 		Use: use, Short: short, Args: takes(1, "one node ID"), ValidArgsFunction: completeNodes(o, r),
 		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, args []string) error {
@@ -310,5 +299,21 @@ func transferCommand(o *Options, r *remote) *cobra.Command {
 			}
 			return r.done(o, "leadership was transferred")
 		}),
+	}
+}
+
+// completeNodes offers the members of the cluster, and prints no errors: a message would end up in the command line.
+func completeNodes(o *Options, r *remote) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
+		ctx, cancel := context.WithTimeout(cmd.Context(), completionTime)
+		defer cancel()
+		var ids []string
+		if c, err := r.client(o); err == nil && len(args) == 0 {
+			nodes, _ := c.Nodes(ctx) // without a response there are no IDs
+			for _, n := range nodes {
+				ids = append(ids, n.NodeID)
+			}
+		}
+		return ids, cobra.ShellCompDirectiveNoFileComp
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"io"
 	"net/url"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -14,44 +13,8 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-const (
-	// completionTime is how long a completion waits for the node.
-	completionTime = 2 * time.Second
-	// maxCompletions is how many ids are offered.
-	maxCompletions = 100
-)
-
-// completeShared completes the flags that all commands have from remote.
-func completeShared(o *Options, cmd *cobra.Command) {
-	for _, sub := range cmd.Commands() {
-		completeShared(o, sub)
-	}
-	for name, complete := range map[string]cobra.CompletionFunc{
-		"context": completeContexts(o),
-		"output":  cobra.FixedCompletions([]string{outputTable, outputJSON, outputYAML}, cobra.ShellCompDirectiveNoFileComp),
-		"url":     cobra.NoFileCompletions,
-	} {
-		if cmd.Flags().Lookup(name) != nil || cmd.PersistentFlags().Lookup(name) != nil {
-			_ = cmd.RegisterFlagCompletionFunc(name, complete) // the flag exists
-		}
-	}
-}
-
-// completeNodes offers the members of the cluster, and is as silent as completeIDs.
-func completeNodes(o *Options, r *remote) cobra.CompletionFunc {
-	return func(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
-		ctx, cancel := context.WithTimeout(cmd.Context(), completionTime)
-		defer cancel()
-		var ids []string
-		if c, err := r.client(o); err == nil && len(args) == 0 {
-			nodes, _ := c.Nodes(ctx) // as above
-			for _, n := range nodes {
-				ids = append(ids, n.NodeID)
-			}
-		}
-		return ids, cobra.ShellCompDirectiveNoFileComp
-	}
-}
+// maxCompletions is how many ids are offered.
+const maxCompletions = 100
 
 // completeChannels offers the cluster's channels, or the built-in ones if no node answers.
 func completeChannels(o *Options, r *remote) cobra.CompletionFunc {
@@ -67,6 +30,11 @@ func completeChannels(o *Options, r *remote) cobra.CompletionFunc {
 		}
 		return names, cobra.ShellCompDirectiveNoFileComp
 	}
+}
+
+// completeKind offers the IDs of the objects of the kind with this name, such as "profile".
+func completeKind(o *Options, r *remote, kindName string) cobra.CompletionFunc {
+	return completeIDs(o, r, kindByName(kindName))
 }
 
 // completeIDs offers the ids that the node has. Without an answer there are none: a

@@ -40,7 +40,7 @@ func configPrintCommand(o *Options) *cobra.Command {
 	cmd.RunE = func(*cobra.Command, []string) error {
 		loaded, err := l.Load(o.Environ)
 		if err != nil {
-			return usageError{err}
+			return usageError{err: err}
 		}
 		return loaded.WriteYAML(o.Stdout, sources)
 	}
@@ -65,7 +65,7 @@ func configCheckCommand(o *Options) *cobra.Command {
 		}
 		warnings, err := checkStart(cmd.Context(), o, loaded.Config)
 		if err != nil {
-			return usageError{err}
+			return usageError{err: err}
 		}
 		for _, w := range append(loaded.Warnings, warnings...) {
 			fmt.Fprintln(o.Stderr, "belfry: warning: "+w)

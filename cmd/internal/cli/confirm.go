@@ -17,7 +17,7 @@ type askingRun struct {
 	yes bool
 }
 
-func (run *askingRun) register(x *objects, cmd *cobra.Command, filters []option) {
+func (run *askingRun) register(x *runner, cmd *cobra.Command, filters []option) {
 	registerOptions(x.o, x.r, cmd, filters)
 	run.replayRun.register(cmd)
 	cmd.Flags().BoolVar(&run.yes, "yes", false, "skip the confirmation prompt")
@@ -38,7 +38,7 @@ func (run *askingRun) filter(o *Options, cmd *cobra.Command, filters []option) (
 }
 
 // confirmSending shows a count and what it lacks, and fails unless the user wants the events sent.
-func (x *objects) confirmSending(ctx context.Context, count string, lacks error, to string) error {
+func (x *runner) confirmSending(ctx context.Context, count string, lacks error, to string) error {
 	if lacks != nil {
 		count += "\nwarning: " + lacks.Error()
 	}

@@ -47,11 +47,3 @@ func (r *remote) reach(c event.Coverage) string {
 	}
 	return "; history reaches back to " + r.showTime(c.HistoryFrom)
 }
-
-// statusOf is the status of a delivery for people.
-func statusOf(status event.Status, outcomeUnknown bool) string {
-	if outcomeUnknown {
-		return "UNKNOWN"
-	}
-	return string(status)
-}

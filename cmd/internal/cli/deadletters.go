@@ -10,18 +10,18 @@ import (
 )
 
 func deadLettersCommand(o *Options) *cobra.Command {
-	x := &objects{o: o, r: &remote{}, k: kindByName("dead-letter")}
-	cmd := x.getCommand("dead-letters [ID]", "List, show or export dead letters")
+	r := &remote{}
+	cmd := listCommand(o, r, "dead-letter", "dead-letters [ID]", "List, show or export dead letters")
 	cmd.Long = "Dead letters are deliveries that are no longer retried. List them, newest first, or show one with\n" +
 		"its event. Use \"belfry replay\" to deliver them again."
-	x.r.registerWithAccount(cmd, model.ScopeAdminEvents)
+	r.registerWithAccount(cmd, model.ScopeAdminEvents)
 	cmd.AddCommand(exportDeadLettersCommand(o))
 	return cmd
 }
 
 func exportDeadLettersCommand(o *Options) *cobra.Command {
 	var form, out string
-	x := &objects{o: o, r: &remote{}, k: kindByName("dead-letter")}
+	x := newRunner(o)
 	cmd := &cobra.Command{
 		Use: "export", Short: "Export dead letters to a file",
 		Long:    "Export all dead letters that match the flags, as CSV or as one JSON object per line.",

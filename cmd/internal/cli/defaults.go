@@ -20,7 +20,7 @@ func getDefaultsCommand(x *objects) *cobra.Command {
 		if x.r.output == outputTable && bytes.Equal(bytes.TrimSpace(raw), []byte("{}")) {
 			return x.o.note("no defaults are set")
 		}
-		return x.r.printObject(x.o, raw)
+		return x.printObject(raw)
 	})}
 }
 

@@ -38,7 +38,7 @@ func demoCommand(o *Options) *cobra.Command {
 		}
 		err := demo.Run(cmd.Context(), do)
 		if _, ok := errors.AsType[*demo.UsageError](err); ok {
-			return usageError{err}
+			return usageError{err: err}
 		}
 		return err
 	}

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"strings"
 	"time"
 
 	"example.com/belfry/api/client"
@@ -35,12 +34,4 @@ func noteSwitches(ctx context.Context, o *Options, r *remote, c *client.Client, 
 			}
 		}
 	}
-}
-
-// shellWord quotes an id unless every shell takes it as it is.
-func shellWord(id string) string {
-	if strings.Trim(id, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.") == "" {
-		return id
-	}
-	return "'" + strings.ReplaceAll(harmless(id), "'", `'\''`) + "'"
 }

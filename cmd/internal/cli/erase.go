@@ -22,7 +22,7 @@ const countPatience = 30 * time.Second
 
 // eraser is the erase command.
 type eraser struct {
-	*objects
+	*runner
 	request             client.ErasureRequest
 	searches, values    termFlags
 	before, followed    string
@@ -74,7 +74,7 @@ func (x *eraser) readTerms(flag string, t termFlags, check func(string) string) 
 }
 
 func eraseCommand(o *Options) *cobra.Command {
-	x := &eraser{objects: &objects{o: o, r: &remote{}, k: kindByName("erasure")}}
+	x := &eraser{runner: newRunner(o)}
 	cmd := &cobra.Command{
 		Use: "erase", Short: "Erase the payloads of events permanently", Args: takes(0, "no arguments"),
 		Long: "Erase one event, the events that contain a phone number, email address or ID, or all events before a time.\n" +

@@ -10,7 +10,7 @@ import (
 )
 
 func evaluateCommand(o *Options) *cobra.Command {
-	x := &objects{o: o, r: &remote{}, k: kindByName("event")}
+	x := newRunner(o)
 	options := []option{
 		{flag: "filter", at: "filter", help: "subscription filter to evaluate, in CEL"},
 		{flag: "transform", at: "transform", help: "profile transform to evaluate, in CEL"},
@@ -40,7 +40,7 @@ func evaluateCommand(o *Options) *cobra.Command {
 			return err
 		}
 		tried, err := x.client.Evaluate(cmd.Context(), given)
-		o.query.Empty = len(tried.Results) == 0
+		o.setEmpty(len(tried.Results) == 0)
 		switch {
 		case err != nil:
 			return err

@@ -17,13 +17,13 @@ import (
 )
 
 func eventCommand(o *Options) *cobra.Command {
-	x := &objects{o: o, r: &remote{}, k: kindByName("event")}
+	x := newRunner(o)
 	cmd := &cobra.Command{
 		Use: "event ID", Short: "Show an event with its deliveries and attempts",
 		Long: "Show an event with its deliveries, their attempts and the endpoints' responses, or why no\n" +
 			"subscription matched. Use \"belfry search\" to find event IDs.",
 		Example: "  belfry event order-4711",
-		Args:    takes(1, "one ID"), ValidArgsFunction: completeIDs(o, x.r, x.k),
+		Args:    takes(1, "one ID"), ValidArgsFunction: completeKind(o, x.r, "event"),
 	}
 	x.r.registerWithAccount(cmd, model.ScopeAdminEvents)
 	cmd.RunE = x.opened(func(cmd *cobra.Command, args []string) error {
@@ -34,16 +34,16 @@ func eventCommand(o *Options) *cobra.Command {
 		if x.r.output != outputTable {
 			err = x.r.print(o, e, nil)
 		} else {
-			err = x.r.showEvent(o.Stdout, &e, x.blocked(cmd.Context(), &e), o.width())
+			err = x.showEvent(o.Stdout, &e, x.blocked(cmd.Context(), &e), o.width())
 		}
-		return cmp.Or(err, lack{e.Coverage, e.Unreachable}.err())
+		return cmp.Or(err, lack{Coverage: e.Coverage, Unreachable: e.Unreachable}.err())
 	})
 	return cmd
 }
 
 // blocked says why nothing is sent now to profiles that deliveries wait for. It adds to
 // the answer, which is good without it.
-func (x *objects) blocked(ctx context.Context, e *event.Record) map[string]event.Blocked {
+func (x *runner) blocked(ctx context.Context, e *event.Record) map[string]event.Blocked {
 	var ids []string
 	for _, d := range e.Deliveries {
 		if !d.Status.Final() && d.ProfileID != "" && len(ids) < event.MaxDestinations {
@@ -67,7 +67,7 @@ func (x *objects) blocked(ctx context.Context, e *event.Record) map[string]event
 }
 
 // showEvent tells what became of an event, from top to bottom.
-func (r *remote) showEvent(out io.Writer, e *event.Record, blocked map[string]event.Blocked, fit int) error {
+func (x *runner) showEvent(out io.Writer, e *event.Record, blocked map[string]event.Blocked, fit int) error {
 	about := newTable(out, 0, "Event", harmless(e.ID))
 	add := func(name, value string) {
 		if value != "" {
@@ -78,8 +78,8 @@ func (r *remote) showEvent(out io.Writer, e *event.Record, blocked map[string]ev
 		add("ID reused", "the payload is that of one event, and the deliveries are those of all; \"belfry search\" lists each")
 	}
 	add("Type", strings.TrimSpace(e.Channel+" "+e.Name+" "+e.Format))
-	add("Accepted", r.showTime(cmp.Or(e.AcceptedAt, e.ReceivedAt)))
-	add("Occurred", r.showTime(e.OccurredAt))
+	add("Accepted", x.r.showTime(cmp.Or(e.AcceptedAt, e.ReceivedAt)))
+	add("Occurred", x.r.showTime(e.OccurredAt))
 	add("Application", e.ApplicationID)
 	add("Entity", e.EntityID)
 	add("Calls configuration", e.CallsConfigurationID)
@@ -108,14 +108,14 @@ func (r *remote) showEvent(out io.Writer, e *event.Record, blocked map[string]ev
 		if b, ok := blocked[d.ProfileID]; ok && !d.Status.Final() {
 			why = &b
 		}
-		if err := r.showDelivery(out, d, why, fit); err != nil {
+		if err := x.showDelivery(out, d, why, fit); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (r *remote) showDelivery(out io.Writer, d *event.Delivery, blocked *event.Blocked, fit int) error {
+func (x *runner) showDelivery(out io.Writer, d *event.Delivery, blocked *event.Blocked, fit int) error {
 	state := statusOf(d.Status, d.OutcomeUnknown)
 	if d.Reason != "" {
 		state += ": " + d.Reason
@@ -124,11 +124,11 @@ func (r *remote) showDelivery(out io.Writer, d *event.Delivery, blocked *event.B
 	case d.WaitReason != "":
 		state += ", pending because " + harmless(d.WaitReason)
 	case blocked != nil && blocked.Until != nil && (blocked.Reason == event.BlockedCircuitOpen || blocked.Reason == event.BlockedRetryAfter):
-		state += fmt.Sprintf(", blocked (%s) until %s", blocked.Reason, r.showTime(*blocked.Until))
+		state += fmt.Sprintf(", blocked (%s) until %s", blocked.Reason, x.r.showTime(*blocked.Until))
 	case blocked != nil && blocked.Reason != event.BlockedRetryLater:
-		state += fmt.Sprintf(", blocked (%s) since %s", blocked.Reason, r.showTime(blocked.Since))
+		state += fmt.Sprintf(", blocked (%s) since %s", blocked.Reason, x.r.showTime(blocked.Since))
 	case d.NextAttemptAt != nil:
-		state += ", next attempt " + r.showTime(*d.NextAttemptAt)
+		state += ", next attempt " + x.r.showTime(*d.NextAttemptAt)
 	}
 	to := "the event's own webhook URL"
 	if d.ProfileID != "" {
@@ -156,7 +156,7 @@ func (r *remote) showDelivery(out io.Writer, d *event.Delivery, blocked *event.B
 			status = fmt.Sprint(a.StatusCode)
 		}
 		took := (time.Duration(a.DurationMs) * time.Millisecond).String()
-		_ = t.row(fmt.Sprintf("  %d", a.Attempt), r.showTime(a.At), took, status, resultOf(&a)) // flush has the error
+		_ = t.row(fmt.Sprintf("  %d", a.Attempt), x.r.showTime(a.At), took, status, resultOf(&a)) // flush has the error
 	}
 	return t.flush()
 }

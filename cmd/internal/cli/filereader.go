@@ -12,6 +12,14 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
+const (
+	// maxConfigurationFile bounds one file of a configuration, in bytes. The node has a
+	// limit of 4 MiB for all of them, but examples and schemas can follow in further requests.
+	maxConfigurationFile = configfile.MaxOpenAPI
+	// maxConfigurationFiles is how many files --file can lead to.
+	maxConfigurationFiles = 10_000
+)
+
 // newFileSet makes the reader of all files with objects, whose references lead to the
 // environment and to files beside them.
 func newFileSet(o *Options) *configfile.Set {

@@ -16,17 +16,6 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-const (
-	// maxConfigurationFile bounds one file of a configuration, in bytes. The node has a
-	// limit of 4 MiB for all of them, but examples and schemas can follow in further requests.
-	maxConfigurationFile = configfile.MaxOpenAPI
-	// maxConfigurationFiles is how many files --file can lead to.
-	maxConfigurationFiles = 10_000
-)
-
-// errDifferent makes diff end with ExitFailed, without a line about it.
-var errDifferent = errors.New("there are differences")
-
 func diffCommand(o *Options) *cobra.Command {
 	var r remote
 	var f configurationFlags
@@ -44,12 +33,12 @@ func diffCommand(o *Options) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		set, err := f.read(o)
 		if err != nil {
-			return usageError{err}
+			return usageError{err: err}
 		}
 		r.warn = warnOfFiles(o, set)
 		c, err := r.clientIn(o)
 		if err != nil {
-			return usageError{err}
+			return usageError{err: err}
 		}
 		p, err := newPlan(cmd.Context(), c, set, f.prune)
 		if err == nil {
@@ -57,7 +46,7 @@ func diffCommand(o *Options) *cobra.Command {
 		}
 		switch {
 		case err != nil:
-			return usageError{placed(set, err)}
+			return usageError{err: placed(set, err)}
 		case len(p.changes) > 0:
 			return errDifferent
 		}
@@ -96,7 +85,7 @@ func applyCommand(o *Options) *cobra.Command {
 		}
 		set, err := f.read(o)
 		if err != nil {
-			return usageError{err}
+			return usageError{err: err}
 		}
 		r.warn = warnOfFiles(o, set)
 		c, err := r.clientIn(o)
@@ -162,13 +151,6 @@ func applySet(ctx context.Context, o *Options, r *remote, c *client.Client, set 
 		return nil // shown before
 	}
 	return printChanges(o, r, set, changes)
-}
-
-func count(n int, what string) string {
-	if n != 1 {
-		what += "s"
-	}
-	return fmt.Sprint(n, " ", what)
 }
 
 // printChanges shows changes with a sign for each, as diff does.

@@ -32,6 +32,12 @@ func getCommand(o *Options) *cobra.Command {
 		})
 }
 
+// listCommand returns a command like "belfry get" for the kind with this name. The caller registers r's flags.
+func listCommand(o *Options, r *remote, kindName, use, short string) *cobra.Command {
+	x := &objects{o: o, r: r, k: kindByName(kindName)}
+	return x.getCommand(use, short)
+}
+
 // getCommand lists the objects or shows one.
 func (x *objects) getCommand(use, short string) *cobra.Command {
 	limit := 0
@@ -102,7 +108,7 @@ func (x *objects) showList(cmd *cobra.Command, limit int) error {
 		}
 		var cells []string
 		for _, c := range x.k.columns {
-			cells = append(cells, x.r.cell(c.at, apiobject.Get(object, c.at)))
+			cells = append(cells, x.cell(c.at, apiobject.Get(object, c.at)))
 		}
 		if object["erased"] == true {
 			cells[len(cells)-1] += " (erased)"
@@ -116,7 +122,7 @@ func (x *objects) showList(cmd *cobra.Command, limit int) error {
 }
 
 // cell is a member for people.
-func (r *remote) cell(at string, value any) string {
+func (x *objects) cell(at string, value any) string {
 	switch v := value.(type) {
 	case nil:
 		if at == "enabled" { // absent until somebody sets it
@@ -130,18 +136,18 @@ func (r *remote) cell(at string, value any) string {
 		return "no"
 	case float64:
 		if isTime(at) {
-			return r.showTime(time.UnixMilli(int64(v)))
+			return x.r.showTime(time.UnixMilli(int64(v)))
 		}
 		return strconv.FormatFloat(v, 'f', -1, 64)
 	case string:
 		if t, err := time.Parse(time.RFC3339, v); err == nil && isTime(at) {
-			return r.showTime(t)
+			return x.r.showTime(t)
 		}
 		return v
 	case []any:
 		var out []string
 		for _, e := range v {
-			out = append(out, r.cell("", e))
+			out = append(out, x.cell("", e))
 		}
 		if len(out) == 0 {
 			return map[bool]string{true: "all", false: "-"}[at == "events"]
@@ -180,7 +186,7 @@ func (x *objects) show(cmd *cobra.Command, id string) error {
 		parts := strings.Split(path, "/")
 		raw = withChannel(raw, parts[len(parts)-2])
 	}
-	if err := x.r.printObject(x.o, raw); err != nil || x.k.name != "event" {
+	if err := x.printObject(raw); err != nil || x.k.name != "event" {
 		return err
 	}
 	if err := json.Unmarshal(raw, &x.lack); err != nil {
@@ -190,9 +196,9 @@ func (x *objects) show(cmd *cobra.Command, id string) error {
 }
 
 // printObject shows all of an object; for people as YAML, with times as a table has them.
-func (r *remote) printObject(o *Options, object any) error {
-	if r.output != outputTable {
-		return r.print(o, object, nil)
+func (x *objects) printObject(object any) error {
+	if x.r.output != outputTable {
+		return x.r.print(x.o, object, nil)
 	}
 	raw, err := json.Marshal(object)
 	if err != nil {
@@ -203,19 +209,19 @@ func (r *remote) printObject(o *Options, object any) error {
 		return err
 	}
 	blockStyle(doc)
-	r.localTimes(doc)
+	x.localTimes(doc)
 	var b bytes.Buffer
 	if err := encodeYAML(&b, doc); err != nil {
 		return err
 	}
-	_, err = o.Stdout.Write(harmlessLines(b.Bytes()))
+	_, err = x.o.Stdout.Write(harmlessLines(b.Bytes()))
 	return err
 }
 
 // verbatim are the fields with users' own data, in which no name means a time.
 var verbatim = map[string]bool{"example": true, "schema": true, "payload": true, "headers": true, "computedHeaders": true, "parameters": true}
 
-func (r *remote) localTimes(n *yaml.Node) {
+func (x *objects) localTimes(n *yaml.Node) {
 	for i, c := range n.Content {
 		var name string
 		if n.Kind == yaml.MappingNode && i%2 == 1 {
@@ -224,14 +230,14 @@ func (r *remote) localTimes(n *yaml.Node) {
 		if c.Kind == yaml.ScalarNode && isTime(name) {
 			writable := name == "expiresAt" || name == "previousSecretKeyValidUntil" // these may be sent back, so they are not rounded
 			if ms, err := strconv.ParseInt(c.Value, 10, 64); err == nil {
-				c.SetString(r.showTime(time.UnixMilli(ms)))
+				c.SetString(x.r.showTime(time.UnixMilli(ms)))
 			} else if t, err := time.Parse(time.RFC3339, c.Value); err == nil && (!writable || t.Nanosecond() == 0) {
-				c.SetString(r.showTime(t))
+				c.SetString(x.r.showTime(t))
 			}
 			c.Tag, c.Style = "!!timestamp", 0 // without quotes
 		}
 		if !verbatim[name] {
-			r.localTimes(c)
+			x.localTimes(c)
 		}
 	}
 }

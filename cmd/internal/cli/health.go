@@ -29,7 +29,7 @@ func healthCommand(o *Options) *cobra.Command {
 	cmd.Flags().IntVar(&f.Limit, "limit", 50, "maximum `NUMBER` of endpoints and of rejections to list, up to 200")
 	r.registerWithAccount(cmd, model.ScopeAdminEvents)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		c, err := r.clientOfAll(o, f.AllAccounts)
+		c, err := clientOfAll(o, r, f.AllAccounts)
 		if err != nil {
 			return err
 		}
@@ -45,13 +45,13 @@ func healthCommand(o *Options) *cobra.Command {
 				}
 				writeNodeWarnings(w, nodes)
 			}
-			r.writeEventHealth(w, h)
+			writeEventHealth(r, w, h)
 		})
 	}
 	return cmd
 }
 
-func (r *remote) writeEventHealth(w *tabwriter.Writer, h client.EventHealth) {
+func writeEventHealth(r *remote, w *tabwriter.Writer, h client.EventHealth) {
 	if h.Drill {
 		fmt.Fprintln(w, "This cluster is a drill: it sends nothing, so deliveries stay pending.")
 	}
@@ -87,7 +87,7 @@ func (r *remote) writeEventHealth(w *tabwriter.Writer, h client.EventHealth) {
 			fmt.Fprintf(w, "\nAccount %s is disabled. Its deliveries stay pending until it is enabled.\n", harmless(x.Account))
 		}
 		if x.Trouble == event.TroubleDisabled {
-			fmt.Fprintf(w, "\n%s\n", r.disabling(x))
+			fmt.Fprintf(w, "\n%s\n", disabling(r, x))
 		}
 	}
 	if len(h.Unmatched) > 0 {
@@ -102,7 +102,7 @@ func (r *remote) writeEventHealth(w *tabwriter.Writer, h client.EventHealth) {
 }
 
 // disabling says who disabled a profile, when and why, and what becomes of its events.
-func (r *remote) disabling(x event.WebhookHealth) string {
+func disabling(r *remote, x event.WebhookHealth) string {
 	text := "Profile " + harmless(x.ProfileID) + " of " + harmless(x.Account) + " was disabled"
 	if x.DisabledReason != "" {
 		text += " by belfry"

@@ -32,3 +32,6 @@ func (o *Options) printHints(cmd *cobra.Command) {
 	}
 	o.query.Client = nil
 }
+
+// setEmpty records whether the command has found nothing, which decides the hints that follow.
+func (o *Options) setEmpty(empty bool) { o.query.Empty = empty }

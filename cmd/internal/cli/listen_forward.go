@@ -121,7 +121,7 @@ func (l *listener) show(h heard) error {
 		fmt.Fprintln(l.o.Stdout, "---")
 		return writeYAML(l.o.Stdout, h)
 	}
-	parts := []string{l.timeOfDay(h.AcceptedAt), h.Channel, h.Name, h.ID}
+	parts := []string{timeOfDay(&l.remote, h.AcceptedAt), h.Channel, h.Name, h.ID}
 	if h.Verified {
 		parts = append(parts, "verified")
 	}

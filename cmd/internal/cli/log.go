@@ -28,6 +28,7 @@ func (o *Options) isJSON(format string) bool {
 
 // nodeOutput is all that a node writes. The node never waits for a reader while it runs.
 type nodeOutput struct {
+	// log is the node's logger.
 	log   hclog.Logger
 	queue *logqueue.Queue
 	json  bool
@@ -70,8 +71,12 @@ func (o *Options) openOutput(level, format string) *nodeOutput {
 	if failed != nil {
 		out.log.Warn("other output on standard error, such as a crash report, will not be JSON", "error", failed)
 	}
+	o.output = out
 	return out
 }
+
+// droppedLines returns how many lines of the log have not reached the reader.
+func (out *nodeOutput) droppedLines() int { return out.queue.Dropped() }
 
 // logLine formats a line that is written whatever --log-level says.
 func logLine(json bool, level hclog.Level, msg string, args ...any) []byte {
@@ -93,6 +98,13 @@ func (out *nodeOutput) announce(stdout io.Writer, text string, hasKey bool) {
 			out.queue.Keep(logLine(out.json, hclog.Error, "cannot print the first admin key; get another with \"belfry keys recover-admin\"", "error", err))
 		}
 	}()
+}
+
+// flushOutput waits for the readers of a node's output. It does nothing if no node has run.
+func (o *Options) flushOutput(ctx context.Context) {
+	if o.output != nil {
+		o.output.flush(ctx, o.Fast)
+	}
 }
 
 // flush waits for the readers before the process exits. ctx and fast are the two signals.

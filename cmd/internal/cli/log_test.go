@@ -82,11 +82,12 @@ func TestServe_stalledReader(t *testing.T) {
 func TestAnnounce_closedOutput(t *testing.T) {
 	t.Parallel()
 	var log lockedBuffer
-	out := (&Options{Stderr: &log}).openOutput("error", "text")
+	o := &Options{Stderr: &log}
+	out := o.openOutput("error", "text")
 	r, w := io.Pipe()
 	r.Close()
 	out.announce(w, "blf_first", true)
-	out.flush(t.Context(), nil)
+	o.flushOutput(t.Context())
 	if got := log.String(); !strings.Contains(got, "belfry keys recover-admin") || strings.Contains(got, "blf_first") {
 		t.Errorf("the log: %q", got)
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 func matchCommand(o *Options) *cobra.Command {
-	x := &objects{o: o, r: &remote{}, k: kindByName("event")}
+	x := newRunner(o)
 	options := append(eventOptions(), option{flag: "calls-configuration-id", at: "callsConfigurationId", help: "calls configuration ID of the event"})
 	cmd := &cobra.Command{
 		Use: "match", Short: "Preview which subscriptions match an event",

@@ -107,6 +107,15 @@ func (x *objects) one(ctx context.Context, id string) (string, error) {
 	return path + "/" + url.PathEscape(channel) + "/" + url.PathEscape(id), err
 }
 
+// subscriptionChannel connects to the node and returns the channel of the subscription with this ID.
+func subscriptionChannel(ctx context.Context, o *Options, r *remote, id string) (string, error) {
+	x := &objects{o: o, r: r, k: kindByName("subscription")}
+	if err := x.open(); err != nil {
+		return "", err
+	}
+	return x.channelOf(ctx, id)
+}
+
 // channelOf looks up the channel of a subscription.
 func (x *objects) channelOf(ctx context.Context, id string) (string, error) {
 	var in []string

@@ -54,7 +54,7 @@ func registerOptions(o *Options, r *remote, cmd *cobra.Command, options []option
 		complete := cobra.NoFileCompletions
 		switch {
 		case x.ids != "":
-			complete = completeIDs(o, r, kindByName(x.ids))
+			complete = completeKind(o, r, x.ids)
 		case x.values != nil:
 			complete = cobra.FixedCompletions(x.values(), cobra.ShellCompDirectiveNoFileComp)
 		}

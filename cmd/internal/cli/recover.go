@@ -2,65 +2,15 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 )
 
-// Contents says what a backup has, or a node that does not run.
-type Contents struct {
-	// ConfigIndex and EventsIndex are the last entries of the configuration and of
-	// the events; Events is false for a backup without any.
-	ConfigIndex, EventsIndex uint64
-	Events                   bool
-	Owed, DeadLetters        int
-	// RefersTo is the newest configuration that an event was matched at.
-	RefersTo uint64
-	// MissingGroups is how many event groups the node had received nothing of.
-	MissingGroups int
-	// Level is the feature level that a backup needs.
-	Level uint64
-	// Founded is when the cluster of a backup was created.
-	Founded time.Time
-	// Taken is when a backup was taken, or zero if it does not say.
-	Taken time.Time
-	// Drill says that a backup is one of a drill.
-	Drill bool
-	// AutoTLS says that a backup has the certificate authority of --auto-tls.
-	AutoTLS bool
-}
-
-// String says it in the middle of a sentence.
-func (c Contents) String() string {
-	s := fmt.Sprintf("the configuration after entry %d", c.ConfigIndex)
-	if c.Events {
-		s += fmt.Sprintf(" and the events after entry %d (%d deliveries pending, %d dead letters)", c.EventsIndex, c.Owed, c.DeadLetters)
-	}
-	if c.RefersTo > c.ConfigIndex {
-		s += fmt.Sprintf(", which refer to changes up to entry %d that are missing", c.RefersTo)
-	}
-	if c.Level > 0 {
-		s += fmt.Sprintf(", for feature level %d or higher", c.Level)
-	}
-	return s
-}
-
-// RecoverOptions say which stopped node becomes the only member of a new cluster.
-type RecoverOptions struct {
-	NodeID, DataDir, PeerAddress string
-	// Agree is told what the node has before anything changes; its error ends the
-	// command.
-	Agree func(Contents) error
-}
-
 // maxAnswer is how long the answer to a question may be.
 const maxAnswer = 100
-
-var errNotAgreed = errors.New("nothing was changed")
 
 func recoverCommand(o *Options) *cobra.Command {
 	var r RecoverOptions

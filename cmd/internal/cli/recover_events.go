@@ -16,14 +16,14 @@ const leadsToRecovery = "To send a profile all that it has missed, use \"belfry 
 
 func recoverEventsCommand(o *Options) *cobra.Command {
 	var run askingRun
-	x := &objects{o: o, r: &remote{}, k: kindByName("replay")}
+	x := newRunner(o)
 	cmd := &cobra.Command{
 		Use: "recover-events PROFILE --from TIME", Short: "Send a profile the events that it has missed",
 		Long: "Send a profile each event that failed, is waiting or was never sent, once, in all its channels. Events\n" +
 			"that failed since --from are included however old they are. The command counts the events, asks for\n" +
 			"confirmation, and starts a replay (see \"belfry replay\").",
 		Example: "  belfry recover-events shop --from 2h\n  belfry recover-events shop --from 2026-12-31T00:00:00Z --yes",
-		Args:    takes(1, "the ID of a profile"), ValidArgsFunction: completeIDs(o, x.r, kindByName("profile")),
+		Args:    takes(1, "the ID of a profile"), ValidArgsFunction: completeKind(o, x.r, "profile"),
 	}
 	run.register(x, cmd, timeRange())
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -40,7 +40,7 @@ func recoverEventsCommand(o *Options) *cobra.Command {
 	return cmd
 }
 
-func (x *objects) recoverEvents(ctx context.Context, f *event.DeadFilter, run askingRun) error {
+func (x *runner) recoverEvents(ctx context.Context, f *event.DeadFilter, run askingRun) error {
 	req := client.RecoveryRequest{From: f.From, To: f.To, Rate: run.rate}
 	n, err := x.client.CountRecovery(ctx, f.ProfileID, req)
 	if err != nil {

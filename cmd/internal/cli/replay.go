@@ -20,8 +20,8 @@ func replayCommand(o *Options) *cobra.Command {
 		Use: "replay", Short: "Deliver dead letters again",
 		Long: leadsToRecovery + "This starts, follows or cancels a replay, which runs in the cluster. \"belfry get replays\" lists them.",
 	})
-	for _, sub := range []func(*objects) *cobra.Command{startReplayCommand, followReplayCommand, cancelReplayCommand} {
-		x := &objects{o: o, r: &remote{}, k: kindByName("replay")}
+	for _, sub := range []func(*runner) *cobra.Command{startReplayCommand, followReplayCommand, cancelReplayCommand} {
+		x := newRunner(o)
 		c := sub(x)
 		x.r.registerWithAccount(c, model.ScopeAdminEvents)
 		cmd.AddCommand(c)
@@ -29,7 +29,7 @@ func replayCommand(o *Options) *cobra.Command {
 	return cmd
 }
 
-func startReplayCommand(x *objects) *cobra.Command {
+func startReplayCommand(x *runner) *cobra.Command {
 	var (
 		all bool
 		run replayRun
@@ -39,7 +39,7 @@ func startReplayCommand(x *objects) *cobra.Command {
 		Long: "Replay individual dead letters by delivery ID, or all that match the flags. With flags, the command\n" +
 			"shows progress until all of them are pending again.",
 		Example:           "  belfry replay start --profile shop --from 2h\n  belfry replay start --all --rate 10",
-		ValidArgsFunction: completeIDs(x.o, x.r, kindByName("dead-letter")),
+		ValidArgsFunction: completeKind(x.o, x.r, "dead-letter"),
 	}
 	registerOptions(x.o, x.r, cmd, deadFilters())
 	cmd.Flags().BoolVar(&all, "all", false, "replay all dead letters of the account")
@@ -95,7 +95,7 @@ func (run *replayRun) register(cmd *cobra.Command) {
 	f.BoolVar(&run.dry, "dry-run", false, "only count what would be sent")
 }
 
-func (x *objects) startReplay(ctx context.Context, req client.ReplayRequest, run replayRun) error {
+func (x *runner) startReplay(ctx context.Context, req client.ReplayRequest, run replayRun) error {
 	if req.Rate = run.rate; run.dry {
 		n, err := x.client.CountReplay(ctx, req)
 		if err != nil {
@@ -111,7 +111,7 @@ func (x *objects) startReplay(ctx context.Context, req client.ReplayRequest, run
 }
 
 // started follows a job that has just been started, or shows it.
-func (x *objects) started(ctx context.Context, job *event.ReplayJob, run replayRun) error {
+func (x *runner) started(ctx context.Context, job *event.ReplayJob, run replayRun) error {
 	run.warned = run.warned || x.warnOfRepeats(job.MayRepeat)
 	if run.detach {
 		return x.showReplay(job)
@@ -119,17 +119,17 @@ func (x *objects) started(ctx context.Context, job *event.ReplayJob, run replayR
 	return x.follow(ctx, job.ID, run.warned)
 }
 
-func followReplayCommand(x *objects) *cobra.Command {
+func followReplayCommand(x *runner) *cobra.Command {
 	return &cobra.Command{
-		Use: "follow ID", Short: "Wait until a replay is done", Args: takes(1, "one ID"), ValidArgsFunction: completeIDs(x.o, x.r, x.k),
+		Use: "follow ID", Short: "Wait until a replay is done", Args: takes(1, "one ID"), ValidArgsFunction: completeKind(x.o, x.r, "replay"),
 		RunE: x.opened(func(cmd *cobra.Command, args []string) error { return x.follow(cmd.Context(), args[0], false) }),
 	}
 }
 
-func cancelReplayCommand(x *objects) *cobra.Command {
+func cancelReplayCommand(x *runner) *cobra.Command {
 	return &cobra.Command{
 		Use: "cancel ID", Short: "Cancel a replay", Long: "Cancel a replay. Deliveries that were already replayed are not affected.",
-		Args: takes(1, "one ID"), ValidArgsFunction: completeIDs(x.o, x.r, x.k),
+		Args: takes(1, "one ID"), ValidArgsFunction: completeKind(x.o, x.r, "replay"),
 		RunE: x.opened(func(cmd *cobra.Command, args []string) error {
 			job, err := x.client.CancelReplay(cmd.Context(), args[0])
 			if err != nil {
@@ -141,7 +141,7 @@ func cancelReplayCommand(x *objects) *cobra.Command {
 }
 
 // follow waits for the end of a replay, and fails if that is not its success.
-func (x *objects) follow(ctx context.Context, id string, warned bool) error {
+func (x *runner) follow(ctx context.Context, id string, warned bool) error {
 	defer x.o.progress("")
 	for told := ""; ; {
 		job, err := x.client.Replay(ctx, id)
@@ -166,7 +166,7 @@ func (x *objects) follow(ctx context.Context, id string, warned bool) error {
 }
 
 // ended shows a job that is over, and fails unless it has sent all.
-func (x *objects) ended(job *event.ReplayJob) error {
+func (x *runner) ended(job *event.ReplayJob) error {
 	switch missing := job.Coverage().Besides(job.Skipped); {
 	case job.State == event.ReplayCancelled:
 		return errors.New(strings.TrimSuffix(fmt.Sprintf("the replay was cancelled after %d of %d %s: %s", job.Replayed, job.Total, replayed(&job.Filter), harmless(job.Reason)), ": "))
@@ -202,14 +202,14 @@ func lackOf(f *event.DeadFilter, skipped event.Skipped, c event.Coverage) error 
 }
 
 // warnOfRepeats warns if may, and reports that.
-func (x *objects) warnOfRepeats(may bool) bool {
+func (x *runner) warnOfRepeats(may bool) bool {
 	if may {
 		_ = x.o.note("warning: the history cannot tell whether some of these events were already sent, so receivers may get them twice")
 	}
 	return may
 }
 
-func (x *objects) showReplay(job *event.ReplayJob) error {
+func (x *runner) showReplay(job *event.ReplayJob) error {
 	if x.r.output != outputTable {
 		return x.r.print(x.o, job, nil)
 	}
@@ -227,7 +227,7 @@ func (x *objects) showReplay(job *event.ReplayJob) error {
 }
 
 // showCount fails with ExitIncomplete if the job would leave something out.
-func (x *objects) showCount(f *event.DeadFilter, n event.ReplayCount) error {
+func (x *runner) showCount(f *event.DeadFilter, n event.ReplayCount) error {
 	lacks := lackOf(f, n.Skipped, n.Coverage)
 	x.warnOfRepeats(n.MayRepeat)
 	if x.r.output != outputTable {

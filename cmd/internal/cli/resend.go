@@ -34,7 +34,7 @@ func resendCommand(o *Options) *cobra.Command {
 		run   replayRun
 		probe bool
 	)
-	x := &objects{o: o, r: &remote{}, k: kindByName("replay")}
+	x := newRunner(o)
 	cmd := &cobra.Command{
 		Use: "resend [DELIVERY...]", Short: "Send pending deliveries now, or resend delivered and dead ones",
 		Long: leadsToRecovery + "This resends deliveries by ID (see \"belfry event\"), or starts a replay of all that match the flags,\n" +
@@ -75,7 +75,7 @@ func resendCommand(o *Options) *cobra.Command {
 	return cmd
 }
 
-func (x *objects) resendEach(ctx context.Context, ids []string) error {
+func (x *runner) resendEach(ctx context.Context, ids []string) error {
 	for _, id := range ids {
 		resent, err := x.client.Resend(ctx, id, "")
 		switch {
@@ -95,7 +95,7 @@ func (x *objects) resendEach(ctx context.Context, ids []string) error {
 	return nil
 }
 
-func (x *objects) tryProfile(ctx context.Context, id string) error {
+func (x *runner) tryProfile(ctx context.Context, id string) error {
 	switch pending, err := x.client.RetryProfile(ctx, id); {
 	case err != nil:
 		return err

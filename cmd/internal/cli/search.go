@@ -12,7 +12,7 @@ import (
 )
 
 func searchCommand(o *Options) *cobra.Command {
-	x := &objects{o: o, r: &remote{}, k: kindByName("event")}
+	x := newRunner(o)
 	var search client.Search
 	cmd := &cobra.Command{
 		Use: "search TEXT", Short: "Find events and objects by message ID, phone number, ID, name or URL",
@@ -35,19 +35,19 @@ func searchCommand(o *Options) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		o.query.Empty = len(found.Objects)+len(found.Events) == 0
+		o.setEmpty(len(found.Objects)+len(found.Events) == 0)
 		if x.r.output != outputTable {
 			err = x.r.print(o, found, nil)
 		} else {
-			err = x.r.showResults(o, &found)
+			err = x.showResults(&found)
 		}
-		return cmp.Or(err, lack{found.Coverage, found.Unreachable}.err())
+		return cmp.Or(err, lack{Coverage: found.Coverage, Unreachable: found.Unreachable}.err())
 	}
 	return cmd
 }
 
-func (r *remote) showResults(o *Options, found *client.SearchResults) error {
-	t := newTable(o.Stdout, o.width(), "KIND", "ACCOUNT", "ID", "ABOUT")
+func (x *runner) showResults(found *client.SearchResults) error {
+	t := newTable(x.o.Stdout, x.o.width(), "KIND", "ACCOUNT", "ID", "ABOUT")
 	for _, f := range found.Objects {
 		_ = t.row(f.Kind, f.AccountID, f.ID, strings.TrimSpace(f.Channel+" "+cmp.Or(f.Name, f.URL))) // flush has the error
 	}
@@ -57,7 +57,7 @@ func (r *remote) showResults(o *Options, found *client.SearchResults) error {
 		for _, d := range e.Deliveries {
 			states = append(states, statusOf(d.Status, d.OutcomeUnknown))
 		}
-		about := e.Channel + " " + e.Name + ", " + r.showTime(e.AcceptedAt) + ", " + cmp.Or(strings.Join(states, " "), "no deliveries")
+		about := e.Channel + " " + e.Name + ", " + x.r.showTime(e.AcceptedAt) + ", " + cmp.Or(strings.Join(states, " "), "no deliveries")
 		if e.Erased {
 			about += " (erased)"
 		}
@@ -65,7 +65,7 @@ func (r *remote) showResults(o *Options, found *client.SearchResults) error {
 	}
 	var notes []string
 	if len(found.Objects)+len(found.Events) == 0 {
-		notes = append(notes, "no results"+r.reach(found.Coverage))
+		notes = append(notes, "no results"+x.r.reach(found.Coverage))
 	} else if err := t.flush(); err != nil {
 		return err
 	}
@@ -75,7 +75,7 @@ func (r *remote) showResults(o *Options, found *client.SearchResults) error {
 	if len(notes) == 0 {
 		return nil
 	}
-	return o.note("%s", strings.Join(notes, "; "))
+	return x.o.note("%s", strings.Join(notes, "; "))
 }
 
 // whyUnmatched says why an event has no deliveries.

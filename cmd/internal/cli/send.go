@@ -14,15 +14,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/belfry/api/client"
-	"example.com/belfry/config"
 	"example.com/belfry/fsm/model"
 )
 
 const (
 	// maxInput bounds what verify-signature reads, in bytes.
 	maxInput = 64 << 20
-	// maxKeyFile bounds a file with one secret, in bytes.
-	maxKeyFile = 4 << 10
 
 	envSecret = "BELFRY_WEBHOOK_SECRET" //nolint:gosec // the name of a variable
 )
@@ -162,41 +159,6 @@ func linesOf(body []byte) []byte {
 		_ = json.Compact(&out, value) // decoded, so valid
 		out.WriteByte('\n')
 	}
-}
-
-// apiKeyFrom reads an API key from a file or the environment.
-func apiKeyFrom(o *Options, file string) (model.Secret, error) {
-	s, err := secretFrom(o, envAPIKey, "key-file", file)
-	if err != nil {
-		return s, err
-	}
-	key, err := config.Key([]byte(s.Reveal()))
-	switch {
-	case err != nil && file != "":
-		return model.Secret{}, usage("--key-file %s: %w", file, err)
-	case err != nil:
-		return model.Secret{}, usage("%s: %w", envAPIKey, err)
-	}
-	return model.NewSecret(key), nil
-}
-
-// secretFrom reads a secret from a file or the environment.
-func secretFrom(o *Options, env, flag, file string) (model.Secret, error) {
-	if file == "" {
-		if v := o.getenv(env); v != "" {
-			return model.NewSecret(v), nil
-		}
-		return model.Secret{}, usage("set %s or use --%s", env, flag)
-	}
-	b, err := readLimited(o, file, maxKeyFile)
-	if err != nil {
-		return model.Secret{}, usage("--%s: %w", flag, err)
-	}
-	v := strings.TrimRight(string(model.PlainText(b)), "\r\n")
-	if v == "" {
-		return model.Secret{}, usage("--%s %s is empty", flag, file)
-	}
-	return model.NewSecret(v), nil
 }
 
 // sendFailure says in full why events were not taken: what the node answered, or

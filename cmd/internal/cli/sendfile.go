@@ -26,10 +26,7 @@ import (
 
 // What one request of a file has, by the defaults of a node. One that takes less gets
 // smaller requests.
-const (
-	maxRequestBytes  = 4 << 20
-	maxRequestEvents = event.MaxBatchEvents
-)
+const maxRequestEvents = event.MaxBatchEvents
 
 const (
 	// sendPatience is how long a node may take no events before sending ends.
@@ -450,11 +447,6 @@ func (s *fileSender) progress() {
 		s.o.progress("%d events", s.done)
 	}
 }
-
-const (
-	clearLine     = "\r\x1b[K"
-	progressPause = 200 * time.Millisecond
-)
 
 // countingReader knows how much was read.
 type countingReader struct {

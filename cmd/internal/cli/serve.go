@@ -22,9 +22,6 @@ import (
 // fastStop is how long a stop may still take once it was told to hurry.
 const fastStop = 2 * time.Second
 
-// serveName is the command that runs a node.
-const serveName = "serve"
-
 var errFast = errors.New("stopped immediately after a second signal: deliveries in flight will be sent again")
 
 func serveCommand(o *Options) *cobra.Command {
@@ -59,7 +56,7 @@ func loadValid(o *Options, l *config.Loader) (config.Loaded, error) {
 		err = loaded.Config.Validate()
 	}
 	if err != nil {
-		return config.Loaded{}, usageError{err}
+		return config.Loaded{}, usageError{err: err}
 	}
 	return loaded, nil
 }
@@ -69,18 +66,18 @@ func serve(ctx context.Context, o *Options, l *config.Loader, loaded config.Load
 	if err := checkFirstStart(cfg); err != nil {
 		return err
 	}
-	o.output = o.openOutput(cfg.LogLevel, cfg.LogFormat)
-	log := o.output.log
+	output := o.openOutput(cfg.LogLevel, cfg.LogFormat)
+	log := output.log
 	if o.TakeStandardLog {
 		defer stdlog.Take(log)()
 	}
-	for _, w := range append(o.forLog, loaded.Warnings...) {
+	for _, w := range append(o.flagWarnings(), loaded.Warnings...) {
 		log.Warn(w)
 	}
 	manager := newSupervisor(o, log)
 	defer manager.close()
 	manager.tell("STATUS=starting")
-	n, err := o.NewNode(NodeOptions{Config: cfg, Logger: log, Version: o.Version, DroppedLogLines: o.output.queue.Dropped})
+	n, err := o.NewNode(NodeOptions{Config: cfg, Logger: log, Version: o.Version, DroppedLogLines: output.droppedLines})
 	if err != nil {
 		return err
 	}
@@ -97,7 +94,7 @@ func serve(ctx context.Context, o *Options, l *config.Loader, loaded config.Load
 	if err != nil {
 		return explain(cfg, err)
 	}
-	announce(o, cfg, n)
+	announce(o, output, cfg, n)
 	serving := "serving on " + n.APIAddr()
 	manager.ready(serving)
 	watched, end := context.WithCancel(context.WithoutCancel(ctx)) // through the stop too
@@ -177,7 +174,7 @@ func stop(ctx context.Context, o *Options, n Node, drain time.Duration) error {
 }
 
 // announce says where the node can be reached, on standard output.
-func announce(o *Options, cfg config.Config, n Node) {
+func announce(o *Options, output *nodeOutput, cfg config.Config, n Node) {
 	scheme := "http"
 	if cfg.APITLSCert != "" || cfg.APITLS == "auto" {
 		scheme = "https"
@@ -197,7 +194,7 @@ func announce(o *Options, cfg config.Config, n Node) {
 			fmt.Fprintf(&text, "\nThe master key is in %s. Keep a copy separate from the backups: without it no stored secret can be read.\n", file)
 		}
 	}
-	o.output.announce(o.Stdout, text.String(), made)
+	output.announce(o.Stdout, text.String(), made)
 }
 
 // explain turns a taken port into the flag that has to change.

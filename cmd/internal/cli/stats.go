@@ -19,7 +19,7 @@ import (
 const allAccountsHelp = "include all accounts; requires the admin:events scope"
 
 // clientOfAll is the client for a command that has --all-accounts.
-func (r *remote) clientOfAll(o *Options, all bool) (*client.Client, error) {
+func clientOfAll(o *Options, r *remote, all bool) (*client.Client, error) {
 	if all && r.account != "" {
 		return nil, usage("--all-accounts cannot be combined with --account")
 	}
@@ -55,7 +55,7 @@ func statsCommand(o *Options) *cobra.Command {
 		case f.Size < 0 || f.Size > model.MaxPageSize:
 			return usage("--limit must be between 0 and %d, got %d", model.MaxPageSize, f.Size)
 		}
-		c, err := r.clientOfAll(o, f.AllAccounts)
+		c, err := clientOfAll(o, r, f.AllAccounts)
 		if err != nil {
 			return err
 		}
@@ -64,8 +64,8 @@ func statsCommand(o *Options) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			o.query.Empty = len(st.Profiles) == 0
-			return cmp.Or(r.print(o, st, func(w *tabwriter.Writer) { r.writeStats(w, st, f) }), r.lackingFigures(st.IncompleteBefore, st.Unreachable))
+			o.setEmpty(len(st.Profiles) == 0)
+			return cmp.Or(r.print(o, st, func(w *tabwriter.Writer) { writeStats(r, w, st, f) }), lackingFigures(r, st.IncompleteBefore, st.Unreachable))
 		}
 		var s event.Series
 		if f.AllAccounts {
@@ -76,7 +76,7 @@ func statsCommand(o *Options) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return cmp.Or(r.print(o, s, func(w *tabwriter.Writer) { r.writeSeries(w, s, f.ProfileID == "") }), r.lackingFigures(s.IncompleteBefore, s.Unreachable))
+		return cmp.Or(r.print(o, s, func(w *tabwriter.Writer) { writeSeries(r, w, s, f.ProfileID == "") }), lackingFigures(r, s.IncompleteBefore, s.Unreachable))
 	}
 	return cmd
 }
@@ -90,7 +90,7 @@ func statsWindow(text string) (time.Duration, error) {
 }
 
 // lackingFigures wraps errIncomplete; nil: nothing is missing.
-func (r *remote) lackingFigures(before time.Time, unreachable []string) error {
+func lackingFigures(r *remote, before time.Time, unreachable []string) error {
 	var why []string
 	if !before.IsZero() {
 		why = append(why, "figures before "+r.showTime(before)+" may be missing")
@@ -111,7 +111,7 @@ func latencyCells(q *event.Quantile) string {
 	return fmt.Sprintf("%.0fms\t%.0fms", q.P50, q.P99)
 }
 
-func (r *remote) writeStats(w *tabwriter.Writer, st client.Stats, f client.StatsFilter) {
+func writeStats(r *remote, w *tabwriter.Writer, st client.Stats, f client.StatsFilter) {
 	row := func(name string, p event.ProfileStats) {
 		fmt.Fprintf(w, "%s\t%d\t%d\t%d\t%d\t%d\t%s\t%s\t%s\n", harmless(name), p.Delivered, p.Attempts, p.Attempts-p.Outcomes["ok"], p.Dead, p.Backlog,
 			latencyCells(p.LatencyMs), cmp.Or(r.showTime(p.LastDeliveredAt), "-"), cmp.Or(r.showTime(p.FailingSince), "-"))
@@ -139,7 +139,7 @@ func (r *remote) writeStats(w *tabwriter.Writer, st client.Stats, f client.Stats
 	}
 }
 
-func (r *remote) writeSeries(w *tabwriter.Writer, s event.Series, withAccepted bool) {
+func writeSeries(r *remote, w *tabwriter.Writer, s event.Series, withAccepted bool) {
 	fmt.Fprintln(w, "FROM\tACCEPTED\tDELIVERED\tATTEMPTS\tFAILED\tDEAD\tP50\tP99")
 	for _, p := range s.Points {
 		accepted := "-"

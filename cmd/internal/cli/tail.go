@@ -55,14 +55,14 @@ func tailCommand(o *Options) *cobra.Command {
 			return err
 		}
 		c = c.ForAccount(r.account)
-		show := r.showEntry
+		show := func(e *event.TailEntry) (string, error) { return showEntry(&r, e) }
 		switch {
 		case asJSON || r.output == outputJSON:
 			show = jsonEntry
 		case r.output == outputYAML:
 			show = yamlEntry
 		}
-		o.query.Empty = true // so far
+		o.setEmpty(true) // so far
 		var hints sync.WaitGroup
 		hints.Go(func() { o.printHints(cmd) }) // beside the stream, which would miss events meanwhile
 		defer hints.Wait()
@@ -113,7 +113,7 @@ func yamlEntry(e *event.TailEntry) (string, error) {
 	return "---\n" + strings.TrimSuffix(b.String(), "\n"), err
 }
 
-func (r *remote) timeOfDay(t time.Time) string {
+func timeOfDay(r *remote, t time.Time) string {
 	if r.utc {
 		return t.UTC().Format("15:04:05.000Z")
 	}
@@ -121,8 +121,8 @@ func (r *remote) timeOfDay(t time.Time) string {
 }
 
 // showEntry makes a line for people.
-func (r *remote) showEntry(e *event.TailEntry) (string, error) {
-	parts := []string{r.timeOfDay(e.At), e.NodeID, string(e.Kind), e.Channel, e.Name, e.EventID}
+func showEntry(r *remote, e *event.TailEntry) (string, error) {
+	parts := []string{timeOfDay(r, e.At), e.NodeID, string(e.Kind), e.Channel, e.Name, e.EventID}
 	if e.Deliveries != nil {
 		parts = append(parts, fmt.Sprintf("deliveries=%d", *e.Deliveries))
 	}

@@ -15,6 +15,13 @@ import (
 	"golang.org/x/term"
 )
 
+const (
+	// clearLine returns the cursor to the start of the line and erases the line.
+	clearLine = "\r\x1b[K"
+	// progressPause is the shortest time between two updates of a progress line.
+	progressPause = 200 * time.Millisecond
+)
+
 // maxAnswerLine bounds what somebody types as an answer, in bytes.
 const maxAnswerLine = 4 << 10
 

@@ -40,7 +40,7 @@ func usageCommand(o *Options) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		c, err := r.clientOfAll(o, f.AllAccounts)
+		c, err := clientOfAll(o, r, f.AllAccounts)
 		if err != nil {
 			return err
 		}

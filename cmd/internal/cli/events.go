@@ -1,0 +1,32 @@
+package cli
+
+import (
+	"github.com/spf13/cobra"
+
+	"example.com/belfry/api/client"
+)
+
+// runner holds what one command about events works with.
+type runner struct {
+	o      *Options
+	r      *remote
+	client *client.Client // set by open
+}
+
+func newRunner(o *Options) *runner { return &runner{o: o, r: &remote{}} }
+
+// open connects to the node, for the events of the selected account.
+func (x *runner) open() (err error) {
+	x.client, err = x.r.clientFor(x.o, "/events/")
+	return err
+}
+
+// opened makes the RunE of a command that begins with open.
+func (x *runner) opened(run func(cmd *cobra.Command, args []string) error) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, args []string) error {
+		if err := x.open(); err != nil {
+			return err
+		}
+		return run(cmd, args)
+	}
+}
