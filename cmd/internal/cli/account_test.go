@@ -18,7 +18,7 @@ func TestAccount_ofConfiguration(t *testing.T) {
 			}
 			_, _ = io.WriteString(w, `{"results":[]}`)
 		}))
-		env := []string{envURL + "=" + node.URL, envAPIKey + "=key-of-the-operator"}
+		env := []string{EnvURL + "=" + node.URL, EnvAPIKey + "=key-of-the-operator"}
 		run(t, "", env, strings.Fields(command+" --account acme --output json")...).expect(t, ExitOK, "")
 		if node.Close(); calls.Load() == 0 {
 			t.Errorf("%s asks for nothing", command)

@@ -17,10 +17,10 @@ import (
 
 var apiMethods = []string{http.MethodGet, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete}
 
-// apiCommand is for operations that have no command of their own.
-func apiCommand(o *Options) *cobra.Command {
+// APICommand returns the command "belfry api", for operations that have no command of their own.
+func APICommand(o *Options) *cobra.Command {
 	var file string
-	r := &remote{}
+	r := &Remote{}
 	cmd := &cobra.Command{
 		Use: "api [METHOD] PATH", Short: "Make an authenticated API request",
 		Long: "Make an authenticated API request and print the response. The default method is GET, or POST with\n" +
@@ -29,25 +29,25 @@ func apiCommand(o *Options) *cobra.Command {
 			"  echo 'users: 20' | belfry api PUT /accounts/1/accounts/acme/quotas --file -",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 || len(args) > 2 || !strings.HasPrefix(args[len(args)-1], "/") || len(args) == 2 && !slices.Contains(apiMethods, args[0]) {
-				return usage("%q takes a path such as /events/1/stats, optionally preceded by GET, POST, PUT, PATCH or DELETE", cmd.CommandPath())
+				return Usagef("%q takes a path such as /events/1/stats, optionally preceded by GET, POST, PUT, PATCH or DELETE", cmd.CommandPath())
 			}
 			return nil
 		},
 		ValidArgsFunction: cobra.FixedCompletions(apiMethods, cobra.ShellCompDirectiveNoFileComp),
 	}
 	cmd.Flags().StringVar(&file, "file", "", "`FILE` with the request body in YAML or JSON; - for standard input")
-	r.registerWithAccount(cmd, model.ScopeAdminAccounts)
+	r.RegisterWithAccount(cmd, model.ScopeAdminAccounts)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		method, path := http.MethodGet, args[len(args)-1]
 		var body any
 		files := newFileSet(o)
 		if file != "" {
-			b, err := readLimited(o, file, maxRequestBytes)
+			b, err := ReadLimited(o, file, MaxRequestBytes)
 			if err == nil {
 				body, err = files.Request(file, b)
 			}
 			if err != nil {
-				return usage("--file: %w", err)
+				return Usagef("--file: %w", err)
 			}
 			if err := noteReading(o, files, false); err != nil {
 				return err
@@ -57,13 +57,13 @@ func apiCommand(o *Options) *cobra.Command {
 		if len(args) == 2 {
 			method = args[0]
 		}
-		c, err := r.clientFor(o, path)
+		c, err := r.ClientFor(o, path)
 		if err != nil {
 			return err
 		}
 		// A context's account is only a default. That of the flag holds, or the node refuses the request.
-		if cmd.Flags().Changed("account") && r.account != "" && !strings.HasPrefix(path, "/events/") {
-			c = c.AsAccount(r.account)
+		if cmd.Flags().Changed("account") && r.Account != "" && !strings.HasPrefix(path, "/events/") {
+			c = c.AsAccount(r.Account)
 		}
 		var answer []byte
 		var ignored, removed []string
@@ -71,23 +71,23 @@ func apiCommand(o *Options) *cobra.Command {
 			return withoutReferences(files, err)
 		}
 		if len(removed) > 0 {
-			err = o.note("removed fields that the request body omitted: %s", harmless(strings.Join(removed, ", ")))
+			err = o.Note("removed fields that the request body omitted: %s", Escape(strings.Join(removed, ", ")))
 		}
 		if err := errors.Join(err, noteIgnored(o, files, ignored)); err != nil {
 			return err
 		}
 		answer = files.ConcealAnswer(answer)
 		if len(bytes.TrimSpace(answer)) == 0 {
-			return r.done(o, "done")
+			return r.PrintMessage(o, "done")
 		}
 		if !json.Valid(answer) {
-			_, err := fmt.Fprintln(o.Stdout, string(harmlessLines(bytes.TrimRight(answer, "\n"))))
+			_, err := fmt.Fprintln(o.Stdout, string(EscapeLines(bytes.TrimRight(answer, "\n"))))
 			return err
 		}
-		if r.output == outputTable {
-			r.output = outputJSON
+		if r.Output == OutputTable {
+			r.Output = OutputJSON
 		}
-		return r.print(o, json.RawMessage(answer), nil)
+		return r.Print(o, json.RawMessage(answer), nil)
 	}
 	return cmd
 }

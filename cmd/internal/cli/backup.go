@@ -18,8 +18,9 @@ import (
 // backupTime is how long a backup may take to arrive.
 const backupTime = 15 * time.Minute
 
-func backupCommand(o *Options) *cobra.Command {
-	return group(&cobra.Command{
+// BackupCommand returns the command "belfry backup".
+func BackupCommand(o *Options) *cobra.Command {
+	return Group(&cobra.Command{
 		Use:   "backup",
 		Short: "Save, verify and restore backups",
 		Long: "A backup is a snapshot of all accounts, API keys, users, subscriptions, profiles, authentication\n" +
@@ -33,27 +34,27 @@ func backupCommand(o *Options) *cobra.Command {
 func saveCommand(o *Options) *cobra.Command {
 	var out string
 	var stale, events bool
-	r := &remote{}
+	r := &Remote{}
 	cmd := &cobra.Command{
 		Use:   "save",
 		Short: "Download and verify a backup",
 		Long: "Download a backup from any node. The file is created only if the backup is complete and verified.\n" +
 			"In a directory, or below a prefix that ends in a slash, it gets a name with date and time.\n" +
 			"A bucket's credentials, region and endpoint come from the AWS variables, files or role.\n\n" +
-			"Requires an API key with the admin:cluster scope, from " + envAPIKey + " or --key-file.",
+			"Requires an API key with the admin:cluster scope, from " + EnvAPIKey + " or --key-file.",
 		Example: "  belfry backup save --out belfry-$(date +%F).backup\n  belfry backup save --out s3://my-bucket/belfry/",
-		Args:    noCommand,
+		Args:    NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if out == "" {
-				return usage("--out is required: specify the file to write")
+				return Usagef("--out is required: specify the file to write")
 			}
-			c, err := r.client(o)
+			c, err := r.Client(o)
 			if err != nil {
 				return err
 			}
 			place, err := backup.Open("--out", out)
 			if err != nil {
-				return usage("%v", err)
+				return Usagef("%v", err)
 			}
 			defer place.Close()
 			download := c.Backup
@@ -65,7 +66,7 @@ func saveCommand(o *Options) *cobra.Command {
 				Write: func(w io.Writer) error {
 					ctx, cancel := context.WithTimeout(cmd.Context(), backupTime)
 					defer cancel()
-					defer o.progress("")
+					defer o.Progress("")
 					return download(ctx, stale, &progressWriter{o: o, to: w})
 				},
 				Check: func(path string) (founded time.Time, err error) {
@@ -74,14 +75,14 @@ func saveCommand(o *Options) *cobra.Command {
 				},
 			})
 			if errors.Is(err, fs.ErrExist) {
-				return usage("%v", err)
+				return Usagef("%v", err)
 			} else if err != nil {
 				return err
 			}
-			return r.done(o, "wrote %s: %s; keep it separate from the master key file", where, contents)
+			return r.PrintMessage(o, "wrote %s: %s; keep it separate from the master key file", where, contents)
 		},
 	}
-	r.register(cmd.Flags())
+	r.Register(cmd.Flags())
 	cmd.Flags().StringVar(&out, "out", "", "`FILE` or s3://BUCKET/KEY to write, which must not exist; or a directory or s3://BUCKET/PREFIX/")
 	cmd.Flags().BoolVar(&events, "events", false, "include pending deliveries, dead letters and event IDs; requires the events:read and admin:accounts scopes")
 	cmd.Flags().BoolVar(&stale, "stale", false, "back up this node's state even without a quorum")
@@ -92,7 +93,7 @@ func saveCommand(o *Options) *cobra.Command {
 func readBackup(ctx context.Context, o *Options, setting, location string, use func(path string) (Contents, error)) (found backup.Found, c Contents, err error) {
 	place, err := backup.Open(setting, location)
 	if err != nil {
-		return found, c, usage("%v", err)
+		return found, c, Usagef("%v", err)
 	}
 	defer place.Close()
 	check := func(path string) error {
@@ -141,7 +142,7 @@ func checkCommand(o *Options) *cobra.Command {
 		Use: "verify FILE", Short: "Check that a backup is complete",
 		Long: "Check that a backup is complete. FILE may be s3://BUCKET/KEY. A directory or a prefix in a bucket\n" +
 			"stands for its newest backup. The output includes the backup's time and age.",
-		Args: takes(1, "one file name"),
+		Args: ExactArgs(1, "one file name"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			found, c, err := readBackup(cmd.Context(), o, "the backup", args[0], func(path string) (Contents, error) {
 				c, err := o.CheckBackup(path)
@@ -172,11 +173,11 @@ func restoreCommand(o *Options) *cobra.Command {
 			"To practise, add --drill. Without it, the new cluster sends events to your customers and uses up\n" +
 			"their refresh tokens.",
 		Example: "  belfry backup restore --file belfry.backup --node-id n1 --data-dir /var/lib/belfry --peer-addr 10.0.0.1:8700 --master-key-file /etc/belfry/master.keys",
-		Args:    noCommand,
+		Args:    NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			for _, f := range []struct{ name, value string }{{"file", r.Backup}, {"node-id", r.NodeID}, {"data-dir", r.DataDir}, {"peer-addr", r.PeerAddress}} {
 				if f.value == "" {
-					return usage("--%s is required", f.name)
+					return Usagef("--%s is required", f.name)
 				}
 			}
 			found, c, err := readBackup(cmd.Context(), o, "--file", r.Backup, func(path string) (Contents, error) {
@@ -224,9 +225,9 @@ type progressWriter struct {
 func (w *progressWriter) Write(b []byte) (int, error) {
 	n, err := w.to.Write(b)
 	w.n += int64(n)
-	if time.Since(w.told) > progressPause {
+	if time.Since(w.told) > ProgressInterval {
 		w.told = time.Now()
-		w.o.progress("%d MiB", w.n>>20)
+		w.o.Progress("%d MiB", w.n>>20)
 	}
 	return n, err
 }

@@ -14,7 +14,7 @@ import (
 func TestBackup_save(t *testing.T) {
 	t.Parallel()
 	n := newClusterNode(t, map[string][]string{"GET /cluster/1/backup": {"whole"}, "GET /cluster/1/backup?consistency=stale": {"whole"}, "GET /cluster/1/backup?events=true": {"with events"}})
-	env := []string{envAPIKey + "=a-key-of-sixteen", envURL + "=" + n.URL}
+	env := []string{EnvAPIKey + "=a-key-of-sixteen", EnvURL + "=" + n.URL}
 	dir := t.TempDir()
 	out := filepath.Join(dir, "one")
 	got := run(t, "", env, "backup", "save", "--out", out)

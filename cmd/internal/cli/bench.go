@@ -22,9 +22,10 @@ import (
 	"example.com/belfry/cmd/internal/bench"
 )
 
-func benchCommand(o *Options) *cobra.Command {
+// BenchCommand returns the command "belfry bench".
+func BenchCommand(o *Options) *cobra.Command {
 	var (
-		r           remote
+		r           Remote
 		b           bench.Options
 		reference   bool
 		dir, issuer string
@@ -42,7 +43,7 @@ func benchCommand(o *Options) *cobra.Command {
 		Example: "  belfry bench --hosts 2000 --highest --reference\n  belfry bench --hosts 2000 --outage 1m\n" +
 			"  belfry bench --hosts 2000 --tls ecdsa,rsa --http 1.1,2 --keep-alive 5s,75s --skew 1\n" +
 			"  belfry bench --connections 64 --spread --reference\n  belfry bench --rate 200 --hanging 1000 --listen 10.0.0.9:9000",
-		Args: noCommand,
+		Args: NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			if !cmd.Flags().Changed("fan-out") {
 				b.FanOut = b.Destinations
@@ -56,7 +57,7 @@ func benchCommand(o *Options) *cobra.Command {
 				b.Rounds = 1
 			}
 			if err := cmp.Or(fleetDefaults(cmd.Flags(), &b.Load), b.Validate()); err != nil {
-				return usageError{err: err}
+				return UsageError{Err: err}
 			}
 			if issuer != "" {
 				root, err := tls.LoadX509KeyPair(issuer, issuer)
@@ -64,21 +65,21 @@ func benchCommand(o *Options) *cobra.Command {
 					b.Authority, err = bench.NewAuthority(b.Fleet.TLS, &root)
 				}
 				if err != nil {
-					return usageError{err: fmt.Errorf("--issuer: %w", err)}
+					return UsageError{Err: fmt.Errorf("--issuer: %w", err)}
 				}
 			}
-			if b.Admin, err = r.client(o); err != nil {
+			if b.Admin, err = r.Client(o); err != nil {
 				return err
 			}
-			b.URL, b.Key, b.RootCAs, b.Progress = r.node(o), r.used.Key, r.used.RootCAs, o.progress
+			b.URL, b.Key, b.RootCAs, b.Progress = r.NodeURL(o), r.ClientOptions.Key, r.ClientOptions.RootCAs, o.Progress
 			report, err := bench.Run(cmd.Context(), b)
-			if o.progress(""); report == nil {
+			if o.Progress(""); report == nil {
 				return err
 			}
 			if report.Lost() > 0 {
 				err = errors.Join(err, fmt.Errorf("%d deliveries did not arrive; raise --patience to wait for retries", report.Lost()))
 			}
-			return errors.Join(err, r.print(o, report, func(w *tabwriter.Writer) { report.Table(w) }))
+			return errors.Join(err, r.Print(o, report, func(w *tabwriter.Writer) { report.Table(w) }))
 		},
 	}
 	f := cmd.Flags()
@@ -121,7 +122,7 @@ func benchCommand(o *Options) *cobra.Command {
 	f.BoolVar(&reference, "reference", false, "alternate with a local reference program that only syncs and forwards, and print the ratios")
 	f.StringVar(&dir, "reference-dir", ".", "`DIR` for the reference program's file; use the same disk as the nodes")
 	f.BoolVar(&b.Keep, "keep", false, "do not delete the accounts afterwards")
-	r.register(f)
+	r.Register(f)
 	cmd.AddCommand(referenceCommand(o))
 	return cmd
 }

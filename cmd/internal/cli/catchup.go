@@ -9,11 +9,12 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-func catchUpFilters() []option {
-	return slices.DeleteFunc(deadFilters(), func(x option) bool { return x.flag == "profile" })
+func catchUpFilters() []Option {
+	return slices.DeleteFunc(DeadLetterFilters(), func(x Option) bool { return x.Flag == "profile" })
 }
 
-func catchUpCommand(o *Options) *cobra.Command {
+// CatchUpCommand returns the command "belfry catch-up".
+func CatchUpCommand(o *Options) *cobra.Command {
 	var run askingRun
 	x := newRunner(o)
 	cmd := &cobra.Command{
@@ -21,7 +22,7 @@ func catchUpCommand(o *Options) *cobra.Command {
 		Long: leadsToRecovery + "This sends one subscription the kept events that it matches and its profile does not have, oldest\n" +
 			"first. It counts them, asks for confirmation, and starts a replay (see \"belfry replay\").",
 		Example: "  belfry catch-up reports --from 2h --dry-run\n  belfry catch-up reports --channel SMS --from 2026-12-31T00:00:00Z --yes",
-		Args:    takes(1, "the ID of a subscription"), ValidArgsFunction: completeKind(o, x.r, "subscription"),
+		Args:    ExactArgs(1, "the ID of a subscription"), ValidArgsFunction: CompleteIDs(o, x.r, "subscription"),
 	}
 	run.register(x, cmd, catchUpFilters())
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -30,8 +31,8 @@ func catchUpCommand(o *Options) *cobra.Command {
 			return err
 		}
 		if f.SubscriptionID = args[0]; f.Channel == "" {
-			if f.Channel, err = subscriptionChannel(cmd.Context(), o, x.r, args[0]); model.CodeOf(err) == model.CodeForbidden {
-				return usage("--channel is required, because this key cannot look up the subscription")
+			if f.Channel, err = SubscriptionChannel(cmd.Context(), o, x.r, args[0]); model.CodeOf(err) == model.CodeForbidden {
+				return Usagef("--channel is required, because this key cannot look up the subscription")
 			} else if err != nil {
 				return err
 			}

@@ -37,16 +37,16 @@ func (c *certificateFiles) given() bool { return c.cert+c.pem+c.key+c.chain != "
 // read makes the request of the files and of the passphrase, which it may ask for.
 func (c *certificateFiles) read(ctx context.Context, o *Options, id string) (n client.NewCertificate, err error) {
 	if (c.cert == "") == (c.pem == "") {
-		return n, usage("specify exactly one certificate file, with --cert")
+		return n, Usagef("specify exactly one certificate file, with --cert")
 	}
 	var files []certfile.File
 	for _, x := range []struct{ flag, path string }{{"--cert", c.cert}, {"--pem", c.pem}, {"--private-key", c.key}, {"--chain", c.chain}} {
 		if x.path == "" {
 			continue
 		}
-		b, err := readLimited(o, x.path, maxCertificateFile)
+		b, err := ReadLimited(o, x.path, maxCertificateFile)
 		if err != nil {
-			return n, usage("%s: %w", x.flag, err)
+			return n, Usagef("%s: %w", x.flag, err)
 		}
 		files = append(files, certfile.File{Field: x.flag + " " + x.path, Content: b})
 	}
@@ -66,18 +66,18 @@ func (c *certificateFiles) passphrase(ctx context.Context, o *Options) (string, 
 		c.source = "--secret-file " + c.secretFile
 	case !c.upload.Encrypted && !c.upload.PKCS12:
 		return "", nil
-	case o.getenv(envNewSecret) != "":
+	case o.Getenv(envNewSecret) != "":
 		c.source = envNewSecret
 	case o.Terminal:
 		c.source = "passphrase"
-		return o.ask(ctx, "Passphrase: ", true)
+		return o.Ask(ctx, "Passphrase: ", true)
 	case c.upload.PKCS12:
 		c.source = envNewSecret + " or --secret-file"
 		return "", nil
 	default:
-		return "", usage("the private key is encrypted: set %s to its passphrase, or use --secret-file", envNewSecret)
+		return "", Usagef("the private key is encrypted: set %s to its passphrase, or use --secret-file", envNewSecret)
 	}
-	secret, err := secretFrom(o, envNewSecret, "secret-file", c.secretFile)
+	secret, err := ReadSecret(o, envNewSecret, "secret-file", c.secretFile)
 	return secret.Reveal(), err
 }
 

@@ -21,7 +21,8 @@ const maxUpdates = 5
 
 const objectFileHelp = "`FILE` with the object's API fields in YAML or JSON; - for standard input. Flags take precedence"
 
-func createCommand(o *Options) *cobra.Command {
+// CreateCommand returns the command "belfry create".
+func CreateCommand(o *Options) *cobra.Command {
 	return kindCommand(o, "create", "Create an object",
 		"Create an object from flags, a file or both. Secrets come from "+envNewSecret+", a file or a prompt.",
 		func(x *objects) *cobra.Command {
@@ -36,7 +37,7 @@ func createCommand(o *Options) *cobra.Command {
 				Use: x.k.name + " [" + arg + "]", Short: "Create " + article(x.k), Example: "  belfry create " + x.k.example,
 				Args: x.atMostOne, ValidArgsFunction: cobra.NoFileCompletions,
 			}
-			registerOptions(x.o, x.r, cmd, x.k.members)
+			RegisterOptions(x.o, x.r, cmd, x.k.members)
 			if x.k.uploaded {
 				files.register(cmd)
 			}
@@ -76,20 +77,20 @@ func (x *objects) read(cmd *cobra.Command, file string, stored bool) (map[string
 	x.files = newFileSet(x.o)
 	object := map[string]any{}
 	if file != "" {
-		b, err := readLimited(x.o, file, maxRequestBytes)
+		b, err := ReadLimited(x.o, file, MaxRequestBytes)
 		if err != nil {
-			return nil, usage("--file: %w", err)
+			return nil, Usagef("--file: %w", err)
 		}
 		if object, err = x.files.Object(file, b); err != nil {
-			return nil, usageError{err: err}
+			return nil, UsageError{Err: err}
 		}
 		if err := noteReading(x.o, x.files, stored); err != nil {
 			return nil, err
 		}
 	}
 	// A key or user is of the account that its file names, unless --account puts it into another.
-	if account, ok := object["accountId"].(string); ok && x.r.account == "" && strings.Contains(x.k.path, "{account}") {
-		x.r.account = account
+	if account, ok := object["accountId"].(string); ok && x.r.Account == "" && strings.Contains(x.k.path, "{account}") {
+		x.r.Account = account
 	}
 	for _, name := range append([]string{"createdAt", "updatedAt"}, x.k.fixed...) {
 		delete(object, name)
@@ -104,7 +105,7 @@ func (x *objects) read(cmd *cobra.Command, file string, stored bool) (map[string
 func (x *objects) create(ctx context.Context, object map[string]any) error {
 	if strings.HasSuffix(x.k.path, "{channel}") {
 		if x.channel == "" {
-			return usage("--channel is required, such as SMS")
+			return Usagef("--channel is required, such as SMS")
 		}
 		if object["events"] == nil {
 			object["events"] = []string{} // all of the channel
@@ -121,20 +122,20 @@ func (x *objects) create(ctx context.Context, object map[string]any) error {
 	if err := x.send(ctx, "POST", path, object, &raw); err != nil {
 		return err
 	}
-	if x.r.output != outputTable {
-		return x.r.print(x.o, raw, nil)
+	if x.r.Output != OutputTable {
+		return x.r.Print(x.o, raw, nil)
 	}
 	answer := map[string]any{}
 	if err := json.Unmarshal(raw, &answer); err != nil {
 		return err
 	}
-	done := fmt.Sprintf("%s %s was created", x.k.name, harmless(x.files.Conceal("", fmt.Sprint(answer[x.k.id]))))
+	done := fmt.Sprintf("%s %s was created", x.k.name, Escape(x.files.Conceal("", fmt.Sprint(answer[x.k.id]))))
 	if key, ok := answer["key"].(string); ok {
 		// Alone on the output, so that it can go into a file.
 		_, err := fmt.Fprintln(x.o.Stdout, key)
-		return errors.Join(err, x.o.note("%s; save it now, it will not be shown again", done))
+		return errors.Join(err, x.o.Note("%s; save it now, it will not be shown again", done))
 	}
-	return x.r.done(x.o, "%s", done)
+	return x.r.PrintMessage(x.o, "%s", done)
 }
 
 // send makes a change, and says what the node did not understand of it.
@@ -150,10 +151,11 @@ func noteIgnored(o *Options, files *configfile.Set, names []string) error {
 	if len(names) == 0 {
 		return nil
 	}
-	return o.note("ignored unknown fields or events: %s", harmless(files.Conceal("", strings.Join(names, ", "))))
+	return o.Note("ignored unknown fields or events: %s", Escape(files.Conceal("", strings.Join(names, ", "))))
 }
 
-func updateCommand(o *Options) *cobra.Command {
+// UpdateCommand returns the command "belfry update".
+func UpdateCommand(o *Options) *cobra.Command {
 	return kindCommand(o, "update", "Update an object",
 		"Update the fields given by flags or in a file. Other fields are unchanged. In a file, null clears a\n"+
 			"field.",
@@ -164,12 +166,12 @@ func updateCommand(o *Options) *cobra.Command {
 			var file string
 			var secret newSecret
 			cmd := &cobra.Command{
-				Use: x.k.name + " ID", Short: "Update " + article(x.k), Args: takes(1, "one ID"), ValidArgsFunction: completeIDs(x.o, x.r, x.k),
+				Use: x.k.name + " ID", Short: "Update " + article(x.k), Args: ExactArgs(1, "one ID"), ValidArgsFunction: completeIDs(x.o, x.r, x.k),
 			}
 			if x.k.name == "security" {
 				cmd.Long = cmd.Short + ". For OAUTH, this also discards cached access tokens on all nodes, even if no flag is given."
 			}
-			registerOptions(x.o, x.r, cmd, x.k.members)
+			RegisterOptions(x.o, x.r, cmd, x.k.members)
 			cmd.Flags().StringVar(&file, "file", "", objectFileHelp)
 			if x.k.secret != nil {
 				secret.register(cmd, true)
@@ -188,7 +190,7 @@ func updateCommand(o *Options) *cobra.Command {
 
 func (x *objects) update(ctx context.Context, id string, change map[string]any, secret *newSecret) error {
 	if len(change) == 0 && !secret.wanted() && x.k.name != "security" { // saving that discards its access tokens
-		return usage("nothing to update: set fields with flags or --file")
+		return Usagef("nothing to update: set fields with flags or --file")
 	}
 	if err := x.open(); err != nil {
 		return err
@@ -209,7 +211,7 @@ func (x *objects) update(ctx context.Context, id string, change map[string]any, 
 	if enabled, ok := change["enabled"]; ok && x.k.name == "profile" {
 		defer noteSwitch(ctx, x.o, x.r, x.client, id, enabled != false)
 	}
-	return x.r.done(x.o, "%s %s was changed", x.k.name, harmless(id))
+	return x.r.PrintMessage(x.o, "%s %s was changed", x.k.name, Escape(id))
 }
 
 // updateOnce reads an object if the change depends on it, and changes that version.
@@ -239,7 +241,8 @@ func (x *objects) updateOnce(ctx context.Context, path string, change map[string
 	return x.send(client.IfMatch(ctx, tag), "PUT", path, change, nil)
 }
 
-func deleteCommand(o *Options) *cobra.Command {
+// DeleteCommand returns the command "belfry delete".
+func DeleteCommand(o *Options) *cobra.Command {
 	return kindCommand(o, "delete", "Delete objects",
 		"Delete objects by ID. An object that is still in use is not deleted; the error lists what uses it.",
 		func(x *objects) *cobra.Command {
@@ -251,7 +254,7 @@ func deleteCommand(o *Options) *cobra.Command {
 				Use: x.k.name + " ID...", Short: "Delete " + x.k.many(), ValidArgsFunction: completeIDs(x.o, x.r, x.k),
 				Args: func(cmd *cobra.Command, args []string) error {
 					if len(args) == 0 {
-						return usage("%q takes at least one ID", cmd.CommandPath())
+						return Usagef("%q takes at least one ID", cmd.CommandPath())
 					}
 					return nil
 				},
@@ -275,7 +278,7 @@ func deleteCommand(o *Options) *cobra.Command {
 					if err := x.client.Do(cmd.Context(), "DELETE", path, nil, nil); err != nil {
 						return err
 					}
-					if err := x.r.done(x.o, done, x.k.name, harmless(id)); err != nil {
+					if err := x.r.PrintMessage(x.o, done, x.k.name, Escape(id)); err != nil {
 						return err
 					}
 				}
@@ -288,9 +291,9 @@ func deleteCommand(o *Options) *cobra.Command {
 // confirm asks before something is deleted.
 func (x *objects) confirm(ctx context.Context, ids []string) error {
 	if !x.o.Terminal {
-		return usage("cannot prompt for confirmation without a terminal: use --yes")
+		return Usagef("cannot prompt for confirmation without a terminal: use --yes")
 	}
-	answer, err := x.o.ask(ctx, fmt.Sprintf("Delete %s %s at %s? (yes/no) ", x.k.name, harmless(strings.Join(ids, ", ")), x.r.node(x.o)), false)
+	answer, err := x.o.Ask(ctx, fmt.Sprintf("Delete %s %s at %s? (yes/no) ", x.k.name, Escape(strings.Join(ids, ", ")), x.r.NodeURL(x.o)), false)
 	if err != nil || answer != "yes" && answer != "y" {
 		return errors.New("nothing was deleted")
 	}

@@ -26,22 +26,22 @@ func getChannelCommand(x *objects) *cobra.Command {
 		case len(args) == 1:
 			return x.showChannel(cmd.Context(), args[0], events)
 		case len(events) > 0:
-			return usage("--event requires a channel name")
+			return Usagef("--event requires a channel name")
 		}
 		channels, err := x.client.Catalogue().Channels(cmd.Context(), client.Read{})
 		if err != nil {
 			return upgradeRemedy(err)
 		}
-		l := x.r.list(x.o, "channels", "CHANNEL", "EVENTS", "STATUS", "DESCRIPTION")
+		l := x.r.NewList(x.o, "channels", "CHANNEL", "EVENTS", "STATUS", "DESCRIPTION")
 		for _, builtIn := range []bool{false, true} { // the platform's own first
 			for _, c := range channels {
 				if c.BuiltIn == builtIn {
 					status := labels(map[string]bool{"built-in": c.BuiltIn, "hidden": c.Hidden, "archived": c.Archived})
-					err = errors.Join(err, l.add(c, c.Name, strconv.Itoa(len(c.Events)), status, firstLine(c.Description)))
+					err = errors.Join(err, l.Add(c, c.Name, strconv.Itoa(len(c.Events)), status, firstLine(c.Description)))
 				}
 			}
 		}
-		return errors.Join(err, l.end())
+		return errors.Join(err, l.End())
 	})
 	return cmd
 }
@@ -56,15 +56,15 @@ func (x *objects) showChannel(ctx context.Context, name string, events []string)
 			return model.Errorf(model.CodeNotFound, "channel %s has no event type %s", name, e)
 		}
 	}
-	if x.r.output != outputTable || len(events) > 0 {
+	if x.r.Output != OutputTable || len(events) > 0 {
 		return x.printObject(c)
 	}
-	l := x.r.list(x.o, "event types", "EVENT", "STATUS", "DESCRIPTION")
+	l := x.r.NewList(x.o, "event types", "EVENT", "STATUS", "DESCRIPTION")
 	for _, t := range c.Events {
 		status := labels(map[string]bool{"built-in": t.BuiltIn, "archived": t.Archived || c.Archived, "batched": t.Batched, "validated": t.Validate})
-		err = errors.Join(err, l.add(t, t.Name, status, firstLine(t.Description)))
+		err = errors.Join(err, l.Add(t, t.Name, status, firstLine(t.Description)))
 	}
-	return errors.Join(err, l.end())
+	return errors.Join(err, l.End())
 }
 
 // builtInChannel asks the node only about a name that can be both built in and own.
@@ -132,7 +132,7 @@ func (f *channelFlags) change() (name string, u client.ChannelUpdate, imported [
 	name, _ = object["name"].(string)
 	delete(object, "name")
 	if u, err = f.files.ChannelUpdate(f.file, object); err != nil {
-		return "", u, nil, usageError{err: err}
+		return "", u, nil, UsageError{Err: err}
 	}
 	s := f.cmd.Flags()
 	optional(f.cmd, "description", s.GetString, &u.Description)
@@ -141,20 +141,20 @@ func (f *channelFlags) change() (name string, u client.ChannelUpdate, imported [
 	u.Remove = append(u.Remove, f.remove...)
 	if f.openAPI == "" {
 		if f.names != "" {
-			err = usage("--names requires --openapi")
+			err = Usagef("--names requires --openapi")
 		}
 		return name, u, nil, err
 	}
-	b, err := readLimited(f.o, f.openAPI, configfile.MaxOpenAPI)
+	b, err := ReadLimited(f.o, f.openAPI, configfile.MaxOpenAPI)
 	if err != nil {
-		return "", u, nil, usage("--openapi: %w", err)
+		return "", u, nil, Usagef("--openapi: %w", err)
 	}
 	imported, warnings, err := configfile.OpenAPIEvents(f.openAPI, b, f.names)
 	if err != nil {
-		return "", u, nil, usageError{err: err}
+		return "", u, nil, UsageError{Err: err}
 	}
 	for _, w := range warnings {
-		err = errors.Join(err, f.o.note("warning: %s", harmless(w)))
+		err = errors.Join(err, f.o.Note("warning: %s", Escape(w)))
 	}
 	return name, u, imported, err
 }
@@ -193,20 +193,20 @@ func (f *channelFlags) withEvents(ctx context.Context, stored model.Channel, u c
 	for _, name := range slices.Concat(f.archive, f.unarchive) {
 		i, ok := place[name]
 		if !ok {
-			return u, usage("channel %s has no declared event type %s", stored.Name, name)
+			return u, Usagef("channel %s has no declared event type %s", stored.Name, name)
 		}
 		u.Events[i].Archived = slices.Contains(f.archive, name)
 	}
 	for _, name := range f.remove {
 		if !stored.Has(name) {
-			f.o.warn("channel " + stored.Name + " has no event type " + name + " to remove")
+			f.o.Warn("channel " + stored.Name + " has no event type " + name + " to remove")
 		}
 	}
 	var batched, validate model.Opt[bool]
 	optional(f.cmd, "batched", f.cmd.Flags().GetBool, &batched)
 	optional(f.cmd, "validate", f.cmd.Flags().GetBool, &validate)
 	if (batched.Set || validate.Set) && given+len(f.events) == 0 {
-		return u, usage("--batched and --validate require --event, --openapi or --file")
+		return u, Usagef("--batched and --validate require --event, --openapi or --file")
 	}
 	for i := range u.Events {
 		t := &u.Events[i]
@@ -240,7 +240,7 @@ func createChannelCommand(x *objects) *cobra.Command {
 			return err
 		}
 		if name == "" {
-			return usage("a channel name is required, such as BILLING")
+			return Usagef("a channel name is required, such as BILLING")
 		}
 		all, err := x.client.Catalogue().Load(ctx, client.Read{})
 		if err != nil {
@@ -257,7 +257,7 @@ func createChannelCommand(x *objects) *cobra.Command {
 		if err := f.save(ctx, name, u); err != nil {
 			return err
 		}
-		return x.r.done(x.o, "channel %s was created with %s", harmless(name), count(len(u.Events), "event type"))
+		return x.r.PrintMessage(x.o, "channel %s was created with %s", Escape(name), Plural(len(u.Events), "event type"))
 	})
 	return f.cmd
 }
@@ -282,7 +282,7 @@ func updateChannelCommand(x *objects) *cobra.Command {
 	f.cmd.RunE = x.opened(func(cmd *cobra.Command, names []string) error {
 		ctx := cmd.Context()
 		if len(names) == 0 && !*builtIn {
-			return usage("%q takes at least one channel name, or --built-in", cmd.CommandPath())
+			return Usagef("%q takes at least one channel name, or --built-in", cmd.CommandPath())
 		}
 		_, change, imported, err := f.change()
 		if err != nil {
@@ -314,7 +314,7 @@ func updateChannelCommand(x *objects) *cobra.Command {
 			}
 			switch more := u.Description.Set || u.Archived.Set || len(u.Events)+len(u.Remove) > 0; {
 			case !more && !u.Hidden.Set:
-				return usage("nothing to update: set fields with flags or --file")
+				return Usagef("nothing to update: set fields with flags or --file")
 			case !more && atOnce && !stored.Own && !stored.Reserved:
 				continue
 			}
@@ -324,9 +324,9 @@ func updateChannelCommand(x *objects) *cobra.Command {
 			}
 		}
 		if len(names) > 1 {
-			return x.r.done(x.o, "%d channels were changed", len(names))
+			return x.r.PrintMessage(x.o, "%d channels were changed", len(names))
 		}
-		return x.r.done(x.o, "channel %s was changed", harmless(names[0]))
+		return x.r.PrintMessage(x.o, "channel %s was changed", Escape(names[0]))
 	})
 	return f.cmd
 }

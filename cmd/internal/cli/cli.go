@@ -25,23 +25,23 @@ const (
 // Run executes the command line args (without the program's name) and returns
 // the exit code. The end of ctx is the first request to stop.
 func Run(ctx context.Context, o Options, args []string) int {
-	o.fill()
+	o.SetDefaults()
 	root := command(&o)
 	root.SetArgs(args)
 	cmd, err := root.ExecuteContextC(ctx)
-	defer o.flushOutput(ctx)
-	err = o.explain(cmd, withFields(trustRemedy(urlRemedy(cmd, err))))
+	defer o.FlushOutput(ctx)
+	err = o.Explain(cmd, WithFields(WithCAAdvice(WithURLAdvice(cmd, err))))
 	if err == nil {
 		return ExitOK
 	}
-	if errors.Is(err, errDifferent) {
+	if errors.Is(err, ErrDifferent) {
 		return ExitFailed // the output says it
 	}
-	o.lastLine(cmd, err)
-	if _, ok := errors.AsType[usageError](err); ok {
+	o.PrintError(cmd, err)
+	if _, ok := errors.AsType[UsageError](err); ok {
 		return ExitUsage
 	}
-	if errors.Is(err, errIncomplete) {
+	if errors.Is(err, ErrIncomplete) {
 		return ExitIncomplete
 	}
 	return ExitFailed
@@ -51,12 +51,12 @@ func Run(ctx context.Context, o Options, args []string) int {
 // and completions.
 func Root() *cobra.Command {
 	var o Options
-	o.fill()
+	o.SetDefaults()
 	return command(&o)
 }
 
 func command(o *Options) *cobra.Command {
-	root := group(&cobra.Command{
+	root := Group(&cobra.Command{
 		Use:   "belfry",
 		Short: "Event subscriptions and webhook delivery that survive the loss of a machine",
 		Long: "belfry stores your customers' event subscriptions, accepts events from your services and delivers\n" +
@@ -66,7 +66,7 @@ func command(o *Options) *cobra.Command {
 		SilenceErrors: true,
 	})
 	root.Version = o.Version // makes --version
-	root.SetVersionTemplate(versionLine(o) + "\n")
+	root.SetVersionTemplate(VersionLine(o) + "\n")
 	root.Flags().BoolP("version", "v", false, "print the version")
 	root.SetIn(o.Stdin)
 	root.SetOut(o.Stdout)
@@ -76,17 +76,17 @@ func command(o *Options) *cobra.Command {
 		if wrong := cmd.ValidateArgs(cmd.Flags().Args()); wrong != nil && cmd.HasSubCommands() {
 			return wrong
 		}
-		return usage("%w; see \"%s --help\"", err, cmd.CommandPath())
+		return Usagef("%w; see \"%s --help\"", err, cmd.CommandPath())
 	})
 	root.AddCommand(
-		serveCommand(o), configCommand(o), keysCommand(o), sendCommand(o), tailCommand(o), listenCommand(o), clusterCommand(o), backupCommand(o), recoverCommand(o), verifyCommand(o), demoCommand(o), debugCommand(o), versionCommand(o),
-		contextCommand(o), getCommand(o), createCommand(o), updateCommand(o), renewCommand(o), deleteCommand(o), exportCommand(o), diffCommand(o), applyCommand(o), portalCommand(o),
-		searchCommand(o), eventCommand(o), matchCommand(o), evaluateCommand(o), recoverEventsCommand(o), resendCommand(o), catchUpCommand(o), replayCommand(o), deadLettersCommand(o), eraseCommand(o), apiCommand(o),
-		importCommand(o), benchCommand(o), healthCommand(o), statsCommand(o), usageCommand(o), testCommand(o),
+		ServeCommand(o), ConfigCommand(o), KeysCommand(o), SendCommand(o), TailCommand(o), ListenCommand(o), ClusterCommand(o), BackupCommand(o), RecoverCommand(o), VerifyCommand(o), DemoCommand(o), DebugCommand(o), versionCommand(o),
+		ContextCommand(o), GetCommand(o), CreateCommand(o), UpdateCommand(o), RenewCommand(o), DeleteCommand(o), ExportCommand(o), DiffCommand(o), ApplyCommand(o), PortalCommand(o),
+		SearchCommand(o), EventCommand(o), MatchCommand(o), EvaluateCommand(o), RecoverEventsCommand(o), ResendCommand(o), CatchUpCommand(o), ReplayCommand(o), DeadLettersCommand(o), EraseCommand(o), APICommand(o),
+		ImportCommand(o), BenchCommand(o), HealthCommand(o), StatsCommand(o), UsageCommand(o), ConnectionTestCommand(o),
 	)
-	completeShared(o, root)
+	CompleteRemoteFlags(o, root)
 	flagrules.Prepare(root)
-	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error { return o.checkFlags(cmd) }
+	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error { return o.CheckFlags(cmd) }
 	return root
 }
 
@@ -94,9 +94,9 @@ func versionCommand(o *Options) *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",
 		Short: "Print the version",
-		Args:  noCommand,
+		Args:  NoArgs,
 		RunE: func(*cobra.Command, []string) error {
-			_, err := fmt.Fprintln(o.Stdout, versionLine(o))
+			_, err := fmt.Fprintln(o.Stdout, VersionLine(o))
 			return err
 		},
 	}

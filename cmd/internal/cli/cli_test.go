@@ -164,7 +164,7 @@ func (o outcome) expect(tb testing.TB, code int, message string) {
 func TestHelp_golden(t *testing.T) {
 	t.Parallel()
 	o := Options{}
-	o.fill()
+	o.SetDefaults()
 	found := map[string]bool{}
 	var walk func(c *cobra.Command)
 	walk = func(c *cobra.Command) {
@@ -209,7 +209,7 @@ func TestHelp_golden(t *testing.T) {
 func TestFlags_takeNoSecrets(t *testing.T) {
 	t.Parallel()
 	o := Options{}
-	o.fill()
+	o.SetDefaults()
 	var walk func(c *cobra.Command)
 	walk = func(c *cobra.Command) {
 		for _, sub := range c.Commands() {

@@ -15,23 +15,24 @@ import (
 	"example.com/belfry/api/client"
 )
 
-func clusterCommand(o *Options) *cobra.Command {
-	cmd := group(&cobra.Command{
+// ClusterCommand returns the command "belfry cluster".
+func ClusterCommand(o *Options) *cobra.Command {
+	cmd := Group(&cobra.Command{
 		Use:   "cluster",
 		Short: "Manage the nodes of a cluster",
 		Long: "Inspect or change the cluster through any of its nodes.\n\n" +
-			"Requires an API key with the admin:cluster scope, from " + envAPIKey + " or --key-file.",
+			"Requires an API key with the admin:cluster scope, from " + EnvAPIKey + " or --key-file.",
 	})
-	r := &remote{}
-	r.register(cmd.PersistentFlags())
+	r := &Remote{}
+	r.Register(cmd.PersistentFlags())
 	cmd.AddCommand(nodesCommand(o, r), groupsCommand(o, r), digestsCommand(o, r), copiesCommand(o, r), drainCommand(o, r), undrainCommand(o, r), transferCommand(o, r), removeCommand(o, r), tokenCommand(o, r), caCommand(o, r))
 	return cmd
 }
 
-func nodesCommand(o *Options, r *remote) *cobra.Command {
+func nodesCommand(o *Options, r *Remote) *cobra.Command {
 	return &cobra.Command{
-		Use: "nodes", Short: "List the nodes with role, state, lag, partitions and disk", Args: noCommand,
-		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
+		Use: "nodes", Short: "List the nodes with role, state, lag, partitions and disk", Args: NoArgs,
+		RunE: r.WithClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
 			nodes, err := c.Nodes(ctx)
 			if err != nil {
 				return err
@@ -44,7 +45,7 @@ func nodesCommand(o *Options, r *remote) *cobra.Command {
 			if h.Backups.IntervalSeconds > 0 {
 				all["backups"] = h.Backups
 			}
-			return r.print(o, all, func(w *tabwriter.Writer) { nodesTable(w, nodes, h) })
+			return r.Print(o, all, func(w *tabwriter.Writer) { nodesTable(w, nodes, h) })
 		}),
 	}
 }
@@ -71,7 +72,7 @@ func nodesTable(w *tabwriter.Writer, nodes []client.Node, h client.ClusterHealth
 		}
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", n.NodeID, n.Role, stateOf(n, x, known), version, up, partitions, behind, free, n.APIAddress)
 	}
-	writeNodeWarnings(w, h)
+	WriteNodeWarnings(w, h)
 	if h.History.State != "" && len(nodes) > 1 {
 		fmt.Fprintf(w, "History: %s.\n", copiesState(h.History))
 	}
@@ -92,30 +93,30 @@ func backupsState(h client.BackupHealth, now time.Time) string {
 	return state
 }
 
-func copiesCommand(o *Options, r *remote) *cobra.Command {
+func copiesCommand(o *Options, r *Remote) *cobra.Command {
 	var wait time.Duration
 	cmd := &cobra.Command{
 		Use: "copies", Short: "Check that all history is on two nodes",
 		Long: "Succeeds if any one node can be replaced without losing history. Run it before you move a node's\n" +
 			"data directory aside, and between replacements.",
 		Example: "  belfry cluster copies --wait 30m && ./replace.sh n2",
-		Args:    noCommand,
-		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
+		Args:    NoArgs,
+		RunE: r.WithClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
 			h, err := c.ClusterHealth(ctx)
 			for end := time.Now().Add(wait); err == nil && h.History.State != client.HistoryCopied && time.Now().Before(end); {
-				o.progress("%s", copiesState(h.History))
-				if err = sleep(ctx, min(time.Second, time.Until(end))); err == nil {
+				o.Progress("%s", copiesState(h.History))
+				if err = Sleep(ctx, min(time.Second, time.Until(end))); err == nil {
 					h, err = c.ClusterHealth(ctx)
 				}
 			}
-			o.progress("")
+			o.Progress("")
 			if err != nil {
 				return err
 			}
 			if h.History.State != client.HistoryCopied {
 				return fmt.Errorf("replacing a node may lose history: %s", copiesState(h.History))
 			}
-			return r.print(o, h.History, func(w *tabwriter.Writer) { fmt.Fprintf(w, "History: %s.\n", copiesState(h.History)) })
+			return r.Print(o, h.History, func(w *tabwriter.Writer) { fmt.Fprintf(w, "History: %s.\n", copiesState(h.History)) })
 		}),
 	}
 	cmd.Flags().DurationVar(&wait, "wait", 0, "`DURATION` to wait for the copies")
@@ -133,7 +134,7 @@ func copiesState(h client.HistoryHealth) string {
 		}
 		return fmt.Sprintf("copies are still being made, %d MiB left", (h.UncopiedBytes+1<<20-1)>>20)
 	case client.HistoryWaiting:
-		return "waiting for " + harmless(strings.Join(h.WaitingFor, ", "))
+		return "waiting for " + Escape(strings.Join(h.WaitingFor, ", "))
 	case client.HistoryNoCopies:
 	}
 	return "copies need at least two nodes, and all nodes upgraded"
@@ -154,13 +155,13 @@ func stateOf(n client.Node, h client.NodeHealth, known bool) string {
 	return "live"
 }
 
-func digestsCommand(o *Options, r *remote) *cobra.Command {
+func digestsCommand(o *Options, r *Remote) *cobra.Command {
 	return &cobra.Command{
 		Use: "digests", Short: "Check that all nodes have the same state",
 		Long: "Compare checksums of each node's entire state. Nodes at the same log index must have the same\n" +
 			"digest. Fails if they differ, or if no two nodes could be compared.",
-		Args: noCommand,
-		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
+		Args: NoArgs,
+		RunE: r.WithClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
 			groups, err := stateNames(ctx, c)
 			if err != nil {
 				return err
@@ -171,7 +172,7 @@ func digestsCommand(o *Options, r *remote) *cobra.Command {
 					return err
 				}
 			}
-			errs := []error{r.print(o, found, func(w *tabwriter.Writer) {
+			errs := []error{r.Print(o, found, func(w *tabwriter.Writer) {
 				for _, group := range groups {
 					digestsTable(w, group, found[group])
 				}
@@ -216,7 +217,7 @@ func compareDigests(group string, d client.Digests) error {
 	return nil
 }
 
-func drainCommand(o *Options, r *remote) *cobra.Command {
+func drainCommand(o *Options, r *Remote) *cobra.Command {
 	var wait time.Duration
 	cmd := &cobra.Command{
 		Use: "drain NODE", Short: "Move a node's deliveries to the other nodes, for maintenance",
@@ -224,8 +225,8 @@ func drainCommand(o *Options, r *remote) *cobra.Command {
 			"member, and stays drained across restarts until you run \"belfry cluster undrain\". The command\n" +
 			"returns when the node has no partitions left.",
 		Example: "  belfry cluster drain n2 && ssh n2 reboot",
-		Args:    takes(1, "one node ID"), ValidArgsFunction: completeNodes(o, r),
-		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, args []string) error {
+		Args:    ExactArgs(1, "one node ID"), ValidArgsFunction: completeNodes(o, r),
+		RunE: r.WithClient(o, func(ctx context.Context, c *client.Client, args []string) error {
 			if err := c.DrainNode(ctx, args[0]); err != nil {
 				return err
 			}
@@ -234,7 +235,7 @@ func drainCommand(o *Options, r *remote) *cobra.Command {
 					return err
 				}
 			}
-			return r.done(o, "%s is drained", args[0])
+			return r.PrintMessage(o, "%s is drained", args[0])
 		}),
 	}
 	cmd.Flags().DurationVar(&wait, "wait", time.Minute, "`DURATION` to wait for the partitions to move; 0 to return immediately")
@@ -243,7 +244,7 @@ func drainCommand(o *Options, r *remote) *cobra.Command {
 
 // awaitEmpty waits until the node owns no partition.
 func awaitEmpty(ctx context.Context, o *Options, c *client.Client, id string, limit time.Duration) error {
-	defer o.progress("")
+	defer o.Progress("")
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	owned, known := 0, false
@@ -254,9 +255,9 @@ func awaitEmpty(ctx context.Context, o *Options, c *client.Client, id string, li
 			if owned == 0 {
 				return nil
 			}
-			o.progress("%d partitions left", owned)
+			o.Progress("%d partitions left", owned)
 		}
-		if sleep(ctx, waitEvery) != nil {
+		if Sleep(ctx, PollInterval) != nil {
 			if !known {
 				return fmt.Errorf("%s is draining, but it is not known whether its partitions have moved: %w", id, err)
 			}
@@ -265,11 +266,11 @@ func awaitEmpty(ctx context.Context, o *Options, c *client.Client, id string, li
 	}
 }
 
-func undrainCommand(o *Options, r *remote) *cobra.Command {
+func undrainCommand(o *Options, r *Remote) *cobra.Command {
 	return nodeCommand(o, r, "undrain NODE", "Let a drained node deliver again", "%s is no longer drained", (*client.Client).UndrainNode)
 }
 
-func removeCommand(o *Options, r *remote) *cobra.Command {
+func removeCommand(o *Options, r *Remote) *cobra.Command {
 	cmd := nodeCommand(o, r, "remove NODE", "Permanently remove a node from the cluster", "%s was removed", (*client.Client).RemoveNode)
 	cmd.Long = "A running node finishes its requests in flight and then stops. It cannot rejoin with its old data\n" +
 		"directory. The command fails while the node has history that no other node has. See\n" +
@@ -278,37 +279,37 @@ func removeCommand(o *Options, r *remote) *cobra.Command {
 }
 
 // nodeCommand makes a command that does one thing to one node.
-func nodeCommand(o *Options, r *remote, use, short, done string, do func(*client.Client, context.Context, string) error) *cobra.Command {
+func nodeCommand(o *Options, r *Remote, use, short, done string, do func(*client.Client, context.Context, string) error) *cobra.Command {
 	return &cobra.Command{
-		Use: use, Short: short, Args: takes(1, "one node ID"), ValidArgsFunction: completeNodes(o, r),
-		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, args []string) error {
+		Use: use, Short: short, Args: ExactArgs(1, "one node ID"), ValidArgsFunction: completeNodes(o, r),
+		RunE: r.WithClient(o, func(ctx context.Context, c *client.Client, args []string) error {
 			if err := do(c, ctx, args[0]); err != nil {
 				return err
 			}
-			return r.done(o, done, args[0])
+			return r.PrintMessage(o, done, args[0])
 		}),
 	}
 }
 
-func transferCommand(o *Options, r *remote) *cobra.Command {
+func transferCommand(o *Options, r *Remote) *cobra.Command {
 	return &cobra.Command{
-		Use: "transfer", Short: "Transfer leadership to another node", Args: noCommand,
-		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
+		Use: "transfer", Short: "Transfer leadership to another node", Args: NoArgs,
+		RunE: r.WithClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
 			if err := c.TransferLeadership(ctx); err != nil {
 				return err
 			}
-			return r.done(o, "leadership was transferred")
+			return r.PrintMessage(o, "leadership was transferred")
 		}),
 	}
 }
 
 // completeNodes offers the members of the cluster, and prints no errors: a message would end up in the command line.
-func completeNodes(o *Options, r *remote) cobra.CompletionFunc {
+func completeNodes(o *Options, r *Remote) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
-		ctx, cancel := context.WithTimeout(cmd.Context(), completionTime)
+		ctx, cancel := context.WithTimeout(cmd.Context(), CompletionTimeout)
 		defer cancel()
 		var ids []string
-		if c, err := r.client(o); err == nil && len(args) == 0 {
+		if c, err := r.Client(o); err == nil && len(args) == 0 {
 			nodes, _ := c.Nodes(ctx) // without a response there are no IDs
 			for _, n := range nodes {
 				ids = append(ids, n.NodeID)

@@ -15,7 +15,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-func groupsCommand(o *Options, r *remote) *cobra.Command {
+func groupsCommand(o *Options, r *Remote) *cobra.Command {
 	var wait time.Duration
 	var count int
 	cmd := &cobra.Command{
@@ -29,12 +29,12 @@ func groupsCommand(o *Options, r *remote) *cobra.Command {
 				count, err = strconv.Atoi(args[0])
 			}
 			if err != nil || len(args) > 1 {
-				return usage("%q takes an optional number of event groups, got %q", cmd.CommandPath(), strings.Join(args, " "))
+				return Usagef("%q takes an optional number of event groups, got %q", cmd.CommandPath(), strings.Join(args, " "))
 			}
 			return nil
 		},
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, args []string) (err error) {
+		RunE: r.WithClient(o, func(ctx context.Context, c *client.Client, args []string) (err error) {
 			var groups client.EventGroups
 			if len(args) == 0 {
 				groups, err = c.EventGroups(ctx)
@@ -44,7 +44,7 @@ func groupsCommand(o *Options, r *remote) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return r.print(o, groups, func(w *tabwriter.Writer) { groupsTable(w, groups) })
+			return r.Print(o, groups, func(w *tabwriter.Writer) { groupsTable(w, groups) })
 		}),
 	}
 	cmd.Flags().DurationVar(&wait, "wait", time.Minute, "`DURATION` to wait for the new groups; 0 to return immediately")
@@ -66,7 +66,7 @@ func groupsTable(w *tabwriter.Writer, groups client.EventGroups) {
 
 // awaitGroups waits until count event groups are in use.
 func awaitGroups(ctx context.Context, o *Options, c *client.Client, count int, limit time.Duration) (client.EventGroups, error) {
-	defer o.progress("")
+	defer o.Progress("")
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	for {
@@ -74,8 +74,8 @@ func awaitGroups(ctx context.Context, o *Options, c *client.Client, count int, l
 		if err == nil && groups.Count >= count && !groups.Changing() {
 			return groups, nil
 		}
-		o.progress("waiting for the new groups")
-		if sleep(ctx, waitEvery) != nil {
+		o.Progress("waiting for the new groups")
+		if Sleep(ctx, PollInterval) != nil {
 			return groups, fmt.Errorf("the cluster has %d event groups, but not all are in use after %s: the change continues once a majority of the nodes is up; see \"belfry cluster nodes\"", count, limit)
 		}
 	}

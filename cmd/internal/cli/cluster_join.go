@@ -11,7 +11,7 @@ import (
 	"example.com/belfry/api/client"
 )
 
-func tokenCommand(o *Options, r *remote) *cobra.Command {
+func tokenCommand(o *Options, r *Remote) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "token", Short: "Create a join token for a new node",
 		Long: "Print a token for \"belfry serve --join-token\". The token admits one node and expires after an hour.\n" +
@@ -20,69 +20,69 @@ func tokenCommand(o *Options, r *remote) *cobra.Command {
 			"admin:accounts scope.",
 		Example: "  belfry cluster token --url http://n1.internal:8600\n" +
 			"  belfry cluster token > token && scp token n2:    # on n2: belfry serve --join-token @token …",
-		Args: noCommand,
-		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
+		Args: NoArgs,
+		RunE: r.WithClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
 			t, err := c.CreateJoinToken(ctx)
 			if err != nil {
 				return err
 			}
 			answer := map[string]any{"tokenId": t.TokenID, "token": t.Token.Reveal(), "expiresAt": t.ExpiresAt}
-			if err := r.print(o, answer, func(w *tabwriter.Writer) { fmt.Fprintln(w, t.Token.Reveal()) }); err != nil {
+			if err := r.Print(o, answer, func(w *tabwriter.Writer) { fmt.Fprintln(w, t.Token.Reveal()) }); err != nil {
 				return err
 			}
-			return o.note("The token admits one node and expires at %s. On that node, run: belfry serve --join-token TOKEN …", r.showTime(t.ExpiresAt))
+			return o.Note("The token admits one node and expires at %s. On that node, run: belfry serve --join-token TOKEN …", r.FormatTime(t.ExpiresAt))
 		}),
 	}
 	cmd.AddCommand(tokenListCommand(o, r), tokenRevokeCommand(o, r))
 	return cmd
 }
 
-func tokenListCommand(o *Options, r *remote) *cobra.Command {
+func tokenListCommand(o *Options, r *Remote) *cobra.Command {
 	return &cobra.Command{
-		Use: "list", Short: "List join tokens from the last 24 hours", Args: noCommand,
-		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
+		Use: "list", Short: "List join tokens from the last 24 hours", Args: NoArgs,
+		RunE: r.WithClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
 			ts, err := c.JoinTokens(ctx)
 			if err != nil {
 				return err
 			}
-			l := r.list(o, "join tokens", "TOKEN", "CREATED", "BY", "EXPIRES", "USED BY")
+			l := r.NewList(o, "join tokens", "TOKEN", "CREATED", "BY", "EXPIRES", "USED BY")
 			for _, t := range ts {
-				if err := l.add(t, t.TokenID, r.showTime(t.CreatedAt), t.CreatedBy, r.showTime(t.ExpiresAt), cmp.Or(t.UsedBy, "-")); err != nil {
+				if err := l.Add(t, t.TokenID, r.FormatTime(t.CreatedAt), t.CreatedBy, r.FormatTime(t.ExpiresAt), cmp.Or(t.UsedBy, "-")); err != nil {
 					return err
 				}
 			}
-			return l.end()
+			return l.End()
 		}),
 	}
 }
 
-func tokenRevokeCommand(o *Options, r *remote) *cobra.Command {
+func tokenRevokeCommand(o *Options, r *Remote) *cobra.Command {
 	return &cobra.Command{
 		Use: "revoke TOKEN", Short: "Revoke a join token by the ID that \"list\" shows",
-		Args: takes(1, "one token ID from \"belfry cluster token list\""),
-		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, args []string) error {
+		Args: ExactArgs(1, "one token ID from \"belfry cluster token list\""),
+		RunE: r.WithClient(o, func(ctx context.Context, c *client.Client, args []string) error {
 			if err := c.RevokeJoinToken(ctx, args[0]); err != nil {
 				return err
 			}
-			return r.done(o, "join token %s was revoked", args[0])
+			return r.PrintMessage(o, "join token %s was revoked", args[0])
 		}),
 	}
 }
 
-func caCommand(o *Options, r *remote) *cobra.Command {
+func caCommand(o *Options, r *Remote) *cobra.Command {
 	return &cobra.Command{
 		Use: "ca", Short: "Print the cluster's CA certificate",
 		Long: "Print the certificate of the CA that issues the node certificates, in PEM format. Use it with --ca\n" +
 			"and in clients of an API that runs with --api-tls auto. If you cannot trust the API yet, copy\n" +
 			"tls/ca.pem from any node's data directory instead.",
 		Example: "  belfry cluster ca > belfry-ca.pem",
-		Args:    noCommand,
-		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
+		Args:    NoArgs,
+		RunE: r.WithClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
 			pem, err := c.Authority(ctx)
 			if err != nil {
 				return err
 			}
-			return r.print(o, map[string]string{"certificate": pem}, func(w *tabwriter.Writer) { fmt.Fprint(w, pem) })
+			return r.Print(o, map[string]string{"certificate": pem}, func(w *tabwriter.Writer) { fmt.Fprint(w, pem) })
 		}),
 	}
 }

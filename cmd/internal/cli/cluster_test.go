@@ -59,7 +59,7 @@ func newClusterNode(t *testing.T, answers map[string][]string) *clusterNode {
 
 func (n *clusterNode) run(t *testing.T, args ...string) outcome {
 	t.Helper()
-	return run(t, "", []string{envAPIKey + "=a-key-of-sixteen", envURL + "=" + n.URL}, append([]string{"cluster"}, args...)...)
+	return run(t, "", []string{EnvAPIKey + "=a-key-of-sixteen", EnvURL + "=" + n.URL}, append([]string{"cluster"}, args...)...)
 }
 
 func TestCluster_nodes(t *testing.T) {
@@ -164,11 +164,11 @@ func TestCluster_digests(t *testing.T) {
 func TestCluster_usage(t *testing.T) {
 	t.Parallel()
 	for _, args := range [][]string{{"drain"}, {"drain", "n1", "n2"}, {"undrain"}, {"remove"}} {
-		run(t, "", []string{envAPIKey + "=a-key-of-sixteen"}, append([]string{"cluster"}, args...)...).expect(t, ExitUsage, "takes one node ID")
+		run(t, "", []string{EnvAPIKey + "=a-key-of-sixteen"}, append([]string{"cluster"}, args...)...).expect(t, ExitUsage, "takes one node ID")
 	}
 	run(t, "", nil, "cluster", "nodes").expect(t, ExitUsage, "set BELFRY_API_KEY")
 	run(t, "", nil, "cluster", "node").expect(t, ExitUsage, `unknown command "node" for "belfry cluster"; did you mean nodes?`)
-	run(t, "", []string{envAPIKey + "=a-key-of-sixteen"}, "cluster", "nodes", "--url", "localhost").expect(t, ExitUsage, "--url: ")
+	run(t, "", []string{EnvAPIKey + "=a-key-of-sixteen"}, "cluster", "nodes", "--url", "localhost").expect(t, ExitUsage, "--url: ")
 }
 
 const twoGroups = `{"count":2,"groups":[{"group":"events-0","leader":"n1","pending":7,"deadLetters":1},{"group":"events-1"}]}`

@@ -12,39 +12,38 @@ import (
 	"example.com/belfry/cmd/internal/cli/internal/hint"
 )
 
-// serveName is the command that runs a node.
-const serveName = "serve"
+// ServeName is the name of the command that runs a node.
+const ServeName = "serve"
 
-// checkFlags applies the rules for all flags before a command runs.
-func (o *Options) checkFlags(cmd *cobra.Command) error {
+// CheckFlags applies the rules for all flags before a command runs.
+func (o *Options) CheckFlags(cmd *cobra.Command) error {
 	warnings, err := flagrules.Check(cmd)
 	if err != nil {
-		return usageError{err: err}
+		return UsageError{Err: err}
 	}
-	if cmd.Name() == serveName {
+	if cmd.Name() == ServeName {
 		o.forLog = warnings
 		return nil
 	}
 	for _, text := range warnings {
-		o.warn(text)
+		o.Warn(text)
 	}
 	return nil
 }
 
-// flagWarnings returns the warnings about the flags of "belfry serve", which belong in the node's log.
-func (o *Options) flagWarnings() []string { return o.forLog }
+// FlagWarnings returns the warnings about the flags of "belfry serve", which belong in the node's log.
+func (o *Options) FlagWarnings() []string { return o.forLog }
 
-// group makes cmd a command that only holds others, and prints its help when it is run.
-func group(cmd *cobra.Command, subs ...*cobra.Command) *cobra.Command {
-	cmd.Args = noCommand
+// Group makes cmd a command that only holds others, and prints its help when it is run.
+func Group(cmd *cobra.Command, subs ...*cobra.Command) *cobra.Command {
+	cmd.Args = NoArgs
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
 	cmd.AddCommand(subs...)
 	return cmd
 }
 
-// noCommand refuses arguments: on a command that only holds others, an
-// argument is a mistyped command.
-func noCommand(cmd *cobra.Command, args []string) error {
+// NoArgs rejects arguments. On a command that only holds others, an argument is a mistyped command.
+func NoArgs(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
 	}
@@ -59,24 +58,24 @@ func noCommand(cmd *cobra.Command, args []string) error {
 		}
 	}
 	msg += cmp.Or(hint.Suggest(args[0], names), hint.Suggest(args[0], aliases))
-	return usage("%s; see \"%s --help\"", msg, cmd.CommandPath())
+	return Usagef("%s; see \"%s --help\"", msg, cmd.CommandPath())
 }
 
-// takes requires exactly n arguments, which what describes.
-func takes(n int, what string) cobra.PositionalArgs {
+// ExactArgs requires exactly n arguments. what describes them in the error, such as "one ID".
+func ExactArgs(n int, what string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) != n {
-			return usage("%q takes %s, got %s; see \"%[1]s --help\"", cmd.CommandPath(), what, count(len(args), "argument"))
+			return Usagef("%q takes %s, got %s; see \"%[1]s --help\"", cmd.CommandPath(), what, Plural(len(args), "argument"))
 		}
 		return nil
 	}
 }
 
-// waitEvery is between two looks of a command that waits.
-const waitEvery = 200 * time.Millisecond
+// PollInterval is the time between two requests of a command that waits for a job or a node.
+const PollInterval = 200 * time.Millisecond
 
-// sleep waits for d, or returns the error of ctx if that ends first.
-func sleep(ctx context.Context, d time.Duration) error {
+// Sleep waits for d, or returns the error of ctx if that ends first.
+func Sleep(ctx context.Context, d time.Duration) error {
 	select {
 	case <-time.After(d):
 		return nil

@@ -154,7 +154,7 @@ func TestSend_files(t *testing.T) {
 			t.Errorf("%s: posted %+v, want %+v", c.name, *got, want)
 		}
 	}
-	large := write(t, "large.json", `{"a":"`+strings.Repeat("x", maxRequestBytes))
+	large := write(t, "large.json", `{"a":"`+strings.Repeat("x", MaxRequestBytes))
 	if err := os.Truncate(large, 1<<40); err != nil {
 		t.Fatal(err)
 	}

@@ -17,12 +17,12 @@ import (
 const maxCompletions = 100
 
 // completeChannels offers the cluster's channels, or the built-in ones if no node answers.
-func completeChannels(o *Options, r *remote) cobra.CompletionFunc {
+func completeChannels(o *Options, r *Remote) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, _ string) (names []string, _ cobra.ShellCompDirective) {
-		ctx, cancel := context.WithTimeout(cmd.Context(), completionTime)
+		ctx, cancel := context.WithTimeout(cmd.Context(), CompletionTimeout)
 		defer cancel()
 		var all *model.Catalogue
-		if c, err := r.client(o); err == nil {
+		if c, err := r.Client(o); err == nil {
 			all, _ = c.Catalogue().Load(ctx, client.Read{}) // nil has the built-in ones
 		}
 		for _, c := range all.Channels() {
@@ -32,19 +32,19 @@ func completeChannels(o *Options, r *remote) cobra.CompletionFunc {
 	}
 }
 
-// completeKind offers the IDs of the objects of the kind with this name, such as "profile".
-func completeKind(o *Options, r *remote, kindName string) cobra.CompletionFunc {
+// CompleteIDs offers the IDs of the objects of the kind with this name, such as "profile".
+func CompleteIDs(o *Options, r *Remote, kindName string) cobra.CompletionFunc {
 	return completeIDs(o, r, kindByName(kindName))
 }
 
 // completeIDs offers the ids that the node has. Without an answer there are none: a
 // message would end up in the command line.
-func completeIDs(o *Options, r *remote, k *kind) cobra.CompletionFunc {
+func completeIDs(o *Options, r *Remote, k *kind) cobra.CompletionFunc {
 	if k.name == "channel" {
 		return completeChannels(o, r)
 	}
 	return func(cmd *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
-		ctx, cancel := context.WithTimeout(cmd.Context(), completionTime)
+		ctx, cancel := context.WithTimeout(cmd.Context(), CompletionTimeout)
 		defer cancel()
 		quiet := *o
 		quiet.Stderr = io.Discard
@@ -57,7 +57,7 @@ func completeIDs(o *Options, r *remote, k *kind) cobra.CompletionFunc {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
 		q := url.Values{}
-		if len(k.filters) > 0 && k.filters[0].flag == "search" && begun != "" {
+		if len(k.filters) > 0 && k.filters[0].Flag == "search" && begun != "" {
 			q.Set("search", begun)
 		}
 		var ids []string

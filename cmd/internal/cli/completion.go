@@ -6,17 +6,17 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// completionTime is how long a completion waits for the node.
-const completionTime = 2 * time.Second
+// CompletionTimeout is how long a completion waits for the node.
+const CompletionTimeout = 2 * time.Second
 
-// completeShared completes the flags that all commands have from remote.
-func completeShared(o *Options, cmd *cobra.Command) {
+// CompleteRemoteFlags adds completion for the flags of [Remote] to cmd and all commands below it.
+func CompleteRemoteFlags(o *Options, cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
-		completeShared(o, sub)
+		CompleteRemoteFlags(o, sub)
 	}
 	for name, complete := range map[string]cobra.CompletionFunc{
 		"context": completeContexts(o),
-		"output":  cobra.FixedCompletions([]string{outputTable, outputJSON, outputYAML}, cobra.ShellCompDirectiveNoFileComp),
+		"output":  cobra.FixedCompletions([]string{OutputTable, OutputJSON, OutputYAML}, cobra.ShellCompDirectiveNoFileComp),
 		"url":     cobra.NoFileCompletions,
 	} {
 		if cmd.Flags().Lookup(name) != nil || cmd.PersistentFlags().Lookup(name) != nil {

@@ -13,14 +13,15 @@ import (
 	"example.com/belfry/fsm/seal"
 )
 
-func configCommand(o *Options) *cobra.Command {
-	return group(&cobra.Command{
+// ConfigCommand returns the command "belfry config".
+func ConfigCommand(o *Options) *cobra.Command {
+	return Group(&cobra.Command{
 		Use:   "config",
 		Short: "Check and print the configuration",
 	}, configPrintCommand(o), configCheckCommand(o), &cobra.Command{
 		Use:   "docs",
 		Short: "Print the settings reference in Markdown",
-		Args:  noCommand,
+		Args:  NoArgs,
 		RunE:  func(*cobra.Command, []string) error { return config.WriteDocs(o.Stdout) },
 	})
 }
@@ -32,7 +33,7 @@ func configPrintCommand(o *Options) *cobra.Command {
 		Short: "Print the effective configuration as a configuration file",
 		Long: "Print the configuration that results from flags, environment variables and the configuration file.\n" +
 			"You can use the output as a configuration file. Secrets are omitted.",
-		Args: noCommand,
+		Args: NoArgs,
 	}
 	cmd.Flags().SortFlags = false
 	cmd.Flags().BoolVar(&sources, "sources", false, "show where each value comes from")
@@ -40,7 +41,7 @@ func configPrintCommand(o *Options) *cobra.Command {
 	cmd.RunE = func(*cobra.Command, []string) error {
 		loaded, err := l.Load(o.Environ)
 		if err != nil {
-			return usageError{err: err}
+			return UsageError{Err: err}
 		}
 		return loaded.WriteYAML(o.Stdout, sources)
 	}
@@ -54,7 +55,7 @@ func configCheckCommand(o *Options) *cobra.Command {
 		Long: "Check that a node could start with this configuration: values and their combinations, key and\n" +
 			"certificate files, write access to the data directory, and free addresses. Nothing is started or\n" +
 			"changed.",
-		Args: noCommand,
+		Args: NoArgs,
 	}
 	cmd.Flags().SortFlags = false
 	l := config.Bind(cmd.Flags())
@@ -65,7 +66,7 @@ func configCheckCommand(o *Options) *cobra.Command {
 		}
 		warnings, err := checkStart(cmd.Context(), o, loaded.Config)
 		if err != nil {
-			return usageError{err: err}
+			return UsageError{Err: err}
 		}
 		for _, w := range append(loaded.Warnings, warnings...) {
 			fmt.Fprintln(o.Stderr, "belfry: warning: "+w)

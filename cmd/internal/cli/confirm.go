@@ -17,22 +17,22 @@ type askingRun struct {
 	yes bool
 }
 
-func (run *askingRun) register(x *runner, cmd *cobra.Command, filters []option) {
-	registerOptions(x.o, x.r, cmd, filters)
+func (run *askingRun) register(x *runner, cmd *cobra.Command, filters []Option) {
+	RegisterOptions(x.o, x.r, cmd, filters)
 	run.replayRun.register(cmd)
 	cmd.Flags().BoolVar(&run.yes, "yes", false, "skip the confirmation prompt")
-	x.r.registerWithAccount(cmd, model.ScopeAdminEvents)
+	x.r.RegisterWithAccount(cmd, model.ScopeAdminEvents)
 }
 
-func (run *askingRun) filter(o *Options, cmd *cobra.Command, filters []option) (event.DeadFilter, error) {
-	f, err := givenAs[event.DeadFilter](cmd, filters)
+func (run *askingRun) filter(o *Options, cmd *cobra.Command, filters []Option) (event.DeadFilter, error) {
+	f, err := DecodeOptions[event.DeadFilter](cmd, filters)
 	switch {
 	case err != nil:
 		return f, err
 	case f.From.IsZero():
-		return f, usage("--from is required, such as 2h for the last two hours")
+		return f, Usagef("--from is required, such as 2h for the last two hours")
 	case !run.yes && !run.dry && !o.Terminal:
-		return f, usage("cannot prompt for confirmation without a terminal: count with --dry-run, then use --yes")
+		return f, Usagef("cannot prompt for confirmation without a terminal: count with --dry-run, then use --yes")
 	}
 	return f, nil
 }
@@ -42,7 +42,7 @@ func (x *runner) confirmSending(ctx context.Context, count string, lacks error, 
 	if lacks != nil {
 		count += "\nwarning: " + lacks.Error()
 	}
-	answer, err := x.o.ask(ctx, fmt.Sprintf("%s\nSend them to the %s at %s? (yes/no) ", count, harmless(to), x.r.node(x.o)), false)
+	answer, err := x.o.Ask(ctx, fmt.Sprintf("%s\nSend them to the %s at %s? (yes/no) ", count, Escape(to), x.r.NodeURL(x.o)), false)
 	if err != nil || answer != "yes" && answer != "y" {
 		return errors.New("nothing was sent")
 	}

@@ -10,15 +10,16 @@ import (
 	"example.com/belfry/api/client"
 )
 
-func testCommand(o *Options) *cobra.Command {
-	r := &remote{}
-	cmd := group(&cobra.Command{Use: "test", Short: "Test a client certificate against an endpoint"})
-	r.register(cmd.PersistentFlags())
+// ConnectionTestCommand returns the command "belfry test".
+func ConnectionTestCommand(o *Options) *cobra.Command {
+	r := &Remote{}
+	cmd := Group(&cobra.Command{Use: "test", Short: "Test a client certificate against an endpoint"})
+	r.Register(cmd.PersistentFlags())
 	cmd.AddCommand(testCertificateCommand(o, r))
 	return cmd
 }
 
-func testCertificateCommand(o *Options, r *remote) *cobra.Command {
+func testCertificateCommand(o *Options, r *Remote) *cobra.Command {
 	k := kindByName("certificate")
 	cmd := &cobra.Command{
 		Use: "certificate ID", Aliases: k.aliases, Short: "Test whether an endpoint accepts a client certificate",
@@ -26,7 +27,7 @@ func testCertificateCommand(o *Options, r *remote) *cobra.Command {
 			"event is sent.\n\n" +
 			"Exits with 1 if the test fails.",
 		Example:           "  belfry test certificate shop-client --profile shop\n  belfry test certificate shop-client --webhook https://hooks.shop.example/belfry",
-		Args:              takes(1, "one certificate ID"),
+		Args:              ExactArgs(1, "one certificate ID"),
 		ValidArgsFunction: completeIDs(o, r, k),
 	}
 	webhook := cmd.Flags().String("webhook", "", "webhook `URL` to test (default: the URL of --profile)")
@@ -34,9 +35,9 @@ func testCertificateCommand(o *Options, r *remote) *cobra.Command {
 	_ = cmd.RegisterFlagCompletionFunc("profile", completeIDs(o, r, kindByName("profile"))) // the flag exists
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *webhook == "" && *profile == "" {
-			return usage("--profile or --webhook is required")
+			return Usagef("--profile or --webhook is required")
 		}
-		c, err := r.client(o)
+		c, err := r.Client(o)
 		if err != nil {
 			return err
 		}
@@ -46,7 +47,7 @@ func testCertificateCommand(o *Options, r *remote) *cobra.Command {
 				return err
 			}
 			if p.Pulls() || p.Webhook == nil {
-				return usage("profile %s has no webhook URL: specify one with --webhook", *profile)
+				return Usagef("profile %s has no webhook URL: specify one with --webhook", *profile)
 			}
 			*webhook = p.Webhook.NotifyURL
 		}
@@ -54,13 +55,13 @@ func testCertificateCommand(o *Options, r *remote) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		err = r.print(o, res, func(w *tabwriter.Writer) {
-			fmt.Fprintln(w, harmless(res.Result+": "+res.WebhookURL))
+		err = r.Print(o, res, func(w *tabwriter.Writer) {
+			fmt.Fprintln(w, Escape(res.Result+": "+res.WebhookURL))
 			for _, reason := range res.FailReasons {
-				fmt.Fprintln(w, "  "+harmless(reason))
+				fmt.Fprintln(w, "  "+Escape(reason))
 			}
 			if res.Hint != "" {
-				fmt.Fprintln(w, harmless(res.Hint))
+				fmt.Fprintln(w, Escape(res.Hint))
 			}
 		})
 		if err == nil && res.Result != "SUCCESS" {

@@ -17,7 +17,7 @@ func TestTestCertificate(t *testing.T) {
 		},
 	})
 	test := func(args string) outcome {
-		return run(t, "", []string{envAPIKey + "=a-key-of-sixteen", envURL + "=" + n.URL}, strings.Fields("test certificate "+args)...)
+		return run(t, "", []string{EnvAPIKey + "=a-key-of-sixteen", EnvURL + "=" + n.URL}, strings.Fields("test certificate "+args)...)
 	}
 	if got := test("c --profile shop"); got.code != ExitOK || got.out != "SUCCESS: https://a.example/\n" {
 		t.Errorf("%+v", got)

@@ -22,8 +22,9 @@ import (
 // contextCheck is how long "context add" waits for the node.
 const contextCheck = 5 * time.Second
 
-func contextCommand(o *Options) *cobra.Command {
-	return group(&cobra.Command{
+// ContextCommand returns the command "belfry context".
+func ContextCommand(o *Options) *cobra.Command {
+	return Group(&cobra.Command{
 		Use:   "context",
 		Short: "Save cluster URLs and API keys, and switch between them",
 		Long: "A context stores a cluster's URL and an API key, and optionally an account and a CA certificate.\n" +
@@ -34,30 +35,30 @@ func contextCommand(o *Options) *cobra.Command {
 }
 
 func addContextCommand(o *Options) *cobra.Command {
-	r := &remote{}
+	r := &Remote{}
 	cmd := &cobra.Command{
 		Use:   "add NAME",
 		Short: "Save a context and make it the current one",
 		Long: "Save a context, replacing any with the same name. With --key-file, the context refers to that file.\n" +
-			"Otherwise the API key is read from " + envAPIKey + " or a prompt, and saved in a file that only you\n" +
+			"Otherwise the API key is read from " + EnvAPIKey + " or a prompt, and saved in a file that only you\n" +
 			"can read.",
 		Example: "  belfry context add production --url https://belfry.example:8600 --key-file ~/production.key",
-		Args:    takes(1, "one name"),
+		Args:    ExactArgs(1, "one name"),
 	}
 	f := cmd.Flags()
 	f.SortFlags = false
 	r.registerNode(f)
-	f.StringVar(&r.account, "account", "", "`ID` of the account to use instead of the API key's own")
+	f.StringVar(&r.Account, "account", "", "`ID` of the account to use instead of the API key's own")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		name := args[0]
 		if msg := model.CheckID(name); msg != "" {
-			return usage("the context name %s", msg)
+			return Usagef("the context name %s", msg)
 		}
 		saved, err := loadContexts(o)
 		if err != nil {
 			return err
 		}
-		c := savedContext{URL: strings.TrimRight(r.node(o), "/"), Account: r.account, KeyFile: r.keyFile, CA: cmp.Or(r.caFile, o.getenv(envCA))}
+		c := savedContext{URL: strings.TrimRight(r.NodeURL(o), "/"), Account: r.Account, KeyFile: r.keyFile, CA: cmp.Or(r.caFile, o.Getenv(EnvCA))}
 		for _, file := range []*string{&c.KeyFile, &c.CA} {
 			if *file == "" {
 				continue
@@ -86,29 +87,29 @@ func addContextCommand(o *Options) *cobra.Command {
 		if err := saved.save(o); err != nil {
 			return err
 		}
-		if err := r.done(o, "context %s was saved and is now in use", name); err != nil || warning == nil {
+		if err := r.PrintMessage(o, "context %s was saved and is now in use", name); err != nil || warning == nil {
 			return err
 		}
-		return o.note("could not verify the API key yet: %s", oneLine(warning.Error()))
+		return o.Note("could not verify the API key yet: %s", OneLine(warning.Error()))
 	}
 	return cmd
 }
 
 // newKey is the API key to save with a context.
 func newKey(ctx context.Context, o *Options) (string, error) {
-	text := o.getenv(envAPIKey)
+	text := o.Getenv(EnvAPIKey)
 	if text == "" && o.Terminal {
 		var err error
-		if text, err = o.ask(ctx, "API key: ", true); err != nil {
+		if text, err = o.Ask(ctx, "API key: ", true); err != nil {
 			return "", err
 		}
 	}
 	if text == "" {
-		return "", usage("set %s or use --key-file", envAPIKey)
+		return "", Usagef("set %s or use --key-file", EnvAPIKey)
 	}
 	key, err := config.Key([]byte(text))
 	if err != nil {
-		return "", usage("the API key %w", err)
+		return "", Usagef("the API key %w", err)
 	}
 	return key, nil
 }
@@ -117,8 +118,8 @@ func newKey(ctx context.Context, o *Options) (string, error) {
 // answer is only a warning.
 func (c *savedContext) check(ctx context.Context, o *Options, key string) (warning, err error) {
 	with := *o
-	with.Environ = []string{envAPIKey + "=" + key, envTrustedURL + "=" + o.getenv(envTrustedURL)}
-	node, err := (&remote{url: c.URL, keyFile: c.KeyFile, caFile: c.CA, alone: true}).client(&with)
+	with.Environ = []string{EnvAPIKey + "=" + key, EnvTrustedURL + "=" + o.Getenv(EnvTrustedURL)}
+	node, err := (&Remote{URL: c.URL, keyFile: c.KeyFile, caFile: c.CA, alone: true}).Client(&with)
 	if err != nil {
 		return nil, err
 	}
@@ -134,24 +135,24 @@ func (c *savedContext) check(ctx context.Context, o *Options, key string) (warni
 	if err == nil && c.Account != "" {
 		c.warnOfAccount(ctx, o, node, me.Scopes)
 	}
-	return trustRemedy(err), nil
+	return WithCAAdvice(err), nil
 }
 
 // warnOfAccount warns if commands would fail in the context's account. That is no error, because a
 // script may create the account or grant the scope next.
 func (c *savedContext) warnOfAccount(ctx context.Context, o *Options, node *client.Client, scopes []model.Scope) {
 	if !model.ScopeAdminEvents.Allows(scopes) && !model.ScopeAdminCustomers.Allows(scopes) {
-		o.warn("this key works only in its own account: omit --account, or use a key of " + c.Account)
+		o.Warn("this key works only in its own account: omit --account, or use a key of " + c.Account)
 		return
 	}
 	if _, err := node.Account(ctx, c.Account, client.Read{}); model.CodeOf(err) == model.CodeNotFound {
-		o.warn("there is no account " + c.Account + ": check the spelling of --account")
+		o.Warn("there is no account " + c.Account + ": check the spelling of --account")
 	}
 }
 
 func useContextCommand(o *Options) *cobra.Command {
 	return &cobra.Command{
-		Use: "use NAME", Short: "Switch to another context", Args: takes(1, "one name"), ValidArgsFunction: completeContexts(o),
+		Use: "use NAME", Short: "Switch to another context", Args: ExactArgs(1, "one name"), ValidArgsFunction: completeContexts(o),
 		RunE: func(_ *cobra.Command, args []string) error {
 			saved, err := loadContexts(o)
 			if err != nil {
@@ -164,14 +165,14 @@ func useContextCommand(o *Options) *cobra.Command {
 			if err := saved.save(o); err != nil {
 				return err
 			}
-			return (&remote{}).done(o, "context %s is in use", args[0])
+			return (&Remote{}).PrintMessage(o, "context %s is in use", args[0])
 		},
 	}
 }
 
 func removeContextCommand(o *Options) *cobra.Command {
 	return &cobra.Command{
-		Use: "remove NAME", Short: "Remove a context and any API key saved with it", Args: takes(1, "one name"), ValidArgsFunction: completeContexts(o),
+		Use: "remove NAME", Short: "Remove a context and any API key saved with it", Args: ExactArgs(1, "one name"), ValidArgsFunction: completeContexts(o),
 		RunE: func(_ *cobra.Command, args []string) error {
 			saved, err := loadContexts(o)
 			if err != nil {
@@ -193,14 +194,14 @@ func removeContextCommand(o *Options) *cobra.Command {
 					return err
 				}
 			}
-			return (&remote{}).done(o, "context %s was removed", args[0])
+			return (&Remote{}).PrintMessage(o, "context %s was removed", args[0])
 		},
 	}
 }
 
 func listContextsCommand(o *Options) *cobra.Command {
-	r := &remote{}
-	cmd := &cobra.Command{Use: "list", Short: "List the contexts", Args: noCommand}
+	r := &Remote{}
+	cmd := &cobra.Command{Use: "list", Short: "List the contexts", Args: NoArgs}
 	r.registerOutput(cmd.Flags())
 	cmd.RunE = func(*cobra.Command, []string) error {
 		saved, err := loadContexts(o)
@@ -212,17 +213,17 @@ func listContextsCommand(o *Options) *cobra.Command {
 			Current bool   `json:"current"`
 			savedContext
 		}
-		l := r.list(o, "contexts", "NAME", "CURRENT", "URL", "ACCOUNT", "KEY FILE", "CA")
+		l := r.NewList(o, "contexts", "NAME", "CURRENT", "URL", "ACCOUNT", "KEY FILE", "CA")
 		for _, name := range slices.Sorted(maps.Keys(saved.Contexts)) {
 			c, mark := saved.Contexts[name], ""
 			if name == saved.Current {
 				mark = "*"
 			}
-			if err := l.add(row{name, mark != "", c}, name, mark, c.URL, c.Account, c.KeyFile, c.CA); err != nil {
+			if err := l.Add(row{name, mark != "", c}, name, mark, c.URL, c.Account, c.KeyFile, c.CA); err != nil {
 				return err
 			}
 		}
-		return l.end()
+		return l.End()
 	}
 	return cmd
 }

@@ -40,7 +40,7 @@ func loadContexts(o *Options) (savedContexts, error) {
 		return out, nil
 	}
 	file := filepath.Join(o.ConfigDir, contextsFile)
-	b, err := readLimited(o, file, maxContexts)
+	b, err := ReadLimited(o, file, maxContexts)
 	if errors.Is(err, fs.ErrNotExist) {
 		return out, nil
 	}
@@ -50,7 +50,7 @@ func loadContexts(o *Options) (savedContexts, error) {
 		err = dec.Decode(&out)
 	}
 	if err != nil {
-		return out, usage("cannot read contexts from %s: %w", file, err)
+		return out, Usagef("cannot read contexts from %s: %w", file, err)
 	}
 	return out, nil
 }
@@ -91,7 +91,7 @@ func writePrivate(o *Options, name string, b []byte) error {
 //
 // INV cli-context-address: the key of the current context goes to the address that it was
 // saved with and to no other, unless the context is named for the command.
-func (r *remote) settle(o *Options) error {
+func (r *Remote) settle(o *Options) error {
 	if r.alone {
 		return nil
 	}
@@ -99,9 +99,9 @@ func (r *remote) settle(o *Options) error {
 	if err != nil {
 		return err
 	}
-	named := cmp.Or(r.context, o.getenv(envContext))
+	named := cmp.Or(r.context, o.Getenv(envContext))
 	c, ok := saved.Contexts[cmp.Or(named, saved.Current)]
-	node := cmp.Or(r.url, o.getenv(envURL))
+	node := cmp.Or(r.URL, o.Getenv(EnvURL))
 	switch {
 	case !ok && named != "":
 		return unknownContext(named)
@@ -109,18 +109,18 @@ func (r *remote) settle(o *Options) error {
 		return nil
 	}
 	fill := func(to *string, env, from string) {
-		if *to == "" && o.getenv(env) == "" {
+		if *to == "" && o.Getenv(env) == "" {
 			*to = from
 		}
 	}
-	fill(&r.url, envURL, c.URL)
-	fill(&r.keyFile, envAPIKey, c.KeyFile)
-	fill(&r.caFile, envCA, c.CA)
-	r.account = cmp.Or(r.account, c.Account)
+	fill(&r.URL, EnvURL, c.URL)
+	fill(&r.keyFile, EnvAPIKey, c.KeyFile)
+	fill(&r.caFile, EnvCA, c.CA)
+	r.Account = cmp.Or(r.Account, c.Account)
 	return nil
 }
 
 // unknownContext is the error of a command for a context that does not exist.
 func unknownContext(name string) error {
-	return usage("context %q not found; see \"belfry context list\"", name)
+	return Usagef("context %q not found; see \"belfry context list\"", name)
 }

@@ -9,17 +9,17 @@ import (
 	"example.com/belfry/dispatch/event"
 )
 
-// errIncomplete ends a command that has printed its answer, with ExitIncomplete.
-var errIncomplete = errors.New("the result may be incomplete")
+// ErrIncomplete ends a command that has printed a result which may be incomplete. The exit code is 3.
+var ErrIncomplete = errors.New("the result may be incomplete")
 
-// lack is what answers from the history say about themselves.
-type lack struct {
+// Completeness is the part of a response from the history that says which records may be missing.
+type Completeness struct {
 	event.Coverage
 	Unreachable []string `json:"unreachableNodes"`
 }
 
-// and returns it together with that of another page.
-func (l lack) and(page lack) lack {
+// Merge returns the completeness of l and another page of the same list together.
+func (l Completeness) Merge(page Completeness) Completeness {
 	c := page.Given(page.Unreachable)
 	l.Add(c.Gaps...)
 	if l.HistoryFrom = c.HistoryFrom; c.Away() {
@@ -28,22 +28,22 @@ func (l lack) and(page lack) lack {
 	return l
 }
 
-// err wraps errIncomplete; nil: nothing is missing.
-func (l lack) err() error {
+// Err returns an error that wraps [ErrIncomplete], or nil if nothing is missing.
+func (l Completeness) Err() error {
 	c := l.Given(l.Unreachable)
 	switch {
 	case !c.Incomplete:
 		return nil
 	case c.Away() && len(l.Unreachable) > 0:
-		return fmt.Errorf("%w: %s (no response from %s)", errIncomplete, c.Why(), strings.Join(l.Unreachable, ", "))
+		return fmt.Errorf("%w: %s (no response from %s)", ErrIncomplete, c.Why(), strings.Join(l.Unreachable, ", "))
 	}
-	return fmt.Errorf("%w: %s", errIncomplete, c.Why())
+	return fmt.Errorf("%w: %s", ErrIncomplete, c.Why())
 }
 
-// reach says how far back the history reaches, behind a note that nothing was found.
-func (r *remote) reach(c event.Coverage) string {
+// HistoryNote says how far back the history reaches, as the end of a note that nothing was found.
+func (r *Remote) HistoryNote(c event.Coverage) string {
 	if c.HistoryFrom.IsZero() {
 		return ""
 	}
-	return "; history reaches back to " + r.showTime(c.HistoryFrom)
+	return "; history reaches back to " + r.FormatTime(c.HistoryFrom)
 }

@@ -9,12 +9,13 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-func deadLettersCommand(o *Options) *cobra.Command {
-	r := &remote{}
-	cmd := listCommand(o, r, "dead-letter", "dead-letters [ID]", "List, show or export dead letters")
+// DeadLettersCommand returns the command "belfry dead-letters".
+func DeadLettersCommand(o *Options) *cobra.Command {
+	r := &Remote{}
+	cmd := ListCommand(o, r, "dead-letter", "dead-letters [ID]", "List, show or export dead letters")
 	cmd.Long = "Dead letters are deliveries that are no longer retried. List them, newest first, or show one with\n" +
 		"its event. Use \"belfry replay\" to deliver them again."
-	r.registerWithAccount(cmd, model.ScopeAdminEvents)
+	r.RegisterWithAccount(cmd, model.ScopeAdminEvents)
 	cmd.AddCommand(exportDeadLettersCommand(o))
 	return cmd
 }
@@ -26,18 +27,18 @@ func exportDeadLettersCommand(o *Options) *cobra.Command {
 		Use: "export", Short: "Export dead letters to a file",
 		Long:    "Export all dead letters that match the flags, as CSV or as one JSON object per line.",
 		Example: "  belfry dead-letters export --profile shop --out dead.csv",
-		Args:    noCommand,
+		Args:    NoArgs,
 	}
-	registerOptions(o, x.r, cmd, deadFilters())
+	RegisterOptions(o, x.r, cmd, DeadLetterFilters())
 	cmd.Flags().StringVar(&form, "format", "csv", "file format: csv or ndjson")
 	cmd.Flags().StringVar(&out, "out", "", "`FILE` to write; it must not exist (default: standard output)")
-	x.r.registerWithAccount(cmd, model.ScopeAdminEvents)
+	x.r.RegisterWithAccount(cmd, model.ScopeAdminEvents)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		media, err := exportFormOf(form)
 		if err != nil {
 			return err
 		}
-		filter, err := givenAs[event.DeadFilter](cmd, deadFilters())
+		filter, err := DecodeOptions[event.DeadFilter](cmd, DeadLetterFilters())
 		if err != nil {
 			return err
 		}

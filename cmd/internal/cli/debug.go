@@ -28,12 +28,13 @@ const (
 	bundlePatience = 10 * time.Second
 )
 
-func debugCommand(o *Options) *cobra.Command {
-	return group(&cobra.Command{Use: "debug", Short: "Collect diagnostics for support"}, bundleCommand(o))
+// DebugCommand returns the command "belfry debug".
+func DebugCommand(o *Options) *cobra.Command {
+	return Group(&cobra.Command{Use: "debug", Short: "Collect diagnostics for support"}, bundleCommand(o))
 }
 
 func bundleCommand(o *Options) *cobra.Command {
-	var r remote
+	var r Remote
 	var out string
 	var add []string
 	cmd := &cobra.Command{
@@ -43,10 +44,10 @@ func bundleCommand(o *Options) *cobra.Command {
 			"contains no secrets and no account, subscription or event data. Nodes that do not respond are listed\n" +
 			"in errors.txt. You can include logs with --add; review them before you share the archive.\n\n" +
 			"Requires an API key with the admin:cluster scope.",
-		Args: noCommand,
+		Args: NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return writeBundle(cmd.Context(), o, &r, out, add) },
 	}
-	r.register(cmd.Flags())
+	r.Register(cmd.Flags())
 	cmd.Flags().StringVar(&out, "out", "", "`FILE` to write; it must not exist (default belfry-debug-TIME.tar.gz)")
 	cmd.Flags().StringArrayVar(&add, "add", nil, "`FILE` to include, such as a log (the last 64 MiB at most); can be repeated")
 	return cmd
@@ -82,12 +83,12 @@ func addJSON[T any](ctx context.Context, b *bundle, name string, ask func(contex
 	}
 	text, err := json.MarshalIndent(answer, "", "  ")
 	b.err = cmp.Or(b.err, err)
-	b.add(name, append(readableJSON(text), '\n'))
+	b.add(name, append(ReadableJSON(text), '\n'))
 	return answer
 }
 
-func writeBundle(ctx context.Context, o *Options, r *remote, out string, add []string) (err error) {
-	c, err := r.client(o)
+func writeBundle(ctx context.Context, o *Options, r *Remote, out string, add []string) (err error) {
+	c, err := r.Client(o)
 	if err != nil {
 		return err
 	}
@@ -96,7 +97,7 @@ func writeBundle(ctx context.Context, o *Options, r *remote, out string, add []s
 	out = cmp.Or(out, name+".tar.gz")
 	f, err := os.OpenFile(out, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600) //nolint:gosec // the path is the caller's own argument
 	if errors.Is(err, os.ErrExist) {
-		return usage("--out %s already exists: choose another name", out)
+		return Usagef("--out %s already exists: choose another name", out)
 	}
 	if err != nil {
 		return fmt.Errorf("--out: %w", err)
@@ -119,7 +120,7 @@ func writeBundle(ctx context.Context, o *Options, r *remote, out string, add []s
 		Files  int      `json:"files"`
 		Errors []string `json:"errors,omitempty"`
 	}
-	return r.print(o, written{out, b.files, b.errors}, func(w *tabwriter.Writer) {
+	return r.Print(o, written{out, b.files, b.errors}, func(w *tabwriter.Writer) {
 		fmt.Fprintf(w, "wrote %s with %d files\n", out, b.files)
 		for _, e := range b.errors {
 			fmt.Fprintln(w, "missing: "+e)
@@ -127,8 +128,8 @@ func writeBundle(ctx context.Context, o *Options, r *remote, out string, add []s
 	})
 }
 
-func (b *bundle) fill(ctx context.Context, o *Options, r *remote, c *client.Client, add []string) error {
-	about := fmt.Sprintf("%s\ncollected %s through %s\n", versionLine(o), b.at.Format(time.RFC3339), r.node(o))
+func (b *bundle) fill(ctx context.Context, o *Options, r *Remote, c *client.Client, add []string) error {
+	about := fmt.Sprintf("%s\ncollected %s through %s\n", VersionLine(o), b.at.Format(time.RFC3339), r.NodeURL(o))
 	b.add("about.txt", []byte(about))
 	patient, cancel := context.WithTimeout(ctx, bundlePatience)
 	defer cancel()
@@ -156,15 +157,15 @@ func (b *bundle) fill(ctx context.Context, o *Options, r *remote, c *client.Clie
 }
 
 // addNode asks a node itself, at the address that it advertises.
-func (b *bundle) addNode(ctx context.Context, o *Options, r *remote, n client.Node) error {
+func (b *bundle) addNode(ctx context.Context, o *Options, r *Remote, n client.Node) error {
 	if n.APIAddress == "" {
 		b.errors = append(b.errors, "nodes/"+n.NodeID+": its address is unknown")
 		return nil
 	}
 	own := *r
-	scheme, _, _ := strings.Cut(r.node(o), "://")
-	own.url = scheme + "://" + n.APIAddress
-	c, err := own.client(o)
+	scheme, _, _ := strings.Cut(r.NodeURL(o), "://")
+	own.URL = scheme + "://" + n.APIAddress
+	c, err := own.Client(o)
 	if err != nil {
 		return err
 	}

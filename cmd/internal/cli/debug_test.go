@@ -56,7 +56,7 @@ func TestDebugBundle(t *testing.T) {
 		t.Fatal(err)
 	}
 	bundle := func(args ...string) outcome {
-		return run(t, "", []string{envAPIKey + "=a-key-of-sixteen", envURL + "=" + n.URL}, append([]string{"debug", "bundle", "--out", out}, args...)...)
+		return run(t, "", []string{EnvAPIKey + "=a-key-of-sixteen", EnvURL + "=" + n.URL}, append([]string{"debug", "bundle", "--out", out}, args...)...)
 	}
 	got := bundle("--add", log)
 	got.expect(t, ExitOK, "")

@@ -12,13 +12,13 @@ import (
 )
 
 func getDefaultsCommand(x *objects) *cobra.Command {
-	return &cobra.Command{Use: "defaults", Short: "Show the defaults of new profiles", Args: noCommand, RunE: x.opened(func(cmd *cobra.Command, _ []string) error {
+	return &cobra.Command{Use: "defaults", Short: "Show the defaults of new profiles", Args: NoArgs, RunE: x.opened(func(cmd *cobra.Command, _ []string) error {
 		var raw json.RawMessage
 		if err := x.client.Do(cmd.Context(), http.MethodGet, x.k.path, nil, &raw); err != nil {
 			return upgradeRemedy(err)
 		}
-		if x.r.output == outputTable && bytes.Equal(bytes.TrimSpace(raw), []byte("{}")) {
-			return x.o.note("no defaults are set")
+		if x.r.Output == OutputTable && bytes.Equal(bytes.TrimSpace(raw), []byte("{}")) {
+			return x.o.Note("no defaults are set")
 		}
 		return x.printObject(raw)
 	})}
@@ -26,11 +26,11 @@ func getDefaultsCommand(x *objects) *cobra.Command {
 
 func updateDefaultsCommand(x *objects) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "defaults", Short: "Update the defaults of new profiles", Args: noCommand,
+		Use: "defaults", Short: "Update the defaults of new profiles", Args: NoArgs,
 		Long:    "Update the defaults of new profiles in all accounts. Existing profiles are unchanged. An empty value\nremoves a default.",
 		Example: "  belfry update defaults --signing-scheme stripe --user-agent Acme-Webhooks/1.0 --header-prefix NONE",
 	}
-	registerOptions(x.o, x.r, cmd, x.k.members)
+	RegisterOptions(x.o, x.r, cmd, x.k.members)
 	file := cmd.Flags().String("file", "", objectFileHelp)
 	cmd.RunE = x.opened(func(cmd *cobra.Command, _ []string) error {
 		change, err := x.read(cmd, *file, true)
@@ -38,7 +38,7 @@ func updateDefaultsCommand(x *objects) *cobra.Command {
 			return err
 		}
 		if len(change) == 0 {
-			return usage("nothing to update: set fields with flags or --file")
+			return Usagef("nothing to update: set fields with flags or --file")
 		}
 		stored, tag := map[string]any{}, ""
 		if err := x.client.Do(client.KeepETag(cmd.Context(), &tag), http.MethodGet, x.k.path, nil, &stored); err != nil {
@@ -59,7 +59,7 @@ func updateDefaultsCommand(x *objects) *cobra.Command {
 		if err := x.send(client.IfMatch(cmd.Context(), tag), http.MethodPut, x.k.path, apiobject.Merge(stored, change), nil); err != nil {
 			return withoutReferences(x.files, err)
 		}
-		return x.r.done(x.o, "the defaults of new profiles were changed")
+		return x.r.PrintMessage(x.o, "the defaults of new profiles were changed")
 	})
 	return cmd
 }

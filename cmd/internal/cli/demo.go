@@ -9,7 +9,8 @@ import (
 	"example.com/belfry/cmd/internal/demo"
 )
 
-func demoCommand(o *Options) *cobra.Command {
+// DemoCommand returns the command "belfry demo".
+func DemoCommand(o *Options) *cobra.Command {
 	do := demo.Options{}
 	cmd := &cobra.Command{
 		Use:   "demo",
@@ -17,7 +18,7 @@ func demoCommand(o *Options) *cobra.Command {
 		Long: "Start development nodes and a webhook receiver on loopback, create subscriptions, and post sample\n" +
 			"events on many channels. The demo verifies and prints each delivery, then keeps running until you\n" +
 			"press Ctrl-C. It starts with empty data unless you pass --keep.",
-		Args: noCommand,
+		Args: NoArgs,
 	}
 	f := cmd.Flags()
 	f.SortFlags = false
@@ -38,7 +39,7 @@ func demoCommand(o *Options) *cobra.Command {
 		}
 		err := demo.Run(cmd.Context(), do)
 		if _, ok := errors.AsType[*demo.UsageError](err); ok {
-			return usageError{err: err}
+			return UsageError{Err: err}
 		}
 		return err
 	}

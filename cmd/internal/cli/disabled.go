@@ -9,24 +9,24 @@ import (
 
 // noteSwitch says what follows from a change that disabled or enabled a profile: that events are
 // skipped, or how to recover those that it has missed. The change is made, so it never fails.
-func noteSwitch(ctx context.Context, o *Options, r *remote, c *client.Client, profileID string, enabled bool) {
+func noteSwitch(ctx context.Context, o *Options, r *Remote, c *client.Client, profileID string, enabled bool) {
 	if !enabled {
-		_ = o.note("while profile %s is disabled manually, its new events are skipped, and \"belfry recover-events\" can send only those that are still kept; use --paused to keep them", harmless(profileID))
+		_ = o.Note("while profile %s is disabled manually, its new events are skipped, and \"belfry recover-events\" can send only those that are still kept; use --paused to keep them", Escape(profileID))
 		return
 	}
 	m, err := c.Missed(ctx, profileID)
 	if err != nil || m.DeadLetters == 0 { // the key may not read events, or the node is older
 		return
 	}
-	command := "belfry recover-events " + shellWord(profileID) + " --from " + m.Filter.From.UTC().Format(time.RFC3339Nano)
-	if r.account != "" {
-		command += " --account " + shellWord(r.account)
+	command := "belfry recover-events " + ShellQuote(profileID) + " --from " + m.Filter.From.UTC().Format(time.RFC3339Nano)
+	if r.Account != "" {
+		command += " --account " + ShellQuote(r.Account)
 	}
-	_ = o.note("profile %s has missed events since it was disabled automatically (dead letters: %d); to send them, run\n  %s", harmless(profileID), m.DeadLetters, command)
+	_ = o.Note("profile %s has missed events since it was disabled automatically (dead letters: %d); to send them, run\n  %s", Escape(profileID), m.DeadLetters, command)
 }
 
 // noteSwitches is noteSwitch for the changes of a configuration.
-func noteSwitches(ctx context.Context, o *Options, r *remote, c *client.Client, changes []client.ConfigurationChange) {
+func noteSwitches(ctx context.Context, o *Options, r *Remote, c *client.Client, changes []client.ConfigurationChange) {
 	for _, x := range changes {
 		for _, m := range x.Members {
 			if m.Member == "enabled" { // only profiles have it

@@ -54,7 +54,7 @@ func (x *eraser) readTerms(flag string, t termFlags, check func(string) string) 
 		terms, x.places = append(terms, term), append(x.places, place)
 	}
 	for _, name := range files {
-		file, err := readLimited(x.o, name, event.MaxTermFile)
+		file, err := ReadLimited(x.o, name, event.MaxTermFile)
 		if err != nil {
 			return nil, err
 		}
@@ -67,16 +67,17 @@ func (x *eraser) readTerms(flag string, t termFlags, check func(string) string) 
 		}
 		terms = append(terms, more...)
 		for _, line := range lines {
-			x.places = append(x.places, fmt.Sprintf("%s line %d", harmless(name), line))
+			x.places = append(x.places, fmt.Sprintf("%s line %d", Escape(name), line))
 		}
 	}
 	return terms, nil
 }
 
-func eraseCommand(o *Options) *cobra.Command {
+// EraseCommand returns the command "belfry erase".
+func EraseCommand(o *Options) *cobra.Command {
 	x := &eraser{runner: newRunner(o)}
 	cmd := &cobra.Command{
-		Use: "erase", Short: "Erase the payloads of events permanently", Args: takes(0, "no arguments"),
+		Use: "erase", Short: "Erase the payloads of events permanently", Args: ExactArgs(0, "no arguments"),
 		Long: "Erase one event, the events that contain a phone number, email address or ID, or all events before a time.\n" +
 			"Their payloads and webhook responses are removed from every node, and their pending deliveries are\n" +
 			"dropped. Event IDs, times and outcomes stay. An erasure cannot be cancelled or undone.\n\n" +
@@ -98,7 +99,7 @@ func eraseCommand(o *Options) *cobra.Command {
 	f.BoolVar(&x.dryRun, "dry-run", false, "count the events of each term and show the newest, without erasing them")
 	f.BoolVar(&x.yes, "yes", false, "skip the confirmation prompt")
 	f.BoolVar(&x.detach, "detach", false, "return without waiting for the erasure to finish")
-	x.r.registerWithAccount(cmd, model.ScopeAdminEvents)
+	x.r.RegisterWithAccount(cmd, model.ScopeAdminEvents)
 	return cmd
 }
 
@@ -113,11 +114,11 @@ func (x *eraser) read() (err error) {
 	piped := slices.Contains(slices.Concat(x.searches.typed, x.searches.files, x.values.typed, x.values.files), "-")
 	switch {
 	case given != 1:
-		return usage("specify exactly one of --event-id, --before, --follow, and terms (--search, --value or their files)")
+		return Usagef("specify exactly one of --event-id, --before, --follow, and terms (--search, --value or their files)")
 	case x.request.EventID == "-":
-		return usage("--event-id does not read standard input: give the ID itself")
+		return Usagef("--event-id does not read standard input: give the ID itself")
 	case x.followed == "" && !x.dryRun && !x.yes && (piped || !x.o.Terminal):
-		return usage("cannot prompt for confirmation without a terminal: use --yes or --dry-run")
+		return Usagef("cannot prompt for confirmation without a terminal: use --yes or --dry-run")
 	case x.searches.given() || x.values.given():
 		searches, err := x.readTerms("--search", x.searches, event.CheckErasureSearch)
 		if err != nil {
@@ -127,8 +128,8 @@ func (x *eraser) read() (err error) {
 		x.request = client.ErasureOf(client.ErasureTerms{Searches: searches, Values: values})
 		return err
 	case x.before != "":
-		if x.request.Before, err = readTime(x.before, time.Now(), true); err != nil {
-			return usage("--before %w", err)
+		if x.request.Before, err = ParseTime(x.before, time.Now(), true); err != nil {
+			return Usagef("--before %w", err)
 		}
 	}
 	return nil
@@ -173,7 +174,7 @@ func (x *eraser) start(ctx context.Context) (client.Erasure, error) {
 	switch {
 	case err != nil:
 	case uncounted != nil:
-		x.o.warn("cannot tell whether every term matches, because the dry run failed: " + uncounted.Error())
+		x.o.Warn("cannot tell whether every term matches, because the dry run failed: " + uncounted.Error())
 	default:
 		x.warnOfMisses(p)
 	}
@@ -200,7 +201,7 @@ func (x *eraser) byTerm(p client.ErasurePreview) string {
 func (x *eraser) warnOfMisses(p client.ErasurePreview) {
 	if p.Events > 0 && len(p.TermCounts) != len(x.places) {
 		if len(x.places) > 1 {
-			x.o.warn("cannot tell whether every term matches until all nodes are upgraded")
+			x.o.Warn("cannot tell whether every term matches until all nodes are upgraded")
 		}
 		return
 	}
@@ -208,9 +209,9 @@ func (x *eraser) warnOfMisses(p client.ErasurePreview) {
 		switch {
 		case p.Events > 0 && p.TermCounts[i].Events > 0:
 		case len(p.UnreachableNodes) > 0:
-			x.o.warn("cannot tell whether " + place + " matches: no response from " + strings.Join(p.UnreachableNodes, ", "))
+			x.o.Warn("cannot tell whether " + place + " matches: no response from " + strings.Join(p.UnreachableNodes, ", "))
 		default:
-			x.o.warn(place + " matched no event: check that it is written as in your events")
+			x.o.Warn(place + " matched no event: check that it is written as in your events")
 		}
 	}
 }
@@ -229,7 +230,7 @@ func (x *eraser) preview(ctx context.Context) error {
 		if err != nil || away == "" {
 			return err
 		}
-		return fmt.Errorf("%w: no response from %s", errIncomplete, away)
+		return fmt.Errorf("%w: no response from %s", ErrIncomplete, away)
 	}
 	count += " " + x.in(p.AccountID)
 	if details != "" {
@@ -239,7 +240,7 @@ func (x *eraser) preview(ctx context.Context) error {
 	if away != "" {
 		count += " (and any on " + away + ", which did not respond)"
 	}
-	answer, err := x.o.ask(ctx, fmt.Sprintf("Erase %s at %s? This cannot be undone. (yes/no) ", count, x.r.node(x.o)), false)
+	answer, err := x.o.Ask(ctx, fmt.Sprintf("Erase %s at %s? This cannot be undone. (yes/no) ", count, x.r.NodeURL(x.o)), false)
 	if err != nil || answer != "yes" && answer != "y" {
 		return errors.New("nothing was erased")
 	}
@@ -248,10 +249,10 @@ func (x *eraser) preview(ctx context.Context) error {
 
 // in names the account that a response is about. Older nodes do not say it.
 func (x *eraser) in(account string) string {
-	if account = cmp.Or(account, x.r.account); account == "" {
+	if account = cmp.Or(account, x.r.Account); account == "" {
 		return "in the API key's account"
 	}
-	return "in account " + harmless(account)
+	return "in account " + Escape(account)
 }
 
 // newest lists the matches of a dry run, to follow their count.
@@ -262,7 +263,7 @@ func (x *eraser) newest(matches []client.ErasureMatch) string {
 	var b strings.Builder
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	for _, m := range matches {
-		fmt.Fprintf(w, "  %s\t%s\t%s\t%s\n", x.r.showTime(m.AcceptedAt), harmless(m.Channel), harmless(m.Event), harmless(m.EventID))
+		fmt.Fprintf(w, "  %s\t%s\t%s\t%s\n", x.r.FormatTime(m.AcceptedAt), Escape(m.Channel), Escape(m.Event), Escape(m.EventID))
 	}
 	_ = w.Flush() // into memory
 	return "; the newest:\n" + strings.TrimSuffix(b.String(), "\n")
@@ -270,7 +271,7 @@ func (x *eraser) newest(matches []client.ErasureMatch) string {
 
 // await waits for the end of an erasure. It says once what holds it up, for logs without a terminal.
 func (x *eraser) await(ctx context.Context, id string) error {
-	defer x.o.progress("")
+	defer x.o.Progress("")
 	said, account := "", ""
 	for {
 		job, err := x.client.Erasure(ctx, id)
@@ -278,36 +279,36 @@ func (x *eraser) await(ctx context.Context, id string) error {
 		in := x.in(account)
 		switch {
 		case ctx.Err() != nil:
-			return fmt.Errorf("the erasure continues in the cluster: use \"belfry erase --follow %s\"", harmless(id))
+			return fmt.Errorf("the erasure continues in the cluster: use \"belfry erase --follow %s\"", Escape(id))
 		case model.CodeOf(err) == model.CodeUnavailable: // an election, or a node that catches up
 			job.Problems = []string{err.Error()}
 		case err != nil:
-			return fmt.Errorf("erasure %s: %w", harmless(id), err)
+			return fmt.Errorf("erasure %s: %w", Escape(id), err)
 		case job.State == client.ErasureFailed:
 			return fmt.Errorf("erasure %s %s failed: %s", job.ErasureID, in, strings.Join(job.Problems, "; "))
 		case job.State == client.ErasureDone:
-			x.o.progress("")
+			x.o.Progress("")
 			return x.report(job, "erasure %s is DONE: %s erased %s", job.ErasureID, eventCount(job.Events, job.Estimated), in)
 		}
 		if len(job.UnreachableNodes) > 0 {
 			job.Problems = append(job.Problems, "no response from "+strings.Join(job.UnreachableNodes, ", "))
 		}
 		if why := strings.Join(job.Problems, "; "); why != said && why != "" {
-			x.o.progress("")
-			fmt.Fprintf(x.o.Stderr, "erasure %s %s is waiting: %s\n", harmless(id), in, harmless(why))
+			x.o.Progress("")
+			fmt.Fprintf(x.o.Stderr, "erasure %s %s is waiting: %s\n", Escape(id), in, Escape(why))
 			said = why
 		}
-		x.o.progress("%s erased %s; waiting for %s", eventCount(job.Events, job.Estimated), in, strings.Join(job.WaitingFor, ", "))
-		_ = sleep(ctx, waitEvery) // the next round checks ctx
+		x.o.Progress("%s erased %s; waiting for %s", eventCount(job.Events, job.Estimated), in, strings.Join(job.WaitingFor, ", "))
+		_ = Sleep(ctx, PollInterval) // the next round checks ctx
 	}
 }
 
 // report prints an object, or for people a sentence.
 func (x *eraser) report(object any, format string, args ...any) error {
-	if x.r.output != outputTable {
-		return x.r.print(x.o, object, nil)
+	if x.r.Output != OutputTable {
+		return x.r.Print(x.o, object, nil)
 	}
-	return x.r.done(x.o, format, args...)
+	return x.r.PrintMessage(x.o, format, args...)
 }
 
 func eventCount(n int, estimated bool) string {

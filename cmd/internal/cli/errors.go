@@ -13,47 +13,51 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// usageError is an error of the command line or the configuration.
-type usageError struct{ err error }
+// UsageError is a mistake in the command line or the configuration. The exit code is 2.
+type UsageError struct{ Err error }
 
-func (e usageError) Error() string { return e.err.Error() }
+// Error returns the message of Err.
+func (e UsageError) Error() string { return e.Err.Error() }
 
-func (e usageError) Unwrap() error { return e.err }
+// Unwrap returns Err.
+func (e UsageError) Unwrap() error { return e.Err }
 
-func usage(format string, args ...any) error { return usageError{err: fmt.Errorf(format, args...)} }
+// Usagef returns a [UsageError] with a formatted message.
+func Usagef(format string, args ...any) error { return UsageError{Err: fmt.Errorf(format, args...)} }
 
-// oneLine joins the lines of an error, as errors.Join makes them.
-func oneLine(s string) string { return strings.ReplaceAll(strings.TrimSpace(s), "\n", "; ") }
+// OneLine joins the lines of an error, as errors.Join makes them.
+func OneLine(s string) string { return strings.ReplaceAll(strings.TrimSpace(s), "\n", "; ") }
 
-// errDifferent makes diff end with ExitFailed, without a line about it.
-var errDifferent = errors.New("there are differences")
+// ErrDifferent makes "belfry diff" exit with 1 and print no error.
+var ErrDifferent = errors.New("there are differences")
 
-var errNotAgreed = errors.New("nothing was changed")
+// ErrNotConfirmed ends a command whose question the user has not answered with yes.
+var ErrNotConfirmed = errors.New("nothing was changed")
 
-// trustRemedy adds to an error of TLS what to do about it.
-func trustRemedy(err error) error {
+// WithCAAdvice adds to an error about an unknown certificate authority what to do about it.
+func WithCAAdvice(err error) error {
 	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
 		return fmt.Errorf("%w; pass the node's CA certificate with --ca FILE", err)
 	}
 	return err
 }
 
-// urlRemedy says which flag was probably meant if the address was refused before anything was sent.
-func urlRemedy(cmd *cobra.Command, err error) error {
+// WithURLAdvice adds which flag was probably meant to an error that says the address is not a node's.
+func WithURLAdvice(cmd *cobra.Command, err error) error {
 	if !errors.Is(err, client.ErrNotBelfry) || model.CodeOf(err) == model.CodeUnknownOutcome {
 		return err
 	}
-	remedy := "check --url, " + envURL + " and the context; if a gateway hides the node, set " + envTrustedURL + " to its URL"
+	remedy := "check --url, " + EnvURL + " and the context; if a gateway hides the node, set " + EnvTrustedURL + " to its URL"
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
 		if arg, _ := pflag.UnquoteUsage(f); arg == "URL" && f.Name != "url" && cmd.Flags().Changed("url") {
 			remedy = "--url is the address of a node; did you mean --" + f.Name + "?"
 		}
 	})
-	return usage("%w: %s", err, remedy)
+	return Usagef("%w: %s", err, remedy)
 }
 
-// withFields adds to an error of a node what is wrong with each member.
-func withFields(err error) error {
+// WithFields adds to an error of a node what is wrong with each field.
+func WithFields(err error) error {
 	e, ok := errors.AsType[*model.Error](err)
 	if !ok || len(e.Fields) == 0 {
 		return err

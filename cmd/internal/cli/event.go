@@ -16,27 +16,28 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-func eventCommand(o *Options) *cobra.Command {
+// EventCommand returns the command "belfry event".
+func EventCommand(o *Options) *cobra.Command {
 	x := newRunner(o)
 	cmd := &cobra.Command{
 		Use: "event ID", Short: "Show an event with its deliveries and attempts",
 		Long: "Show an event with its deliveries, their attempts and the endpoints' responses, or why no\n" +
 			"subscription matched. Use \"belfry search\" to find event IDs.",
 		Example: "  belfry event order-4711",
-		Args:    takes(1, "one ID"), ValidArgsFunction: completeKind(o, x.r, "event"),
+		Args:    ExactArgs(1, "one ID"), ValidArgsFunction: CompleteIDs(o, x.r, "event"),
 	}
-	x.r.registerWithAccount(cmd, model.ScopeAdminEvents)
+	x.r.RegisterWithAccount(cmd, model.ScopeAdminEvents)
 	cmd.RunE = x.opened(func(cmd *cobra.Command, args []string) error {
 		e, err := x.client.Event(cmd.Context(), args[0])
 		if err != nil {
 			return err
 		}
-		if x.r.output != outputTable {
-			err = x.r.print(o, e, nil)
+		if x.r.Output != OutputTable {
+			err = x.r.Print(o, e, nil)
 		} else {
-			err = x.showEvent(o.Stdout, &e, x.blocked(cmd.Context(), &e), o.width())
+			err = x.showEvent(o.Stdout, &e, x.blocked(cmd.Context(), &e), o.TerminalWidth())
 		}
-		return cmp.Or(err, lack{Coverage: e.Coverage, Unreachable: e.Unreachable}.err())
+		return cmp.Or(err, Completeness{Coverage: e.Coverage, Unreachable: e.Unreachable}.Err())
 	})
 	return cmd
 }
@@ -68,18 +69,18 @@ func (x *runner) blocked(ctx context.Context, e *event.Record) map[string]event.
 
 // showEvent tells what became of an event, from top to bottom.
 func (x *runner) showEvent(out io.Writer, e *event.Record, blocked map[string]event.Blocked, fit int) error {
-	about := newTable(out, 0, "Event", harmless(e.ID))
+	about := NewTable(out, 0, "Event", Escape(e.ID))
 	add := func(name, value string) {
 		if value != "" {
-			_ = about.row(name, value) // flush has the error
+			_ = about.Row(name, value) // flush has the error
 		}
 	}
 	if e.IDReused {
 		add("ID reused", "the payload is that of one event, and the deliveries are those of all; \"belfry search\" lists each")
 	}
 	add("Type", strings.TrimSpace(e.Channel+" "+e.Name+" "+e.Format))
-	add("Accepted", x.r.showTime(cmp.Or(e.AcceptedAt, e.ReceivedAt)))
-	add("Occurred", x.r.showTime(e.OccurredAt))
+	add("Accepted", x.r.FormatTime(cmp.Or(e.AcceptedAt, e.ReceivedAt)))
+	add("Occurred", x.r.FormatTime(e.OccurredAt))
 	add("Application", e.ApplicationID)
 	add("Entity", e.EntityID)
 	add("Calls configuration", e.CallsConfigurationID)
@@ -90,9 +91,9 @@ func (x *runner) showEvent(out io.Writer, e *event.Record, blocked map[string]ev
 	if e.Erased {
 		add("Payload", "erased, on request or by the account's payload retention")
 	} else if json.Compact(&payload, e.Payload) == nil {
-		add("Payload", string(readableJSON(payload.Bytes())))
+		add("Payload", string(ReadableJSON(payload.Bytes())))
 	}
-	if err := about.flush(); err != nil {
+	if err := about.Flush(); err != nil {
 		return err
 	}
 	var b strings.Builder
@@ -116,19 +117,19 @@ func (x *runner) showEvent(out io.Writer, e *event.Record, blocked map[string]ev
 }
 
 func (x *runner) showDelivery(out io.Writer, d *event.Delivery, blocked *event.Blocked, fit int) error {
-	state := statusOf(d.Status, d.OutcomeUnknown)
+	state := DeliveryStatus(d.Status, d.OutcomeUnknown)
 	if d.Reason != "" {
 		state += ": " + d.Reason
 	}
 	switch {
 	case d.WaitReason != "":
-		state += ", pending because " + harmless(d.WaitReason)
+		state += ", pending because " + Escape(d.WaitReason)
 	case blocked != nil && blocked.Until != nil && (blocked.Reason == event.BlockedCircuitOpen || blocked.Reason == event.BlockedRetryAfter):
-		state += fmt.Sprintf(", blocked (%s) until %s", blocked.Reason, x.r.showTime(*blocked.Until))
+		state += fmt.Sprintf(", blocked (%s) until %s", blocked.Reason, x.r.FormatTime(*blocked.Until))
 	case blocked != nil && blocked.Reason != event.BlockedRetryLater:
-		state += fmt.Sprintf(", blocked (%s) since %s", blocked.Reason, x.r.showTime(blocked.Since))
+		state += fmt.Sprintf(", blocked (%s) since %s", blocked.Reason, x.r.FormatTime(blocked.Since))
 	case d.NextAttemptAt != nil:
-		state += ", next attempt " + x.r.showTime(*d.NextAttemptAt)
+		state += ", next attempt " + x.r.FormatTime(*d.NextAttemptAt)
 	}
 	to := "the event's own webhook URL"
 	if d.ProfileID != "" {
@@ -136,29 +137,29 @@ func (x *runner) showDelivery(out io.Writer, d *event.Delivery, blocked *event.B
 	}
 	at := ""
 	if d.URL != "" {
-		at = "  " + harmless(d.URL) + "\n"
+		at = "  " + Escape(d.URL) + "\n"
 	}
 	for _, id := range d.SubscriptionIDs {
 		if why := d.FilterErrors[id]; why != "" {
-			at += harmless("  the filter of "+id+" could not be evaluated and was treated as a match: "+why) + "\n"
+			at += Escape("  the filter of "+id+" could not be evaluated and was treated as a match: "+why) + "\n"
 		}
 	}
-	if _, err := fmt.Fprintf(out, "\nDelivery %s to %s\n%s  %s\n", harmless(d.DeliveryID), harmless(to), at, harmless(state)); err != nil {
+	if _, err := fmt.Fprintf(out, "\nDelivery %s to %s\n%s  %s\n", Escape(d.DeliveryID), Escape(to), at, Escape(state)); err != nil {
 		return err
 	}
 	if len(d.Attempts) == 0 {
 		return nil
 	}
-	t := newTable(out, fit, "  ATTEMPT", "AT", "TOOK", "STATUS", "RESULT")
+	t := NewTable(out, fit, "  ATTEMPT", "AT", "TOOK", "STATUS", "RESULT")
 	for _, a := range d.Attempts {
 		status := "-"
 		if a.StatusCode != 0 {
 			status = fmt.Sprint(a.StatusCode)
 		}
 		took := (time.Duration(a.DurationMs) * time.Millisecond).String()
-		_ = t.row(fmt.Sprintf("  %d", a.Attempt), x.r.showTime(a.At), took, status, resultOf(&a)) // flush has the error
+		_ = t.Row(fmt.Sprintf("  %d", a.Attempt), x.r.FormatTime(a.At), took, status, resultOf(&a)) // flush has the error
 	}
-	return t.flush()
+	return t.Flush()
 }
 
 // resultOf is what an attempt came to, with what the webhook said.

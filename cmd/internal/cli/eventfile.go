@@ -15,7 +15,7 @@ import (
 
 // maxValue is the size of one value in a file with events, in bytes. It is that of a
 // request, so nodes take no larger one.
-const maxValue = maxRequestBytes
+const maxValue = MaxRequestBytes
 
 // fileEvent is one event of a file.
 type fileEvent struct {

@@ -9,15 +9,15 @@ import (
 // runner holds what one command about events works with.
 type runner struct {
 	o      *Options
-	r      *remote
+	r      *Remote
 	client *client.Client // set by open
 }
 
-func newRunner(o *Options) *runner { return &runner{o: o, r: &remote{}} }
+func newRunner(o *Options) *runner { return &runner{o: o, r: &Remote{}} }
 
 // open connects to the node, for the events of the selected account.
 func (x *runner) open() (err error) {
-	x.client, err = x.r.clientFor(x.o, "/events/")
+	x.client, err = x.r.ClientFor(x.o, "/events/")
 	return err
 }
 

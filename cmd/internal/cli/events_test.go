@@ -160,7 +160,7 @@ func TestExportAll(t *testing.T) {
 		for _, size := range []int{1, 7, 1000} {
 			var out strings.Builder
 			o := Options{}
-			o.fill()
+			o.SetDefaults()
 			n := 0
 			err := exportAll(&o, &out, func(cursor string, w io.Writer) error {
 				if want := map[int]string{0: "", 1: "c1"}[n]; cursor != want {

@@ -12,7 +12,7 @@ import (
 func exportFormOf(name string) (client.ExportForm, error) {
 	form := map[string]client.ExportForm{"csv": client.CSV, "ndjson": client.NDJSON}[name]
 	if form == "" {
-		return "", usage("--format must be csv or ndjson, got %q", name)
+		return "", Usagef("--format must be csv or ndjson, got %q", name)
 	}
 	return form, nil
 }

@@ -23,10 +23,10 @@ const incompleteCell = `"# incomplete:`
 // may say that there are more, and of all but the first the headings are left out.
 func exportAll(o *Options, to io.Writer, part func(cursor string, w io.Writer) error) error {
 	cursor, lacking := "", ""
-	defer o.progress("")
+	defer o.Progress("")
 	rows := 0
 	for {
-		w := &partWriter{to: to, headless: cursor != "", told: func(n int) { o.progress("%d lines", rows+n) }}
+		w := &partWriter{to: to, headless: cursor != "", told: func(n int) { o.Progress("%d lines", rows+n) }}
 		if err := part(cursor, w); err != nil {
 			return err
 		}

@@ -24,12 +24,12 @@ const (
 // environment and to files beside them.
 func newFileSet(o *Options) *configfile.Set {
 	return &configfile.Set{
-		Env: func(name string) (string, bool) { v := o.getenv(name); return v, v != "" },
+		Env: func(name string) (string, bool) { v := o.Getenv(name); return v, v != "" },
 		ReadFile: func(from, path string) ([]byte, error) {
 			if folder, _ := filepath.Split(from); !filepath.IsAbs(path) {
 				path = folder + path // not cleaned: .. leads elsewhere from a linked folder
 			}
-			return readLimited(o, path, maxConfigurationFile)
+			return ReadLimited(o, path, maxConfigurationFile)
 		},
 	}
 }
@@ -38,7 +38,7 @@ func newFileSet(o *Options) *configfile.Set {
 // an error, unless there is a stored one that stays.
 func noteReading(o *Options, set *configfile.Set, stays bool) error {
 	for _, w := range set.Warnings() {
-		if err := o.note("warning: %s", harmless(w)); err != nil {
+		if err := o.Note("warning: %s", Escape(w)); err != nil {
 			return err
 		}
 	}
@@ -47,9 +47,9 @@ func noteReading(o *Options, set *configfile.Set, stays bool) error {
 	case unset == "":
 		return nil
 	case stays:
-		return o.note("not set, so the stored values are kept: %s", harmless(unset))
+		return o.Note("not set, so the stored values are kept: %s", Escape(unset))
 	}
-	return usage("--file refers to secrets that are not set: %s", unset)
+	return Usagef("--file refers to secrets that are not set: %s", unset)
 }
 
 // withoutReferences is an error of a node without the values that came by reference.

@@ -16,8 +16,9 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-func diffCommand(o *Options) *cobra.Command {
-	var r remote
+// DiffCommand returns the command "belfry diff".
+func DiffCommand(o *Options) *cobra.Command {
+	var r Remote
 	var f configurationFlags
 	cmd := &cobra.Command{
 		Use:   "diff",
@@ -26,19 +27,19 @@ func diffCommand(o *Options) *cobra.Command {
 			"Exits with 0 if there are no differences, 1 if there are, and 2 on error.",
 		Example: "  belfry diff --file shop.yaml\n" +
 			"  belfry diff --file profiles/ --file subscriptions/ --prune",
-		Args: noCommand,
+		Args: NoArgs,
 	}
-	r.registerWithAccount(cmd, model.ScopeAdminAccounts)
+	r.RegisterWithAccount(cmd, model.ScopeAdminAccounts)
 	f.register(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		set, err := f.read(o)
 		if err != nil {
-			return usageError{err: err}
+			return UsageError{Err: err}
 		}
-		r.warn = warnOfFiles(o, set)
-		c, err := r.clientIn(o)
+		r.OnWarning = warnOfFiles(o, set)
+		c, err := r.AccountClient(o)
 		if err != nil {
-			return usageError{err: err}
+			return UsageError{Err: err}
 		}
 		p, err := newPlan(cmd.Context(), c, set, f.prune)
 		if err == nil {
@@ -46,17 +47,18 @@ func diffCommand(o *Options) *cobra.Command {
 		}
 		switch {
 		case err != nil:
-			return usageError{err: placed(set, err)}
+			return UsageError{Err: placed(set, err)}
 		case len(p.changes) > 0:
-			return errDifferent
+			return ErrDifferent
 		}
 		return nil
 	}
 	return cmd
 }
 
-func applyCommand(o *Options) *cobra.Command {
-	var r remote
+// ApplyCommand returns the command "belfry apply".
+func ApplyCommand(o *Options) *cobra.Command {
+	var r Remote
 	var f configurationFlags
 	var yes, schema bool
 	cmd := &cobra.Command{
@@ -69,9 +71,9 @@ func applyCommand(o *Options) *cobra.Command {
 			"scope, and --prune never deletes a channel.",
 		Example: "  belfry apply --file shop.yaml\n" +
 			"  belfry apply --file shop.yaml --prune --yes",
-		Args: noCommand,
+		Args: NoArgs,
 	}
-	r.registerWithAccount(cmd, model.ScopeAdminAccounts)
+	r.RegisterWithAccount(cmd, model.ScopeAdminAccounts)
 	f.register(cmd)
 	cmd.Flags().BoolVar(&yes, "yes", false, "delete without a confirmation prompt")
 	cmd.Flags().BoolVar(&schema, "schema", false, "print the JSON schema of the files, for editors, and exit")
@@ -85,10 +87,10 @@ func applyCommand(o *Options) *cobra.Command {
 		}
 		set, err := f.read(o)
 		if err != nil {
-			return usageError{err: err}
+			return UsageError{Err: err}
 		}
-		r.warn = warnOfFiles(o, set)
-		c, err := r.clientIn(o)
+		r.OnWarning = warnOfFiles(o, set)
+		c, err := r.AccountClient(o)
 		if err != nil {
 			return err
 		}
@@ -103,13 +105,13 @@ func warnOfFiles(o *Options, set *configfile.Set) func(string) {
 	return func(text string) {
 		if !told[text] {
 			told[text] = true
-			fmt.Fprintln(o.Stderr, "belfry: warning: "+harmless(set.Conceal("", text)))
+			fmt.Fprintln(o.Stderr, "belfry: warning: "+Escape(set.Conceal("", text)))
 		}
 	}
 }
 
 // applySet shows what changes, asks whether to delete, and makes exactly those changes.
-func applySet(ctx context.Context, o *Options, r *remote, c *client.Client, set *configfile.Set, prune, yes bool) error {
+func applySet(ctx context.Context, o *Options, r *Remote, c *client.Client, set *configfile.Set, prune, yes bool) error {
 	p, err := newPlan(ctx, c, set, prune)
 	if err != nil {
 		return err
@@ -125,22 +127,22 @@ func applySet(ctx context.Context, o *Options, r *remote, c *client.Client, set 
 		}
 	}
 	if deleted > 0 && !yes {
-		if err := printChanges(o, &remote{output: r.output}, set, changes); err != nil {
+		if err := printChanges(o, &Remote{Output: r.Output}, set, changes); err != nil {
 			return err
 		}
-		what := count(deleted, "object")
+		what := Plural(deleted, "object")
 		if dropped := droppedText(changes...); dropped != "" {
 			what += " and " + dropped
 		}
 		if !o.Terminal {
-			return usage("this would delete %s: run the command again with --yes to confirm", what)
+			return Usagef("this would delete %s: run the command again with --yes to confirm", what)
 		}
-		answer, err := o.ask(ctx, fmt.Sprintf("Delete %s? Type yes: ", what), false)
+		answer, err := o.Ask(ctx, fmt.Sprintf("Delete %s? Type yes: ", what), false)
 		if err != nil {
 			return err
 		}
 		if strings.TrimSpace(answer) != "yes" {
-			return errNotAgreed
+			return ErrNotConfirmed
 		}
 	}
 	if changes, err = p.apply(ctx); err != nil {
@@ -154,12 +156,12 @@ func applySet(ctx context.Context, o *Options, r *remote, c *client.Client, set 
 }
 
 // printChanges shows changes with a sign for each, as diff does.
-func printChanges(o *Options, r *remote, set *configfile.Set, changes []client.ConfigurationChange) error {
+func printChanges(o *Options, r *Remote, set *configfile.Set, changes []client.ConfigurationChange) error {
 	set.ConcealChanges(changes)
 	if changes == nil {
 		changes = []client.ConfigurationChange{}
 	}
-	return r.print(o, map[string]any{"changes": changes}, func(w *tabwriter.Writer) {
+	return r.Print(o, map[string]any{"changes": changes}, func(w *tabwriter.Writer) {
 		writeChanges(w, changes)
 		numbers := map[string]int{}
 		for _, c := range changes {
@@ -205,9 +207,9 @@ func shownValue(v json.RawMessage) string {
 	dec.UseNumber()
 	enc.SetEscapeHTML(false) // a filter is full of < and &
 	if dec.Decode(&value) != nil || enc.Encode(value) != nil {
-		return harmless(string(v))
+		return Escape(string(v))
 	}
-	return harmless(strings.TrimSpace(b.String()))
+	return Escape(strings.TrimSpace(b.String()))
 }
 
 // placed gives the fields of an error their places in the files.
@@ -249,7 +251,7 @@ func (f *configurationFlags) read(o *Options) (*configfile.Set, error) {
 	}
 	set := newFileSet(o)
 	for _, file := range found.files {
-		b, err := readLimited(o, file, maxConfigurationFile)
+		b, err := ReadLimited(o, file, maxConfigurationFile)
 		if err != nil {
 			return nil, err
 		}

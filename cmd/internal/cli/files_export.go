@@ -13,8 +13,9 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-func exportCommand(o *Options) *cobra.Command {
-	var r remote
+// ExportCommand returns the command "belfry export".
+func ExportCommand(o *Options) *cobra.Command {
+	var r Remote
 	cmd := &cobra.Command{
 		Use:   "export",
 		Short: "Export the account's configuration as YAML",
@@ -24,13 +25,13 @@ func exportCommand(o *Options) *cobra.Command {
 			"With the admin:accounts scope and without --account, the platform's channels and defaults are\n" +
 			"included.",
 		Example: "  belfry export > shop.yaml",
-		Args:    noCommand,
+		Args:    NoArgs,
 	}
 	catalogue := cmd.Flags().Bool("catalogue", false, "include the platform's channels and defaults, or with --catalogue=false omit them")
 	values := cmd.Flags().Bool("signing-secrets", false, "print the values of signing secrets, to move them to another cluster; requires security:reveal and is audited")
-	r.registerWithAccount(cmd, model.ScopeAdminAccounts)
+	r.RegisterWithAccount(cmd, model.ScopeAdminAccounts)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		c, err := r.clientIn(o)
+		c, err := r.AccountClient(o)
 		if err != nil {
 			return err
 		}
@@ -42,15 +43,15 @@ func exportCommand(o *Options) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if objects.Routing = cmp.Or(me.Routing, model.RoutingAll); me.Routing != "" && r.account != "" && r.account != me.AccountID {
-			a, err := c.Account(cmd.Context(), r.account, client.Read{})
+		if objects.Routing = cmp.Or(me.Routing, model.RoutingAll); me.Routing != "" && r.Account != "" && r.Account != me.AccountID {
+			a, err := c.Account(cmd.Context(), r.Account, client.Read{})
 			if err != nil {
 				return err
 			}
 			objects.Routing = cmp.Or(a.Routing, model.RoutingAll)
 		}
 		// A customer cannot apply a file whose catalogue has changed since, so theirs has none.
-		if !cmd.Flags().Changed("catalogue") && r.account == "" {
+		if !cmd.Flags().Changed("catalogue") && r.Account == "" {
 			*catalogue = model.ScopeAdminAccounts.Allows(me.Scopes)
 		}
 		if err := exportPlatform(cmd.Context(), c, &objects, *catalogue); err != nil {
@@ -64,12 +65,12 @@ func exportCommand(o *Options) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if r.output == outputJSON {
+		if r.Output == OutputJSON {
 			set := configfile.Set{Env: func(string) (string, bool) { return "", false }, ReadFile: noFile}
 			if err := set.Add("export", b); err != nil {
 				return err
 			}
-			return r.print(o, set.Body(false), nil)
+			return r.Print(o, set.Body(false), nil)
 		}
 		_, err = o.Stdout.Write(b)
 		return err

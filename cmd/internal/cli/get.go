@@ -20,7 +20,8 @@ import (
 // defaultEvents is how many rows a list of events shows, unless somebody asks for more.
 const defaultEvents = 50
 
-func getCommand(o *Options) *cobra.Command {
+// GetCommand returns the command "belfry get".
+func GetCommand(o *Options) *cobra.Command {
 	return kindCommand(o, "get", "List objects, or show one",
 		"List the objects of a kind, newest first, or show one with all its fields. Secrets are masked.",
 		func(x *objects) *cobra.Command {
@@ -32,8 +33,9 @@ func getCommand(o *Options) *cobra.Command {
 		})
 }
 
-// listCommand returns a command like "belfry get" for the kind with this name. The caller registers r's flags.
-func listCommand(o *Options, r *remote, kindName, use, short string) *cobra.Command {
+// ListCommand returns a command like "belfry get" for the kind with this name. The caller registers r's
+// flags.
+func ListCommand(o *Options, r *Remote, kindName, use, short string) *cobra.Command {
 	x := &objects{o: o, r: r, k: kindByName(kindName)}
 	return x.getCommand(use, short)
 }
@@ -48,7 +50,7 @@ func (x *objects) getCommand(use, short string) *cobra.Command {
 	if x.k.id != "" {
 		cmd.ValidArgsFunction = completeIDs(x.o, x.r, x.k)
 	}
-	registerOptions(x.o, x.r, cmd, x.k.filters)
+	RegisterOptions(x.o, x.r, cmd, x.k.filters)
 	x.sort.register(cmd, x.k)
 	cmd.Flags().IntVar(&limit, "limit", limit, "show only the newest `N`; 0 for all")
 	cmd.RunE = x.opened(func(cmd *cobra.Command, args []string) error {
@@ -58,14 +60,14 @@ func (x *objects) getCommand(use, short string) *cobra.Command {
 		if err := x.showList(cmd, limit); err != nil {
 			return err
 		}
-		return x.lack.err()
+		return x.lack.Err()
 	})
 	return cmd
 }
 
 func (x *objects) atMostOne(cmd *cobra.Command, args []string) error {
 	if len(args) > 1 || len(args) == 1 && x.k.id == "" {
-		return usage("too many arguments for %q: got %d; see \"%s --help\"", cmd.CommandPath(), len(args), cmd.CommandPath())
+		return Usagef("too many arguments for %q: got %d; see \"%s --help\"", cmd.CommandPath(), len(args), cmd.CommandPath())
 	}
 	return nil
 }
@@ -91,16 +93,16 @@ func (x *objects) showList(cmd *cobra.Command, limit int) error {
 	for _, c := range x.k.columns {
 		headings = append(headings, c.heading)
 	}
-	l, n := x.r.list(x.o, x.k.many(), headings...), 0
+	l, n := x.r.NewList(x.o, x.k.many(), headings...), 0
 	for raw, err := range x.all(ctx, path, q) {
 		if err != nil {
 			return err
 		}
 		if n++; limit > 0 && n > limit {
-			if err := l.end(); err != nil {
+			if err := l.End(); err != nil {
 				return err
 			}
-			return x.o.note("more results are available: use --limit 0 to show all")
+			return x.o.Note("more results are available: use --limit 0 to show all")
 		}
 		object := map[string]any{}
 		if err := json.Unmarshal(raw, &object); err != nil {
@@ -113,12 +115,12 @@ func (x *objects) showList(cmd *cobra.Command, limit int) error {
 		if object["erased"] == true {
 			cells[len(cells)-1] += " (erased)"
 		}
-		if err := l.add(raw, cells...); err != nil {
+		if err := l.Add(raw, cells...); err != nil {
 			return err
 		}
 	}
-	l.what += x.r.reach(x.lack.Coverage)
-	return l.end()
+	l.Noun += x.r.HistoryNote(x.lack.Coverage)
+	return l.End()
 }
 
 // cell is a member for people.
@@ -136,12 +138,12 @@ func (x *objects) cell(at string, value any) string {
 		return "no"
 	case float64:
 		if isTime(at) {
-			return x.r.showTime(time.UnixMilli(int64(v)))
+			return x.r.FormatTime(time.UnixMilli(int64(v)))
 		}
 		return strconv.FormatFloat(v, 'f', -1, 64)
 	case string:
 		if t, err := time.Parse(time.RFC3339, v); err == nil && isTime(at) {
-			return x.r.showTime(t)
+			return x.r.FormatTime(t)
 		}
 		return v
 	case []any:
@@ -156,7 +158,7 @@ func (x *objects) cell(at string, value any) string {
 	case map[string]any: // a delivery, or an event with its format
 		for _, name := range []string{"status", "event"} {
 			if s, ok := v[name].(string); ok {
-				return statusOf(event.Status(s), v["outcomeUnknown"] == true)
+				return DeliveryStatus(event.Status(s), v["outcomeUnknown"] == true)
 			}
 		}
 	}
@@ -180,7 +182,7 @@ func (x *objects) show(cmd *cobra.Command, id string) error {
 		return err
 	}
 	for _, text := range warnings {
-		x.o.warn(text)
+		x.o.Warn(text)
 	}
 	if strings.HasSuffix(x.k.path, "{channel}") {
 		parts := strings.Split(path, "/")
@@ -192,13 +194,13 @@ func (x *objects) show(cmd *cobra.Command, id string) error {
 	if err := json.Unmarshal(raw, &x.lack); err != nil {
 		return err
 	}
-	return x.lack.err()
+	return x.lack.Err()
 }
 
 // printObject shows all of an object; for people as YAML, with times as a table has them.
 func (x *objects) printObject(object any) error {
-	if x.r.output != outputTable {
-		return x.r.print(x.o, object, nil)
+	if x.r.Output != OutputTable {
+		return x.r.Print(x.o, object, nil)
 	}
 	raw, err := json.Marshal(object)
 	if err != nil {
@@ -208,13 +210,13 @@ func (x *objects) printObject(object any) error {
 	if err != nil {
 		return err
 	}
-	blockStyle(doc)
+	BlockStyle(doc)
 	x.localTimes(doc)
 	var b bytes.Buffer
-	if err := encodeYAML(&b, doc); err != nil {
+	if err := EncodeYAML(&b, doc); err != nil {
 		return err
 	}
-	_, err = x.o.Stdout.Write(harmlessLines(b.Bytes()))
+	_, err = x.o.Stdout.Write(EscapeLines(b.Bytes()))
 	return err
 }
 
@@ -230,9 +232,9 @@ func (x *objects) localTimes(n *yaml.Node) {
 		if c.Kind == yaml.ScalarNode && isTime(name) {
 			writable := name == "expiresAt" || name == "previousSecretKeyValidUntil" // these may be sent back, so they are not rounded
 			if ms, err := strconv.ParseInt(c.Value, 10, 64); err == nil {
-				c.SetString(x.r.showTime(time.UnixMilli(ms)))
+				c.SetString(x.r.FormatTime(time.UnixMilli(ms)))
 			} else if t, err := time.Parse(time.RFC3339, c.Value); err == nil && (!writable || t.Nanosecond() == 0) {
-				c.SetString(x.r.showTime(t))
+				c.SetString(x.r.FormatTime(t))
 			}
 			c.Tag, c.Style = "!!timestamp", 0 // without quotes
 		}

@@ -14,20 +14,21 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-func healthCommand(o *Options) *cobra.Command {
+// HealthCommand returns the command "belfry health".
+func HealthCommand(o *Options) *cobra.Command {
 	var f client.HealthFilter
-	r := &remote{}
+	r := &Remote{}
 	cmd := &cobra.Command{
 		Use: "health", Short: "List failing endpoints, backlogs and rejected events",
 		Long: "List failing endpoints, backlogs, rejected events and event types that no longer match a\n" +
 			"subscription, worst first. With the admin:cluster scope, the nodes' warnings precede them.\n" +
 			"For node health, see \"belfry cluster\".",
 		Example: "  belfry health --all-accounts",
-		Args:    noCommand,
+		Args:    NoArgs,
 	}
 	cmd.Flags().BoolVar(&f.AllAccounts, "all-accounts", false, allAccountsHelp)
 	cmd.Flags().IntVar(&f.Limit, "limit", 50, "maximum `NUMBER` of endpoints and of rejections to list, up to 200")
-	r.registerWithAccount(cmd, model.ScopeAdminEvents)
+	r.RegisterWithAccount(cmd, model.ScopeAdminEvents)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		c, err := clientOfAll(o, r, f.AllAccounts)
 		if err != nil {
@@ -37,13 +38,13 @@ func healthCommand(o *Options) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return r.print(o, h, func(w *tabwriter.Writer) {
+		return r.Print(o, h, func(w *tabwriter.Writer) {
 			// A node's trouble may be why webhooks fail. Most keys may not read it.
 			if nodes, err := c.ClusterHealth(cmd.Context()); err == nil {
 				for i, n := range nodes.Nodes { // the cluster's own line says it once
 					nodes.Nodes[i].Warnings = slices.DeleteFunc(n.Warnings, func(text string) bool { return h.Drill && strings.HasPrefix(text, "this cluster is a drill") })
 				}
-				writeNodeWarnings(w, nodes)
+				WriteNodeWarnings(w, nodes)
 			}
 			writeEventHealth(r, w, h)
 		})
@@ -51,7 +52,7 @@ func healthCommand(o *Options) *cobra.Command {
 	return cmd
 }
 
-func writeEventHealth(r *remote, w *tabwriter.Writer, h client.EventHealth) {
+func writeEventHealth(r *Remote, w *tabwriter.Writer, h client.EventHealth) {
 	if h.Drill {
 		fmt.Fprintln(w, "This cluster is a drill: it sends nothing, so deliveries stay pending.")
 	}
@@ -60,31 +61,31 @@ func writeEventHealth(r *remote, w *tabwriter.Writer, h client.EventHealth) {
 		fmt.Fprintf(w, "Client certificates in use: %d expired, %d expiring within 30 days. See \"belfry get certificates --in-use\".\n", h.ExpiredCertificates, h.ExpiringCertificates)
 	}
 	if len(h.Unreachable) > 0 {
-		fmt.Fprintf(w, "Recent statistics are missing from these nodes: %s.\n", harmless(strings.Join(h.Unreachable, ", ")))
+		fmt.Fprintf(w, "Recent statistics are missing from these nodes: %s.\n", Escape(strings.Join(h.Unreachable, ", ")))
 	}
 	if len(h.Refusals) > 0 {
 		fmt.Fprintln(w, "\nACCOUNT\tREFUSED POSTS\tLAST\tREASON")
 	}
 	for _, x := range h.Refusals {
-		fmt.Fprintf(w, "%s\t%d\t%s\t%s\n", harmless(cmp.Or(x.Account, "(others)")), x.Requests, r.showTime(x.LastAt), harmless(x.Reason))
+		fmt.Fprintf(w, "%s\t%d\t%s\t%s\n", Escape(cmp.Or(x.Account, "(others)")), x.Requests, r.FormatTime(x.LastAt), Escape(x.Reason))
 	}
 	if len(h.Rejections) > 0 {
 		fmt.Fprintln(w, "\nACCOUNT\tREJECTED EVENTS\tLAST\tLAST EVENT\tREASON")
 	}
 	for _, x := range h.Rejections {
-		fmt.Fprintf(w, "%s\t%d\t%s\t%s\t%s\n", harmless(cmp.Or(x.Account, "(others)")), x.Events, r.showTime(x.LastAt), harmless(cmp.Or(x.Latest(), "-")), harmless(x.Why()))
+		fmt.Fprintf(w, "%s\t%d\t%s\t%s\t%s\n", Escape(cmp.Or(x.Account, "(others)")), x.Events, r.FormatTime(x.LastAt), Escape(cmp.Or(x.Latest(), "-")), Escape(x.Why()))
 	}
 	if len(h.Webhooks) > 0 {
 		fmt.Fprintln(w, "\nACCOUNT\tPROFILE\tTROUBLE\tPENDING\tDEAD\tWAITING SINCE")
 	}
 	for _, x := range h.Webhooks {
-		fmt.Fprintf(w, "%s\t%s\t%s\t%d\t%d\t%s\n", harmless(x.Account), harmless(cmp.Or(x.ProfileID, "(per-event URLs)")), harmless(string(x.Trouble)), x.Pending, x.Dead, r.showTime(x.WaitingSince))
+		fmt.Fprintf(w, "%s\t%s\t%s\t%d\t%d\t%s\n", Escape(x.Account), Escape(cmp.Or(x.ProfileID, "(per-event URLs)")), Escape(string(x.Trouble)), x.Pending, x.Dead, r.FormatTime(x.WaitingSince))
 	}
 	told := map[string]bool{}
 	for _, x := range h.Webhooks {
 		if x.AccountDisabled && !told[x.Account] {
 			told[x.Account] = true
-			fmt.Fprintf(w, "\nAccount %s is disabled. Its deliveries stay pending until it is enabled.\n", harmless(x.Account))
+			fmt.Fprintf(w, "\nAccount %s is disabled. Its deliveries stay pending until it is enabled.\n", Escape(x.Account))
 		}
 		if x.Trouble == event.TroubleDisabled {
 			fmt.Fprintf(w, "\n%s\n", disabling(r, x))
@@ -94,7 +95,7 @@ func writeEventHealth(r *remote, w *tabwriter.Writer, h client.EventHealth) {
 		fmt.Fprintln(w, "\nACCOUNT\tSTOPPED MATCHING\tEVENTS\tSINCE")
 	}
 	for _, x := range h.Unmatched {
-		fmt.Fprintf(w, "%s\t%s\t%d\t%s\n", harmless(x.Account), harmless(x.Channel+" "+x.Event), x.Events, r.showTime(x.Since))
+		fmt.Fprintf(w, "%s\t%s\t%d\t%s\n", Escape(x.Account), Escape(x.Channel+" "+x.Event), x.Events, r.FormatTime(x.Since))
 	}
 	if h.Truncated {
 		fmt.Fprintln(w, "\nOnly the most severe problems are listed.")
@@ -102,18 +103,18 @@ func writeEventHealth(r *remote, w *tabwriter.Writer, h client.EventHealth) {
 }
 
 // disabling says who disabled a profile, when and why, and what becomes of its events.
-func disabling(r *remote, x event.WebhookHealth) string {
-	text := "Profile " + harmless(x.ProfileID) + " of " + harmless(x.Account) + " was disabled"
+func disabling(r *Remote, x event.WebhookHealth) string {
+	text := "Profile " + Escape(x.ProfileID) + " of " + Escape(x.Account) + " was disabled"
 	if x.DisabledReason != "" {
 		text += " by belfry"
 	} else if x.DisabledBy != "" {
-		text += " by " + harmless(x.DisabledBy)
+		text += " by " + Escape(x.DisabledBy)
 	}
 	if !x.DisabledAt.IsZero() {
-		text += " (" + r.showTime(x.DisabledAt) + ")"
+		text += " (" + r.FormatTime(x.DisabledAt) + ")"
 	}
 	if x.DisabledReason == "" {
 		return text + ". New events are skipped; \"belfry recover-events\" can send those that are still kept."
 	}
-	return text + ": " + harmless(x.DisabledReason) + ". Fix its URL and enable it; \"belfry recover-events\" then sends the missed events."
+	return text + ": " + Escape(x.DisabledReason) + ". Fix its URL and enable it; \"belfry recover-events\" then sends the missed events."
 }

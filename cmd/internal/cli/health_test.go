@@ -20,7 +20,7 @@ func TestHealth_allAccounts(t *testing.T) {
 		_, _ = io.WriteString(w, `{"drill":true,"failing":1,"webhooks":[{"accountId":"acme","profileId":"shop","trouble":"FAILING","pending":141}],"refusals":[{"accountId":"bank","reason":"too fast"}],"unreachableNodes":["n2"]}`)
 	}))
 	defer node.Close()
-	env := []string{envURL + "=" + node.URL, envAPIKey + "=key-of-the-operator"}
+	env := []string{EnvURL + "=" + node.URL, EnvAPIKey + "=key-of-the-operator"}
 	got := strings.Join(strings.Fields(run(t, "", env, "health", "--all-accounts").out), " ")
 	for _, want := range []string{"Warning: node n3: settings differ", "1 failing", "acme shop FAILING 141", "too fast", "missing from these nodes: n2"} {
 		if !strings.Contains(got, want) {

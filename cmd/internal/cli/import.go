@@ -32,9 +32,10 @@ type importFlags struct {
 	overwrite, dryRun, acceptUnknown, exact bool
 }
 
-func importCommand(o *Options) *cobra.Command {
+// ImportCommand returns the command "belfry import".
+func ImportCommand(o *Options) *cobra.Command {
 	var (
-		r remote
+		r Remote
 		x importFlags
 	)
 	cmd := &cobra.Command{
@@ -59,7 +60,7 @@ func importCommand(o *Options) *cobra.Command {
 			"only the target has are kept and listed. With --exact, 0 also means that events go to the same receivers.",
 		Example: "  belfry import --from https://old.example --from-key-file old.key --dry-run\n" +
 			"  belfry import --from https://old.example --from-key-file old.key --secrets secrets.yaml",
-		Args: noCommand,
+		Args: NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return runImport(cmd.Context(), o, &r, x) },
 	}
 	f := cmd.Flags()
@@ -73,57 +74,57 @@ func importCommand(o *Options) *cobra.Command {
 	f.BoolVar(&x.exact, "exact", false, "fail if a subscription, filter or disabled profile is only on the target")
 	f.BoolVar(&x.dryRun, "dry-run", false, "show what would be done without changing anything")
 	f.IntVar(&x.rate, "rate", defaultImportRate, "send at most `N` requests per second to the source server")
-	r.register(f)
+	r.Register(f)
 	return cmd
 }
 
-func runImport(ctx context.Context, o *Options, r *remote, x importFlags) error {
+func runImport(ctx context.Context, o *Options, r *Remote, x importFlags) error {
 	switch {
 	case x.from == "":
-		return usage("--from is required: specify the URL of the source server")
+		return Usagef("--from is required: specify the URL of the source server")
 	case x.rate < 1 || x.rate > maxImportRate:
-		return usage("--rate must be between 1 and %d", maxImportRate)
+		return Usagef("--rate must be between 1 and %d", maxImportRate)
 	}
 	from, err := x.client(o)
 	if err != nil {
 		return err
 	}
-	r.warn = func(string) {} // the report has them
-	to, err := r.client(o)
+	r.OnWarning = func(string) {} // the report has them
+	to, err := r.Client(o)
 	if err != nil {
 		return err
 	}
-	if r.account != "" {
-		return usage("import writes to the API key's own account: use a key of account %s and a context without an account", r.account)
+	if r.Account != "" {
+		return Usagef("import writes to the API key's own account: use a key of account %s and a context without an account", r.Account)
 	}
-	url := strings.TrimRight(r.node(o), "/")
+	url := strings.TrimRight(r.NodeURL(o), "/")
 	if strings.TrimRight(x.from, "/") == url {
-		return usage("--from and --url are the same server")
+		return Usagef("--from and --url are the same server")
 	}
-	read := func(path string, limit int64) ([]byte, error) { return readLimited(o, path, limit) }
-	secrets, err := importer.SecretReader{ReadFile: read, Getenv: o.getenv}.Read(x.secrets)
+	read := func(path string, limit int64) ([]byte, error) { return ReadLimited(o, path, limit) }
+	secrets, err := importer.SecretReader{ReadFile: read, Getenv: o.Getenv}.Read(x.secrets)
 	if err != nil {
-		return usage("--secrets: %w", err)
+		return Usagef("--secrets: %w", err)
 	}
-	if to, err = importTarget(ctx, from, to, r.used); err != nil {
+	if to, err = importTarget(ctx, from, to, r.ClientOptions); err != nil {
 		return err
 	}
 	report, broken := importer.Run(ctx, importer.Options{
 		From: from, To: to, FromURL: x.from, ToURL: url, Rate: x.rate, Secrets: secrets, Overwrite: x.overwrite, DryRun: x.dryRun, AcceptUnknown: x.acceptUnknown, Exact: x.exact,
 		Sleep: func(ctx context.Context, d time.Duration) error {
-			o.progress("the server is busy: continuing in %s", d)
-			defer o.progress("")
-			return sleep(ctx, d)
+			o.Progress("the server is busy: continuing in %s", d)
+			defer o.Progress("")
+			return Sleep(ctx, d)
 		},
 	})
-	if err := r.print(o, report, func(w *tabwriter.Writer) { writeImportReport(w, report) }); err != nil {
+	if err := r.Print(o, report, func(w *tabwriter.Writer) { writeImportReport(w, report) }); err != nil {
 		return err
 	}
 	if broken != nil {
 		return fmt.Errorf("the import ended early: %w; run the command again to continue", broken)
 	}
 	if err := report.Err(); err != nil {
-		return errors.New(harmless(err.Error())) // it has IDs from the source
+		return errors.New(Escape(err.Error())) // it has IDs from the source
 	}
 	return nil
 }
@@ -145,26 +146,26 @@ func importTarget(ctx context.Context, from, to *client.Client, opts client.Opti
 // client makes the client of the other server. What is for belfry, such as its key and
 // its authority, is not used for it.
 func (x *importFlags) client(o *Options) (*client.Client, error) {
-	key, err := secretFrom(o, envFromKey, "from-key-file", x.fromKeyFile)
+	key, err := ReadSecret(o, envFromKey, "from-key-file", x.fromKeyFile)
 	if err != nil {
 		return nil, err
 	}
 	text, err := config.Key([]byte(key.Reveal()))
 	if err != nil {
-		return nil, usage("the source server's API key %w", err)
+		return nil, Usagef("the source server's API key %w", err)
 	}
 	opts := client.Options{BaseURLs: []string{x.from}, Key: client.Secret(text), AnyServer: true}
 	if x.fromCA != "" {
-		if opts.RootCAs, err = authorities(o, "--from-ca", x.fromCA); err != nil {
+		if opts.RootCAs, err = ReadCAFile(o, "--from-ca", x.fromCA); err != nil {
 			return nil, err
 		}
 	}
 	c, err := client.New(opts)
 	if errors.Is(err, client.ErrCredentials) {
-		return nil, usage("the source server's API key contains characters that are not allowed in a header")
+		return nil, Usagef("the source server's API key contains characters that are not allowed in a header")
 	}
 	if err != nil {
-		return nil, usage("--from: %s", strings.TrimPrefix(err.Error(), "client: "))
+		return nil, Usagef("--from: %s", strings.TrimPrefix(err.Error(), "client: "))
 	}
 	return c, nil
 }
@@ -182,25 +183,25 @@ func writeImportReport(w io.Writer, r *importer.Report) {
 		fmt.Fprintln(w, "\nCHANNEL\tEVENT TYPES ADDED")
 	}
 	for _, c := range r.Channels {
-		fmt.Fprintf(w, "%s\t%d\n", harmless(c.Name), c.Events)
+		fmt.Fprintf(w, "%s\t%d\n", Escape(c.Name), c.Events)
 	}
 	writeImportProblems(w, r)
 	if r.Routing != nil {
 		writeImportRouting(w, r.Routing)
 	}
 	if r.Unchecked != "" {
-		fmt.Fprintf(w, "\nThe changes were not checked: %s\n", harmless(r.Unchecked))
+		fmt.Fprintf(w, "\nThe changes were not checked: %s\n", Escape(r.Unchecked))
 	}
 	for _, text := range r.Warnings {
-		fmt.Fprintf(w, "\nWarning: %s\n", harmless(text))
+		fmt.Fprintf(w, "\nWarning: %s\n", Escape(text))
 	}
 	for _, u := range r.Unread {
-		fmt.Fprintf(w, "\nNot read: %s: %s\n", u.What, harmless(u.Reason))
+		fmt.Fprintf(w, "\nNot read: %s: %s\n", u.What, Escape(u.Reason))
 	}
 	if len(r.Ignored) > 0 {
 		fmt.Fprintf(w, "\nUNKNOWN TO %s\tKIND\tOBJECTS\n", strings.ToUpper(r.Target()))
 		for _, m := range r.Ignored {
-			fmt.Fprintf(w, "%s\t%s\t%d\n", harmless(m.Field), m.Kind, m.Objects)
+			fmt.Fprintf(w, "%s\t%s\t%d\n", Escape(m.Field), m.Kind, m.Objects)
 		}
 	}
 	if len(r.ChannelsNotThere) > 0 {
@@ -215,22 +216,22 @@ func writeImportRouting(w io.Writer, r *importer.Routing) {
 	case r.After != r.Before:
 		fmt.Fprintf(w, "\nRouting: %s → %s\n", r.Before, r.After)
 	case r.After != r.Source:
-		fmt.Fprintf(w, "\nRouting stays %s, although the source has %s: %s\n", r.After, r.Source, harmless(r.Reason))
+		fmt.Fprintf(w, "\nRouting stays %s, although the source has %s: %s\n", r.After, r.Source, Escape(r.Reason))
 	}
 	table := func(head string, list []importer.Overlap) {
 		if len(list) > 0 {
 			fmt.Fprintln(w, head)
 		}
 		for _, o := range list {
-			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\n", harmless(o.Channel), cmp.Or(harmless(o.Group), "-"), harmless(o.Winner), harmless(o.Loser), harmless(o.Reason))
+			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\n", Escape(o.Channel), cmp.Or(Escape(o.Group), "-"), Escape(o.Winner), Escape(o.Loser), Escape(o.Reason))
 		}
 	}
 	table("\nOverlaps that belfry's ranking decides (other servers may rank differently):\nCHANNEL\tGROUP\tWINNER\tLOSER\tREASON", r.Overlaps)
 	table("\nOverlaps that would change who gets an event:\nCHANNEL\tGROUP\tID\tOVERLAPS\tREASON", r.Conflicts)
 	if r.OmittedMore {
-		fmt.Fprintf(w, "\nNot listed: at least %s\n", count(r.Omitted, "more overlap"))
+		fmt.Fprintf(w, "\nNot listed: at least %s\n", Plural(r.Omitted, "more overlap"))
 	} else if r.Omitted > 0 {
-		fmt.Fprintf(w, "\nNot listed: %s\n", count(r.Omitted, "more overlap"))
+		fmt.Fprintf(w, "\nNot listed: %s\n", Plural(r.Omitted, "more overlap"))
 	}
 }
 
@@ -269,6 +270,6 @@ func writeImportProblems(w io.Writer, r *importer.Report) {
 			reason += "; no profile needs it"
 		}
 		state := map[string]string{importer.StateSecretMissing: "secret missing", importer.StateOnlyHere: "only here"}[it.State]
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", cmp.Or(state, it.State), it.Kind, cmp.Or(it.Channel, "-"), harmless(it.ID), cmp.Or(harmless(strings.Join(it.Fields, ", ")), "-"), cmp.Or(harmless(reason), "-"))
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", cmp.Or(state, it.State), it.Kind, cmp.Or(it.Channel, "-"), Escape(it.ID), cmp.Or(Escape(strings.Join(it.Fields, ", ")), "-"), cmp.Or(Escape(reason), "-"))
 	}
 }

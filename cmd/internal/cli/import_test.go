@@ -54,7 +54,7 @@ func TestImport(t *testing.T) {
 		"/subscriptions/1/security": `{"authId":"s","type":"BASIC","credentials":{"username":"u","password":"***"}}`, profiles: `{"profileId":"p","security":{"authId":"s"}}`,
 	})
 	to, changes := listServer(t, toTestKey, map[string]string{profiles: `{"profileId":"p","rateLimit":1}`})
-	env := []string{envAPIKey + "=" + toTestKey, envURL + "=" + to, envFromKey + "=" + fromTestKey, "SHOP_KEY=the-secret-of-the-shop"}
+	env := []string{EnvAPIKey + "=" + toTestKey, EnvURL + "=" + to, envFromKey + "=" + fromTestKey, "SHOP_KEY=the-secret-of-the-shop"}
 	imp := []string{"import", "--from", from, "--rate", "1000"}
 	got := run(t, "", env, append(imp, "--dry-run", "--overwrite")...)
 	got.expect(t, ExitFailed, "objects missing 1, different 0")
@@ -76,7 +76,7 @@ func TestImport_refusals(t *testing.T) {
 	t.Parallel()
 	from, _ := listServer(t, fromTestKey, nil)
 	to, changes := listServer(t, toTestKey, nil)
-	env := []string{envAPIKey + "=" + toTestKey, envURL + "=" + to}
+	env := []string{EnvAPIKey + "=" + toTestKey, EnvURL + "=" + to}
 	imp := []string{"import", "--from", from}
 	run(t, "", env, "import").expect(t, ExitUsage, "--from is required")
 	run(t, "", env, imp...).expect(t, ExitUsage, "set "+envFromKey+" or use --from-key-file")
@@ -90,7 +90,7 @@ func TestImport_refusals(t *testing.T) {
 	for text, want := range map[string]string{
 		"security: {s: {password: {env: NOT_SET}}}":        "the variable NOT_SET is not set",
 		"security: {s: {password: {env: A, file: b}}}":     "set exactly one of env and file",
-		"security: {s: {username: {env: " + envURL + "}}}": "username is not a secret field of s",
+		"security: {s: {username: {env: " + EnvURL + "}}}": "username is not a secret field of s",
 		"securities: {}": "unknown section securities",
 		"profiles: {p: {headers.X: {file: not-there.txt}}}": "not-there.txt: no such file",
 	} {
@@ -127,7 +127,7 @@ func TestImport_wayBack(t *testing.T) {
 	}))
 	defer node.Close()
 	other, changes := listServer(t, fromTestKey, nil)
-	env := []string{envAPIKey + "=" + fromTestKey, envFromKey + "=" + toTestKey}
+	env := []string{EnvAPIKey + "=" + fromTestKey, envFromKey + "=" + toTestKey}
 	if got := run(t, "", env, "import", "--from", node.URL, "--url", other, "--rate", "1000"); got.code != ExitOK || changes.Load() != 1 {
 		t.Errorf("%d changes: %+v", changes.Load(), got)
 	}

@@ -11,14 +11,14 @@ import (
 )
 
 const (
-	// maxRequestBytes limits a request body that a command reads from a file.
-	maxRequestBytes = 4 << 20
+	// MaxRequestBytes limits a request body that a command reads from a file.
+	MaxRequestBytes = 4 << 20
 	// maxKeyFile bounds a file with one secret, in bytes.
 	maxKeyFile = 4 << 10
 )
 
-// readLimited reads a file, or the standard input for "-".
-func readLimited(o *Options, path string, limit int64) ([]byte, error) {
+// ReadLimited reads a file, or standard input for "-". It fails if there are more than limit bytes.
+func ReadLimited(o *Options, path string, limit int64) ([]byte, error) {
 	in := o.Stdin
 	if path != "-" {
 		f, err := os.Open(path) //nolint:gosec // the path is the caller's own argument
@@ -43,35 +43,36 @@ func readLimited(o *Options, path string, limit int64) ([]byte, error) {
 
 // apiKeyFrom reads an API key from a file or the environment.
 func apiKeyFrom(o *Options, file string) (model.Secret, error) {
-	s, err := secretFrom(o, envAPIKey, "key-file", file)
+	s, err := ReadSecret(o, EnvAPIKey, "key-file", file)
 	if err != nil {
 		return s, err
 	}
 	key, err := config.Key([]byte(s.Reveal()))
 	switch {
 	case err != nil && file != "":
-		return model.Secret{}, usage("--key-file %s: %w", file, err)
+		return model.Secret{}, Usagef("--key-file %s: %w", file, err)
 	case err != nil:
-		return model.Secret{}, usage("%s: %w", envAPIKey, err)
+		return model.Secret{}, Usagef("%s: %w", EnvAPIKey, err)
 	}
 	return model.NewSecret(key), nil
 }
 
-// secretFrom reads a secret from a file or the environment.
-func secretFrom(o *Options, env, flag, file string) (model.Secret, error) {
+// ReadSecret reads a secret from file or, if file is empty, from the variable env. Errors name flag as the
+// source of file.
+func ReadSecret(o *Options, env, flag, file string) (model.Secret, error) {
 	if file == "" {
-		if v := o.getenv(env); v != "" {
+		if v := o.Getenv(env); v != "" {
 			return model.NewSecret(v), nil
 		}
-		return model.Secret{}, usage("set %s or use --%s", env, flag)
+		return model.Secret{}, Usagef("set %s or use --%s", env, flag)
 	}
-	b, err := readLimited(o, file, maxKeyFile)
+	b, err := ReadLimited(o, file, maxKeyFile)
 	if err != nil {
-		return model.Secret{}, usage("--%s: %w", flag, err)
+		return model.Secret{}, Usagef("--%s: %w", flag, err)
 	}
 	v := strings.TrimRight(string(model.PlainText(b)), "\r\n")
 	if v == "" {
-		return model.Secret{}, usage("--%s %s is empty", flag, file)
+		return model.Secret{}, Usagef("--%s %s is empty", flag, file)
 	}
 	return model.NewSecret(v), nil
 }

@@ -10,7 +10,8 @@ import (
 	"example.com/belfry/fsm/seal"
 )
 
-func keysCommand(o *Options) *cobra.Command {
+// KeysCommand returns the command "belfry keys".
+func KeysCommand(o *Options) *cobra.Command {
 	var out string
 	create := &cobra.Command{
 		Use:   "create",
@@ -19,14 +20,14 @@ func keysCommand(o *Options) *cobra.Command {
 			"node of a cluster needs the same file. Secrets cannot be read without it, so keep a copy separate\n" +
 			"from your backups. An existing file is never overwritten.",
 		Example: "  belfry keys create --out /etc/belfry/master.keys",
-		Args:    noCommand,
+		Args:    NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			if out == "" {
-				return usage("--out is required: specify the file to write")
+				return Usagef("--out is required: specify the file to write")
 			}
 			if _, err := seal.CreateRing(out); err != nil {
 				if errors.Is(err, fs.ErrExist) {
-					return usage("--out %s already exists: choose another name", out)
+					return Usagef("--out %s already exists: choose another name", out)
 				}
 				return fmt.Errorf("--out: %w", err)
 			}
@@ -35,5 +36,5 @@ func keysCommand(o *Options) *cobra.Command {
 		},
 	}
 	create.Flags().StringVar(&out, "out", "", "`FILE` to write; it must not exist")
-	return group(&cobra.Command{Use: "keys", Short: "Manage master keys and recover admin access"}, create, addKeyCommand(o), rotateKeysCommand(o), keyStatusCommand(o), recoverAdminCommand(o))
+	return Group(&cobra.Command{Use: "keys", Short: "Manage master keys and recover admin access"}, create, addKeyCommand(o), rotateKeysCommand(o), keyStatusCommand(o), recoverAdminCommand(o))
 }

@@ -22,10 +22,10 @@ func recoverAdminCommand(o *Options) *cobra.Command {
 			"The key expires after 24 hours, so use it to create a permanent one. The audit log records when and\n" +
 			"on which node it was created.",
 		Example: "  belfry keys recover-admin --data-dir /var/lib/belfry",
-		Args:    noCommand,
+		Args:    NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if dir == "" {
-				return usage("--data-dir is required: specify the data directory of the node on this machine")
+				return Usagef("--data-dir is required: specify the data directory of the node on this machine")
 			}
 			key, answered, err := o.RequestAdminKey(dir)
 			if err != nil {
@@ -37,7 +37,7 @@ func recoverAdminCommand(o *Options) *cobra.Command {
 			ctx, cancel := context.WithTimeout(cmd.Context(), wait)
 			defer cancel()
 			for !answered() {
-				if sleep(ctx, waitEvery) != nil {
+				if Sleep(ctx, PollInterval) != nil {
 					return cmp.Or(cmd.Context().Err(), errors.New("the node has not created the key yet: start it within the hour or check its log. The key works once the node has a quorum"))
 				}
 			}

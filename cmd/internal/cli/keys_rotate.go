@@ -25,14 +25,14 @@ func addKeyCommand(o *Options) *cobra.Command {
 			"file to all nodes. They load it automatically. The new key is used after you run \"belfry keys\n" +
 			"rotate\".",
 		Example: "  belfry keys add --file /etc/belfry/master.keys",
-		Args:    noCommand,
+		Args:    NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			if file == "" {
-				return usage("--file is required: specify the master key file")
+				return Usagef("--file is required: specify the master key file")
 			}
 			number, err := seal.AddKey(file)
 			if errors.Is(err, fs.ErrNotExist) {
-				return usage("--file: %w; use \"belfry keys create\" to create one", err)
+				return Usagef("--file: %w; use \"belfry keys create\" to create one", err)
 			}
 			if err != nil {
 				return fmt.Errorf("--file: %w", err)
@@ -46,19 +46,19 @@ func addKeyCommand(o *Options) *cobra.Command {
 }
 
 func keyStatusCommand(o *Options) *cobra.Command {
-	r := &remote{}
+	r := &Remote{}
 	cmd := &cobra.Command{
 		Use:   "status",
 		Short: "Show which master keys the nodes have and which are needed",
 		Long: "List each node's master keys by number, and how many accounts need each key.\n\n" +
-			"Requires an API key with the admin:cluster scope, from " + envAPIKey + " or --key-file.",
-		Args: noCommand,
-		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
+			"Requires an API key with the admin:cluster scope, from " + EnvAPIKey + " or --key-file.",
+		Args: NoArgs,
+		RunE: r.WithClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
 			st, err := c.MasterKeys(ctx)
 			if err != nil {
 				return err
 			}
-			if err := r.print(o, st, func(w *tabwriter.Writer) { masterKeysTable(w, st) }); err != nil {
+			if err := r.Print(o, st, func(w *tabwriter.Writer) { masterKeysTable(w, st) }); err != nil {
 				return err
 			}
 			if len(st.Damaged) > 0 {
@@ -67,7 +67,7 @@ func keyStatusCommand(o *Options) *cobra.Command {
 			return nil
 		}),
 	}
-	r.register(cmd.Flags())
+	r.Register(cmd.Flags())
 	return cmd
 }
 
@@ -118,17 +118,17 @@ func masterKeysTable(w *tabwriter.Writer, st client.MasterKeys) {
 
 func rotateKeysCommand(o *Options) *cobra.Command {
 	var wait time.Duration
-	r := &remote{}
+	r := &Remote{}
 	cmd := &cobra.Command{
 		Use:   "rotate",
 		Short: "Switch the cluster to the newest master key",
 		Long: "Re-encrypt the data keys of all accounts with the newest master key, without downtime. Every node\n" +
 			"must have that key in its file; otherwise nothing changes and the error names the node. Stored\n" +
 			"secrets, API keys and sessions stay valid. Afterwards you can remove the old key from the files.\n\n" +
-			"Requires an API key with the admin:cluster scope, from " + envAPIKey + " or --key-file.",
+			"Requires an API key with the admin:cluster scope, from " + EnvAPIKey + " or --key-file.",
 		Example: "  belfry keys add --file /etc/belfry/master.keys    # then copy the file to the other nodes\n  belfry keys rotate",
-		Args:    noCommand,
-		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
+		Args:    NoArgs,
+		RunE: r.WithClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
 			before, err := c.MasterKeys(ctx)
 			if err != nil {
 				return err
@@ -141,12 +141,12 @@ func rotateKeysCommand(o *Options) *cobra.Command {
 				return err
 			}
 			if st.InUse == before.InUse {
-				return r.done(o, "master key %d is the newest and already in use; \"belfry keys add\" creates a new one", st.InUse)
+				return r.PrintMessage(o, "master key %d is the newest and already in use; \"belfry keys add\" creates a new one", st.InUse)
 			}
-			return r.done(o, "master key %d is in use and no account needs an older one: you can remove older keys from the file on every node", st.InUse)
+			return r.PrintMessage(o, "master key %d is in use and no account needs an older one: you can remove older keys from the file on every node", st.InUse)
 		}),
 	}
-	r.register(cmd.Flags())
+	r.Register(cmd.Flags())
 	cmd.Flags().DurationVar(&wait, "wait", time.Minute, "`DURATION` to wait for all accounts to switch")
 	return cmd
 }
@@ -166,7 +166,7 @@ func awaitRewrapped(ctx context.Context, c *client.Client, limit time.Duration) 
 		if err == nil && left <= len(st.Damaged) {
 			return st, nil
 		}
-		if sleep(ctx, waitEvery) != nil {
+		if Sleep(ctx, PollInterval) != nil {
 			if err != nil {
 				return st, fmt.Errorf("the new master key is in use, but it is not known whether all accounts use it yet: %w", err)
 			}

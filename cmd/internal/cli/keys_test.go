@@ -21,7 +21,7 @@ func TestKeys_status(t *testing.T) {
 	t.Parallel()
 	n := newClusterNode(t, map[string][]string{"GET /cluster/1/master-keys": {`{"inUse":2,"nodes":[{"nodeId":"n1","keys":[{"number":1,"check":"a"},{"number":2,"check":"b"},{"number":3,"check":"c"}]},` +
 		`{"nodeId":"n2","keys":[{"number":2,"check":"b"},{"number":3,"check":"x"}],"problem":"no file"}],"unreachableNodes":["n3"],"accounts":[{"number":2,"accounts":5}],"damagedAccounts":[]}`}})
-	env := []string{envAPIKey + "=a-key-of-sixteen", envURL + "=" + n.URL}
+	env := []string{EnvAPIKey + "=a-key-of-sixteen", EnvURL + "=" + n.URL}
 	got := run(t, "", env, "keys", "status")
 	got.expect(t, ExitOK, "")
 	var rows []string
@@ -54,7 +54,7 @@ func TestKeys_rotate(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			n := newClusterNode(t, c.answers)
-			got := run(t, "", []string{envAPIKey + "=a-key-of-sixteen", envURL + "=" + n.URL}, "keys", "rotate", "--wait", "300ms")
+			got := run(t, "", []string{EnvAPIKey + "=a-key-of-sixteen", EnvURL + "=" + n.URL}, "keys", "rotate", "--wait", "300ms")
 			if got.code != c.code || !strings.Contains(got.out+got.err, c.want) {
 				t.Errorf("%+v", got)
 			}

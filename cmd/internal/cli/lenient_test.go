@@ -25,7 +25,7 @@ func answering(t *testing.T, uri, body string) []string {
 		_, _ = io.WriteString(w, body)
 	}))
 	t.Cleanup(node.Close)
-	return []string{envURL + "=" + node.URL, envAPIKey + "=key-of-the-operator"}
+	return []string{EnvURL + "=" + node.URL, EnvAPIKey + "=key-of-the-operator"}
 }
 
 func TestSend_lenient(t *testing.T) {
@@ -53,7 +53,7 @@ func TestSend_faultOfTheRequest(t *testing.T) {
 			_, _ = io.WriteString(w, body)
 		}))
 		t.Cleanup(node.Close)
-		run(t, "{}\n{}\n", []string{envURL + "=" + node.URL, envAPIKey + "=key"}, "send", "--file", "-", "--lenient").expect(t, ExitFailed, "send the rest with --skip 0")
+		run(t, "{}\n{}\n", []string{EnvURL + "=" + node.URL, EnvAPIKey + "=key"}, "send", "--file", "-", "--lenient").expect(t, ExitFailed, "send the rest with --skip 0")
 	}
 }
 
@@ -71,7 +71,7 @@ func TestSend_nodeTakesFewerEvents(t *testing.T) {
 		fmt.Fprint(w, `{"events":[{"eventId":"a","status":"ACCEPTED"}]}`)
 	}))
 	t.Cleanup(node.Close)
-	got := run(t, "{}\n{}\n{}\n", []string{envURL + "=" + node.URL, envAPIKey + "=key"}, "send", "--file", "-", "--lenient")
+	got := run(t, "{}\n{}\n{}\n", []string{EnvURL + "=" + node.URL, EnvAPIKey + "=key"}, "send", "--file", "-", "--lenient")
 	if got.code != ExitOK || strings.Count(got.out, "ACCEPTED") != 3 {
 		t.Errorf("exit %d: %s%s", got.code, got.out, got.err)
 	}

@@ -5,25 +5,27 @@ import (
 	"io"
 )
 
-// list prints objects one after the other in the form of --output, however many
-// there are.
-type list struct {
+// List prints objects one after the other in the format of --output, however many there are.
+type List struct {
+	// Noun names the objects, in the plural, in the note that there are none.
+	Noun string
+
 	o    *Options
 	form string
-	what string // in plural
-	rows *table
+	rows *Table
 	n    int
 }
 
-func (r *remote) list(o *Options, what string, headings ...string) *list {
-	return &list{o: o, form: r.output, what: what, rows: newTable(o.Stdout, o.width(), headings...)}
+// NewList returns a list with these column headings. what names the objects, in the plural.
+func (r *Remote) NewList(o *Options, what string, headings ...string) *List {
+	return &List{o: o, form: r.Output, Noun: what, rows: NewTable(o.Stdout, o.TerminalWidth(), headings...)}
 }
 
-// add prints an object; cells are what a table shows of it.
-func (l *list) add(object any, cells ...string) error {
+// Add prints an object. A table shows only its cells.
+func (l *List) Add(object any, cells ...string) error {
 	l.n++
 	switch l.form {
-	case outputJSON:
+	case OutputJSON:
 		b, err := json.MarshalIndent(object, "  ", "  ")
 		if err != nil {
 			return err
@@ -32,28 +34,28 @@ func (l *list) add(object any, cells ...string) error {
 		if l.n == 1 {
 			before = "[\n  "
 		}
-		_, err = l.o.Stdout.Write(append([]byte(before), readableJSON(b)...))
+		_, err = l.o.Stdout.Write(append([]byte(before), ReadableJSON(b)...))
 		return err
-	case outputYAML:
-		return writeYAML(l.o.Stdout, []any{object})
+	case OutputYAML:
+		return WriteYAML(l.o.Stdout, []any{object})
 	}
-	return l.rows.row(cells...)
+	return l.rows.Row(cells...)
 }
 
-// end completes the list. An empty table is a message, and no output.
-func (l *list) end() error {
+// End completes the list. An empty table is a message on standard error, and no output.
+func (l *List) End() error {
 	l.o.query.Empty = l.n == 0
 	var err error
 	switch {
-	case l.form == outputJSON && l.n > 0:
+	case l.form == OutputJSON && l.n > 0:
 		_, err = io.WriteString(l.o.Stdout, "\n]\n")
-	case l.form == outputJSON, l.form == outputYAML && l.n == 0:
+	case l.form == OutputJSON, l.form == OutputYAML && l.n == 0:
 		_, err = io.WriteString(l.o.Stdout, "[]\n")
-	case l.form == outputYAML:
+	case l.form == OutputYAML:
 	case l.n == 0:
-		return l.o.note("no %s", l.what)
+		return l.o.Note("no %s", l.Noun)
 	default:
-		return l.rows.flush()
+		return l.rows.Flush()
 	}
 	return err
 }

@@ -29,7 +29,7 @@ const (
 
 // listener is one run of "belfry listen".
 type listener struct {
-	remote
+	Remote
 	o   *Options
 	api *client.Client
 
@@ -50,7 +50,8 @@ type listener struct {
 	trouble  string // the last one that was reported
 }
 
-func listenCommand(o *Options) *cobra.Command {
+// ListenCommand returns the command "belfry listen".
+func ListenCommand(o *Options) *cobra.Command {
 	l := listener{o: o}
 	cmd := &cobra.Command{
 		Use:   "listen",
@@ -63,7 +64,7 @@ func listenCommand(o *Options) *cobra.Command {
 			"Requires the subscriptions:manage and events:read scopes, and signing:reveal to show the signing\n" +
 			"secret.",
 		Example: "  belfry listen --forward http://localhost:3000/hook\n  belfry listen --channel SMS --event DELIVERY --output json",
-		Args:    noCommand,
+		Args:    NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if l.profileID != "" && !cmd.Flags().Changed("attempts") {
 				l.attempts = 0 // these events are not copies
@@ -79,30 +80,30 @@ func listenCommand(o *Options) *cobra.Command {
 	f.IntVar(&l.attempts, "attempts", 5, "skip an event after this many non-2xx responses; 0, the default with --profile, never skips")
 	registerScheme(cmd, &l.signing, "(default: the platform's)")
 	f.StringVar(&l.secretFile, "secret-file", "", "`FILE` with the signing secret that the application has (default: a generated one)")
-	l.register(f)
+	l.Register(f)
 	return cmd
 }
 
 func (l *listener) run(ctx context.Context, cmd *cobra.Command) (err error) {
 	switch wrong := model.CheckURL(l.forward, model.MaxURLLength); {
 	case l.forward != "" && wrong != "":
-		return usage("--forward %s", wrong)
+		return Usagef("--forward %s", wrong)
 	case l.attempts < 0:
-		return usage("--attempts must not be negative")
+		return Usagef("--attempts must not be negative")
 	case l.profileID != "" && len(l.channels)+len(l.events) > 0:
-		return usage("--profile cannot be combined with --channel or --event: the profile's subscriptions select the events")
+		return Usagef("--profile cannot be combined with --channel or --event: the profile's subscriptions select the events")
 	case l.profileID != "" && (l.signing != model.SigningScheme{} || l.secretFile != ""):
-		return usage("--profile cannot be combined with --signing-scheme, --signing-header or --secret-file: the profile has its own")
+		return Usagef("--profile cannot be combined with --signing-scheme, --signing-header or --secret-file: the profile has its own")
 	}
 	if _, err := schemeRow(l.signing); err != nil {
 		return err
 	}
 	if l.secretFile != "" {
-		if l.secret, err = secretFrom(l.o, envSecret, "secret-file", l.secretFile); err != nil {
+		if l.secret, err = ReadSecret(l.o, envSecret, "secret-file", l.secretFile); err != nil {
 			return err
 		}
 	}
-	if l.api, err = l.client(l.o); err != nil {
+	if l.api, err = l.Client(l.o); err != nil {
 		return err
 	}
 	if l.profileID == "" {
@@ -113,7 +114,7 @@ func (l *listener) run(ctx context.Context, cmd *cobra.Command) (err error) {
 		defer func() { err = errors.Join(err, l.unsubscribe(ctx, subscriptions)) }()
 	}
 	if err = l.greet(ctx); err == nil {
-		l.o.printHints(cmd)
+		l.o.PrintHints(cmd)
 		err = l.listen(ctx)
 	}
 	if ctx.Err() != nil {
@@ -154,9 +155,9 @@ func (l *listener) wanted(all *model.Catalogue) (subscriptions []client.ChannelS
 	for _, name := range l.channels {
 		switch c, ok := all.Channel(name); {
 		case !ok:
-			return nil, usage("unknown --channel %q; channel names are uppercase, such as SMS", name)
+			return nil, Usagef("unknown --channel %q; channel names are uppercase, such as SMS", name)
 		case c.Declared.Archived:
-			return nil, usage("--channel %q is archived", name)
+			return nil, Usagef("--channel %q is archived", name)
 		}
 	}
 	found := map[string]bool{}
@@ -176,7 +177,7 @@ func (l *listener) wanted(all *model.Catalogue) (subscriptions []client.ChannelS
 	}
 	for _, name := range l.events {
 		if !found[name] {
-			return nil, usage("unknown --event %q for these channels; names are case-sensitive, and \"belfry get channel NAME\" lists them", name)
+			return nil, Usagef("unknown --event %q for these channels; names are case-sensitive, and \"belfry get channel NAME\" lists them", name)
 		}
 	}
 	return subscriptions, nil
@@ -227,7 +228,7 @@ func (l *listener) greet(ctx context.Context) error {
 	case l.secret.IsZero():
 		fmt.Fprintln(l.o.Stderr, "Signatures are not verified because the API key lacks the signing:reveal scope.")
 	case !supplied:
-		fmt.Fprintln(l.o.Stderr, "Signing secret:", harmless(l.secret.Reveal()))
+		fmt.Fprintln(l.o.Stderr, "Signing secret:", Escape(l.secret.Reveal()))
 	}
 	fmt.Fprintf(l.o.Stderr, "Listening with profile %s. Press Ctrl-C to stop.\n", l.profileID)
 	return nil
@@ -248,9 +249,9 @@ func (l *listener) listen(ctx context.Context) error {
 			return err
 		case err.Error() != l.trouble:
 			l.trouble = err.Error()
-			fmt.Fprintf(l.o.Stderr, "%s; retrying every %s\n", harmless(l.trouble), listenPause)
+			fmt.Fprintf(l.o.Stderr, "%s; retrying every %s\n", Escape(l.trouble), listenPause)
 		}
-		_ = sleep(ctx, listenPause) // the next round checks ctx
+		_ = Sleep(ctx, listenPause) // the next round checks ctx
 	}
 	return nil
 }

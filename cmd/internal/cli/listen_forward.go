@@ -110,18 +110,18 @@ func (l *listener) post(ctx context.Context, to string, header http.Header, body
 
 // show prints in the form of --output; JSON is one object per line.
 func (l *listener) show(h heard) error {
-	switch l.output {
-	case outputJSON:
+	switch l.Output {
+	case OutputJSON:
 		b, err := json.Marshal(h)
 		if err == nil {
-			_, err = l.o.Stdout.Write(append(readableJSON(b), '\n'))
+			_, err = l.o.Stdout.Write(append(ReadableJSON(b), '\n'))
 		}
 		return err
-	case outputYAML:
+	case OutputYAML:
 		fmt.Fprintln(l.o.Stdout, "---")
-		return writeYAML(l.o.Stdout, h)
+		return WriteYAML(l.o.Stdout, h)
 	}
-	parts := []string{timeOfDay(&l.remote, h.AcceptedAt), h.Channel, h.Name, h.ID}
+	parts := []string{timeOfDay(&l.Remote, h.AcceptedAt), h.Channel, h.Name, h.ID}
 	if h.Verified {
 		parts = append(parts, "verified")
 	}
@@ -133,6 +133,6 @@ func (l *listener) show(h heard) error {
 			parts = append(parts, fmt.Sprintf("response=%q retrying", f.Response))
 		}
 	}
-	_, err := fmt.Fprintf(l.o.Stdout, "%s\n  %s\n", harmless(strings.Join(parts, " ")), harmless(string(h.Payload)))
+	_, err := fmt.Fprintf(l.o.Stdout, "%s\n  %s\n", Escape(strings.Join(parts, " ")), Escape(string(h.Payload)))
 	return err
 }

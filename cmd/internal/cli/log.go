@@ -15,21 +15,22 @@ import (
 )
 
 const (
-	// flushTimeout is how long a node that has stopped waits for the readers of its output.
-	flushTimeout = 5 * time.Second
-	// briefFlush is the wait when there is no time: enough for a reader that reads.
-	briefFlush = 500 * time.Millisecond
+	// FlushTimeout is how long a node that has stopped waits for the readers of its output.
+	FlushTimeout = 5 * time.Second
+	// BriefFlush replaces FlushTimeout after the second signal. It is enough for a reader that is not stalled.
+	BriefFlush = 500 * time.Millisecond
 )
 
 // isJSON says what a value of --log-format means here.
 func (o *Options) isJSON(format string) bool {
-	return format == "json" || format != "text" && !o.terminal()
+	return format == "json" || format != "text" && !o.StderrIsTerminal()
 }
 
-// nodeOutput is all that a node writes. The node never waits for a reader while it runs.
-type nodeOutput struct {
-	// log is the node's logger.
-	log   hclog.Logger
+// NodeOutput is the log and the standard output of a node. The node never waits for a reader while it
+// runs.
+type NodeOutput struct {
+	// Log is the node's logger.
+	Log   hclog.Logger
 	queue *logqueue.Queue
 	json  bool
 	// printed is closed when standard output has taken the announcement; nil: there is none.
@@ -46,12 +47,12 @@ type terminalQueue struct {
 // Fd returns the terminal's descriptor.
 func (t terminalQueue) Fd() uintptr { return t.file.Fd() }
 
-// openOutput makes the output of a node.
-func (o *Options) openOutput(level, format string) *nodeOutput {
+// OpenOutput creates the log of a node. PrintError and FlushOutput use it from then on.
+func (o *Options) OpenOutput(level, format string) *NodeOutput {
 	if o.SurviveClosedPipes != nil {
 		o.SurviveClosedPipes()
 	}
-	out, to := &nodeOutput{json: o.isJSON(format)}, o.Stderr
+	out, to := &NodeOutput{json: o.isJSON(format)}, o.Stderr
 	var failed error
 	if out.json && o.OwnLog != nil {
 		own, err := o.OwnLog()
@@ -64,19 +65,19 @@ func (o *Options) openOutput(level, format string) *nodeOutput {
 			"lines", lines, "since", since.UTC().Format(time.RFC3339))
 	}})
 	lo := &hclog.LoggerOptions{Name: "belfry", Level: hclog.LevelFromString(level), Output: out.queue, JSONFormat: out.json}
-	if f, ok := to.(*os.File); ok && !out.json && isTerminal(f) {
+	if f, ok := to.(*os.File); ok && !out.json && IsTerminal(f) {
 		lo.Color, lo.Output = hclog.AutoColor, terminalQueue{out.queue, f}
 	}
-	out.log = hclog.New(lo)
+	out.Log = hclog.New(lo)
 	if failed != nil {
-		out.log.Warn("other output on standard error, such as a crash report, will not be JSON", "error", failed)
+		out.Log.Warn("other output on standard error, such as a crash report, will not be JSON", "error", failed)
 	}
 	o.output = out
 	return out
 }
 
-// droppedLines returns how many lines of the log have not reached the reader.
-func (out *nodeOutput) droppedLines() int { return out.queue.Dropped() }
+// DroppedLines returns how many lines of the log have not reached the reader.
+func (out *NodeOutput) DroppedLines() int { return out.queue.Dropped() }
 
 // logLine formats a line that is written whatever --log-level says.
 func logLine(json bool, level hclog.Level, msg string, args ...any) []byte {
@@ -85,14 +86,15 @@ func logLine(json bool, level hclog.Level, msg string, args ...any) []byte {
 	return line.Bytes()
 }
 
-// announce writes text to standard output in the background. It is called once.
-func (out *nodeOutput) announce(stdout io.Writer, text string, hasKey bool) {
+// Announce writes text to standard output in the background. It is called once. hasKey says that text
+// contains the first admin key.
+func (out *NodeOutput) Announce(stdout io.Writer, text string, hasKey bool) {
 	out.printed, out.hasKey = make(chan struct{}), hasKey
 	go func() {
 		defer close(out.printed)
 		select { // on a terminal, the log of the start comes first
 		case <-out.queue.Empty():
-		case <-time.After(briefFlush):
+		case <-time.After(BriefFlush):
 		}
 		if _, err := io.WriteString(stdout, text); err != nil && hasKey {
 			out.queue.Keep(logLine(out.json, hclog.Error, "cannot print the first admin key; get another with \"belfry keys recover-admin\"", "error", err))
@@ -100,8 +102,8 @@ func (out *nodeOutput) announce(stdout io.Writer, text string, hasKey bool) {
 	}()
 }
 
-// flushOutput waits for the readers of a node's output. It does nothing if no node has run.
-func (o *Options) flushOutput(ctx context.Context) {
+// FlushOutput waits for the readers of a node's output. It does nothing if no node has run.
+func (o *Options) FlushOutput(ctx context.Context) {
 	if o.output != nil {
 		o.output.flush(ctx, o.Fast)
 	}
@@ -111,18 +113,18 @@ func (o *Options) flushOutput(ctx context.Context) {
 //
 // INV cli-last-words: no timeout drops the first admin key, or the error of a node that has
 // ended by itself. Only a signal does.
-func (out *nodeOutput) flush(ctx context.Context, fast <-chan struct{}) {
+func (out *NodeOutput) flush(ctx context.Context, fast <-chan struct{}) {
 	if out.hasKey {
 		await(out.printed, fast)
 	}
 	if out.fatal {
 		await(out.queue.Empty(), ctx.Done())
 	}
-	limit, cancel := context.WithTimeout(context.WithoutCancel(ctx), flushTimeout)
+	limit, cancel := context.WithTimeout(context.WithoutCancel(ctx), FlushTimeout)
 	defer cancel()
 	go func() {
 		await(fast, limit.Done())
-		time.AfterFunc(briefFlush, cancel)
+		time.AfterFunc(BriefFlush, cancel)
 	}()
 	if out.printed != nil {
 		await(out.printed, limit.Done())
@@ -138,18 +140,18 @@ func await(a, b <-chan struct{}) {
 	}
 }
 
-// lastLine says why a command has failed: in text, or in JSON if the log is.
-func (o *Options) lastLine(cmd *cobra.Command, err error) {
+// PrintError says why a command has failed: in text, or in JSON if the log is JSON.
+func (o *Options) PrintError(cmd *cobra.Command, err error) {
 	if o.output != nil {
 		o.output.queue.Keep(errorLine(o.output.json, err))
 		o.output.fatal = true
 		return
 	}
 	format := "text"
-	if cmd.Name() == serveName {
+	if cmd.Name() == ServeName {
 		// It did not come to a log, because of its settings. Flag and variable tell
 		// what was wanted.
-		format = o.getenv("BELFRY_LOG_FORMAT")
+		format = o.Getenv("BELFRY_LOG_FORMAT")
 		if f := cmd.Flags().Lookup("log-format"); f.Changed {
 			format = f.Value.String()
 		}
@@ -158,9 +160,9 @@ func (o *Options) lastLine(cmd *cobra.Command, err error) {
 }
 
 func errorLine(json bool, err error) []byte {
-	line := oneLine(err.Error())
+	line := OneLine(err.Error())
 	if json {
 		return logLine(true, hclog.Error, line)
 	}
-	return fmt.Appendln(nil, "belfry: "+harmless(line))
+	return fmt.Appendln(nil, "belfry: "+Escape(line))
 }

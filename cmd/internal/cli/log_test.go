@@ -25,7 +25,7 @@ func (r *stalledReader) Write(p []byte) (int, error) {
 // INV cli-last-words, and the limits of all other waits for a reader.
 func TestServe_stalledReader(t *testing.T) {
 	t.Parallel()
-	const soon = flushTimeout - time.Millisecond
+	const soon = FlushTimeout - time.Millisecond
 	for name, tt := range map[string]struct {
 		key          string
 		fails        bool
@@ -33,12 +33,12 @@ func TestServe_stalledReader(t *testing.T) {
 		reads, exits time.Duration
 		want         string
 	}{
-		"a stop":                     {signals: 1, reads: time.Hour, exits: flushTimeout},
+		"a stop":                     {signals: 1, reads: time.Hour, exits: FlushTimeout},
 		"a reader just in time":      {signals: 1, reads: soon, exits: soon, want: "log lines were dropped"},
 		"the first key":              {key: "blf_first", signals: 1, reads: time.Hour, exits: time.Hour, want: "blf_first"},
-		"the key and two signals":    {key: "blf_first", signals: 2, reads: time.Hour, exits: briefFlush},
+		"the key and two signals":    {key: "blf_first", signals: 2, reads: time.Hour, exits: BriefFlush},
 		"a fatal error":              {fails: true, reads: time.Hour, exits: time.Hour, want: "the disk is gone"},
-		"a fatal error and a signal": {fails: true, signals: 1, reads: time.Hour, exits: flushTimeout},
+		"a fatal error and a signal": {fails: true, signals: 1, reads: time.Hour, exits: FlushTimeout},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -83,11 +83,11 @@ func TestAnnounce_closedOutput(t *testing.T) {
 	t.Parallel()
 	var log lockedBuffer
 	o := &Options{Stderr: &log}
-	out := o.openOutput("error", "text")
+	out := o.OpenOutput("error", "text")
 	r, w := io.Pipe()
 	r.Close()
-	out.announce(w, "blf_first", true)
-	o.flushOutput(t.Context())
+	out.Announce(w, "blf_first", true)
+	o.FlushOutput(t.Context())
 	if got := log.String(); !strings.Contains(got, "belfry keys recover-admin") || strings.Contains(got, "blf_first") {
 		t.Errorf("the log: %q", got)
 	}

@@ -9,26 +9,27 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-func matchCommand(o *Options) *cobra.Command {
+// MatchCommand returns the command "belfry match".
+func MatchCommand(o *Options) *cobra.Command {
 	x := newRunner(o)
-	options := append(eventOptions(), option{flag: "calls-configuration-id", at: "callsConfigurationId", help: "calls configuration ID of the event"})
+	options := append(EventOptions(), Option{Flag: "calls-configuration-id", Field: "callsConfigurationId", Help: "calls configuration ID of the event"})
 	cmd := &cobra.Command{
 		Use: "match", Short: "Preview which subscriptions match an event",
 		Long: "List the subscriptions of the event's channel, matches first, with the reason for each mismatch. No\n" +
 			"event is published.",
 		Example: "  belfry match --channel SMS --event DELIVERY --resource ShopSender",
-		Args:    noCommand,
+		Args:    NoArgs,
 	}
-	registerOptions(o, x.r, cmd, options)
+	RegisterOptions(o, x.r, cmd, options)
 	payload := cmd.Flags().String("payload", "", "`FILE` with the event payload, for keywords and filters; - for standard input")
-	x.r.registerWithAccount(cmd, model.ScopeAdminEvents)
+	x.r.RegisterWithAccount(cmd, model.ScopeAdminEvents)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		members, err := givenAs[client.Event](cmd, options)
+		members, err := DecodeOptions[client.Event](cmd, options)
 		if err != nil {
 			return err
 		}
 		if members.Event == "" {
-			return usage("--event is required")
+			return Usagef("--event is required")
 		}
 		if *payload != "" {
 			if members.Payload, err = readPayload(o, *payload); err != nil {
@@ -42,27 +43,27 @@ func matchCommand(o *Options) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if x.r.output != outputTable {
-			return x.r.print(o, m, nil)
+		if x.r.Output != OutputTable {
+			return x.r.Print(o, m, nil)
 		}
-		t := newTable(o.Stdout, o.width(), "SUBSCRIPTION", "PROFILE", "MATCHES", "WHY")
+		t := NewTable(o.Stdout, o.TerminalWidth(), "SUBSCRIPTION", "PROFILE", "MATCHES", "WHY")
 		for _, s := range m.Matched {
-			_ = t.row(s.SubscriptionID, s.ProfileID, "yes", s.Note) // flush has the error
+			_ = t.Row(s.SubscriptionID, s.ProfileID, "yes", s.Note) // flush has the error
 		}
 		for _, s := range m.Unmatched {
 			verdict := "no"
 			if s.LostTo != "" {
 				verdict = "lost"
 			}
-			_ = t.row(s.SubscriptionID, s.ProfileID, verdict, strings.Join(s.Reasons, "; "))
+			_ = t.Row(s.SubscriptionID, s.ProfileID, verdict, strings.Join(s.Reasons, "; "))
 		}
 		if len(m.Matched)+len(m.Unmatched) == 0 {
-			return o.note("the channel has no subscriptions")
+			return o.Note("the channel has no subscriptions")
 		}
-		if err := t.flush(); err != nil || !m.More {
+		if err := t.Flush(); err != nil || !m.More {
 			return err
 		}
-		return o.note("more non-matching subscriptions are not shown")
+		return o.Note("more non-matching subscriptions are not shown")
 	}
 	return cmd
 }

@@ -18,20 +18,20 @@ import (
 // objects are those of a kind, as one command works with them.
 type objects struct {
 	o       *Options
-	r       *remote
+	r       *Remote
 	k       *kind
 	channel string // of a subscription
 	sort    sortFlag
 	client  *client.Client
 	files   *configfile.Set // has read --file
-	lack    lack            // of the list that was read
+	lack    Completeness    // of the list that was read
 }
 
 // kindCommand makes the command of a verb, with one below it for every kind that has it.
 func kindCommand(o *Options, verb, short, long string, sub func(*objects) *cobra.Command) *cobra.Command {
-	cmd := group(&cobra.Command{Use: verb, Short: short, Long: long})
+	cmd := Group(&cobra.Command{Use: verb, Short: short, Long: long})
 	for _, k := range kinds() {
-		x := &objects{o: o, r: &remote{}, k: k}
+		x := &objects{o: o, r: &Remote{}, k: k}
 		build, special := k.own[verb]
 		if !special {
 			build = sub
@@ -50,11 +50,11 @@ func kindCommand(o *Options, verb, short, long string, sub func(*objects) *cobra
 		}
 		switch {
 		case strings.Contains(k.path, "{account}"), strings.HasPrefix(k.path, "/subscriptions/"):
-			x.r.registerAccount(c.Flags(), model.ScopeAdminAccounts)
+			x.r.RegisterAccount(c.Flags(), model.ScopeAdminAccounts)
 		case strings.HasPrefix(k.path, "/events/"):
-			x.r.registerAccount(c.Flags(), model.ScopeAdminEvents)
+			x.r.RegisterAccount(c.Flags(), model.ScopeAdminEvents)
 		}
-		x.r.register(c.Flags())
+		x.r.Register(c.Flags())
 		cmd.AddCommand(c)
 	}
 	return cmd
@@ -62,7 +62,7 @@ func kindCommand(o *Options, verb, short, long string, sub func(*objects) *cobra
 
 // open connects to the node, as the account that is meant.
 func (x *objects) open() (err error) {
-	x.client, err = x.r.clientFor(x.o, x.k.path)
+	x.client, err = x.r.ClientFor(x.o, x.k.path)
 	return err
 }
 
@@ -85,7 +85,7 @@ func (x *objects) list(ctx context.Context) (string, error) {
 	if !strings.Contains(path, "{account}") {
 		return path, nil
 	}
-	account := x.r.account
+	account := x.r.Account
 	if account == "" {
 		me, err := x.client.Session(ctx)
 		if err != nil {
@@ -107,8 +107,8 @@ func (x *objects) one(ctx context.Context, id string) (string, error) {
 	return path + "/" + url.PathEscape(channel) + "/" + url.PathEscape(id), err
 }
 
-// subscriptionChannel connects to the node and returns the channel of the subscription with this ID.
-func subscriptionChannel(ctx context.Context, o *Options, r *remote, id string) (string, error) {
+// SubscriptionChannel connects to the node and returns the channel of the subscription with this ID.
+func SubscriptionChannel(ctx context.Context, o *Options, r *Remote, id string) (string, error) {
 	x := &objects{o: o, r: r, k: kindByName("subscription")}
 	if err := x.open(); err != nil {
 		return "", err
@@ -137,7 +137,7 @@ func (x *objects) channelOf(ctx context.Context, id string) (string, error) {
 	case 1:
 		return in[0], nil
 	}
-	return "", usage("the channels %s each have a subscription %s: choose one with --channel", strings.Join(in, ", "), id)
+	return "", Usagef("the channels %s each have a subscription %s: choose one with --channel", strings.Join(in, ", "), id)
 }
 
 // all runs over the whole list, newest first.
@@ -170,7 +170,7 @@ func (x *objects) parts(ctx context.Context, path string, q url.Values) iter.Seq
 			var (
 				rows   []json.RawMessage
 				cursor string
-				page   lack
+				page   Completeness
 			)
 			err := x.client.Do(ctx, "GET", path+"?"+q.Encode(), nil, &answer)
 			for member, to := range map[string]any{
@@ -184,7 +184,7 @@ func (x *objects) parts(ctx context.Context, path string, q url.Values) iter.Seq
 				yield(nil, err)
 				return
 			}
-			x.lack = x.lack.and(page)
+			x.lack = x.lack.Merge(page)
 			for _, row := range rows {
 				if !yield(row, nil) {
 					return

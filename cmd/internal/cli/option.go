@@ -14,97 +14,105 @@ import (
 	"example.com/belfry/config"
 )
 
-// form is how the value of an option is written.
-type form int
+// Form says how the value of an [Option] is written.
+type Form int
 
+// The forms of a value.
 const (
-	formText form = iota
-	formTexts
-	formPairs // NAME=VALUE, for the members of an object
-	formNumber
-	formBool
-	formTime // or a duration from now on
-	formPast // or a duration until now
-	formRetention
+	FormText Form = iota
+	FormTexts
+	FormPairs // NAME=VALUE, for the members of an object
+	FormNumber
+	FormBool
+	FormTime // or a duration from now on
+	FormPast // or a duration until now
+	FormRetention
 )
 
-// option is a flag that stands for a member of an object or a parameter of a list.
-type option struct {
-	flag, at, help string
-	form           form
-	ids            string          // kind whose ids it takes
-	values         func() []string // that it can have
+// Option is a flag that stands for a field of an object or a parameter of a list.
+type Option struct {
+	// Flag is the name of the flag, and Help its description.
+	Flag, Help string
+	// Field is the path of the field in the JSON object, or the name of the query parameter.
+	Field string
+	// Form says how the value is written.
+	Form Form
+	// IDsOf names the kind of objects whose IDs the flag takes, for completion.
+	IDsOf string
+	// Values returns the values that the flag can have, for completion.
+	Values func() []string
 }
 
-func registerOptions(o *Options, r *remote, cmd *cobra.Command, options []option) {
+// RegisterOptions adds a flag with its completion to cmd for each option.
+func RegisterOptions(o *Options, r *Remote, cmd *cobra.Command, options []Option) {
 	f := cmd.Flags()
 	for _, x := range options {
-		switch x.form { //nolint:exhaustive // the others are text
-		case formTexts:
-			f.StringSlice(x.flag, nil, x.help)
-		case formPairs:
-			f.StringArray(x.flag, nil, x.help)
-		case formNumber:
-			f.Int(x.flag, 0, x.help)
-		case formBool:
-			f.Bool(x.flag, false, x.help)
+		switch x.Form { //nolint:exhaustive // the others are text
+		case FormTexts:
+			f.StringSlice(x.Flag, nil, x.Help)
+		case FormPairs:
+			f.StringArray(x.Flag, nil, x.Help)
+		case FormNumber:
+			f.Int(x.Flag, 0, x.Help)
+		case FormBool:
+			f.Bool(x.Flag, false, x.Help)
 		default:
-			f.String(x.flag, "", x.help)
+			f.String(x.Flag, "", x.Help)
 		}
 		complete := cobra.NoFileCompletions
 		switch {
-		case x.ids != "":
-			complete = completeKind(o, r, x.ids)
-		case x.values != nil:
-			complete = cobra.FixedCompletions(x.values(), cobra.ShellCompDirectiveNoFileComp)
+		case x.IDsOf != "":
+			complete = CompleteIDs(o, r, x.IDsOf)
+		case x.Values != nil:
+			complete = cobra.FixedCompletions(x.Values(), cobra.ShellCompDirectiveNoFileComp)
 		}
-		_ = cmd.RegisterFlagCompletionFunc(x.flag, complete) // the flag exists
+		_ = cmd.RegisterFlagCompletionFunc(x.Flag, complete) // the flag exists
 	}
 }
 
 // value is what somebody gave; nil: nothing.
-func (x option) value(f *pflag.FlagSet) (any, error) {
-	if !f.Changed(x.flag) {
+func (x Option) value(f *pflag.FlagSet) (any, error) {
+	if !f.Changed(x.Flag) {
 		return nil, nil //nolint:nilnil // as documented
 	}
-	switch x.form { //nolint:exhaustive // the others are text
-	case formTexts:
-		return f.GetStringSlice(x.flag)
-	case formPairs:
+	switch x.Form { //nolint:exhaustive // the others are text
+	case FormTexts:
+		return f.GetStringSlice(x.Flag)
+	case FormPairs:
 		return x.pairs(f)
-	case formNumber:
-		return f.GetInt(x.flag)
-	case formBool:
-		return f.GetBool(x.flag)
+	case FormNumber:
+		return f.GetInt(x.Flag)
+	case FormBool:
+		return f.GetBool(x.Flag)
 	}
-	text, err := f.GetString(x.flag)
+	text, err := f.GetString(x.Flag)
 	if err != nil {
 		return nil, err
 	}
-	if x.form == formRetention {
+	if x.Form == FormRetention {
 		return readRetention(text)
 	}
-	if x.form == formTime || x.form == formPast {
-		t, err := readTime(text, time.Now(), x.form == formPast)
+	if x.Form == FormTime || x.Form == FormPast {
+		t, err := ParseTime(text, time.Now(), x.Form == FormPast)
 		if err != nil {
-			return nil, usage("--%s %w", x.flag, err)
+			return nil, Usagef("--%s %w", x.Flag, err)
 		}
 		return t.UTC().Format(time.RFC3339Nano), nil
 	}
 	return text, nil
 }
 
-// pairs is the object of a flag of formPairs. An empty value is null.
-func (x option) pairs(f *pflag.FlagSet) (map[string]any, error) {
-	list, err := f.GetStringArray(x.flag)
+// pairs is the object of a flag of FormPairs. An empty value is null.
+func (x Option) pairs(f *pflag.FlagSet) (map[string]any, error) {
+	list, err := f.GetStringArray(x.Flag)
 	object := map[string]any{}
 	for _, pair := range list {
 		name, value, ok := strings.Cut(pair, "=")
 		if !ok {
-			return nil, usage("--%s must be NAME=VALUE", x.flag)
+			return nil, Usagef("--%s must be NAME=VALUE", x.Flag)
 		}
 		if before, ok := object[name].(string); ok && before != value {
-			return nil, usage("--%s has two values for %s: keep one", x.flag, name)
+			return nil, Usagef("--%s has two values for %s: keep one", x.Flag, name)
 		}
 		if object[name] = value; value == "" {
 			object[name] = nil
@@ -113,8 +121,8 @@ func (x option) pairs(f *pflag.FlagSet) (map[string]any, error) {
 	return object, err
 }
 
-// readTime reads a time, or how far away it is from now.
-func readTime(text string, now time.Time, past bool) (time.Time, error) {
+// ParseTime parses a time, or a duration that counts from now: backwards if past is set.
+func ParseTime(text string, now time.Time, past bool) (time.Time, error) {
 	if d, err := config.ParseDuration(text); err == nil {
 		if past && d < 0 {
 			return now, fmt.Errorf("counts back from now, so %s would be in the future: omit the minus sign", text)
@@ -132,21 +140,21 @@ func readTime(text string, now time.Time, past bool) (time.Time, error) {
 }
 
 // members are the objects of the options that were given.
-func members(f *pflag.FlagSet, options []option, into map[string]any) error {
+func members(f *pflag.FlagSet, options []Option, into map[string]any) error {
 	for _, x := range options {
 		v, err := x.value(f)
 		if err != nil {
 			return err
 		}
 		if v != nil {
-			apiobject.Set(into, x.at, v)
+			apiobject.Set(into, x.Field, v)
 		}
 	}
 	return nil
 }
 
 // parameters are the options that were given, for the query of a list.
-func parameters(f *pflag.FlagSet, options []option) (url.Values, error) {
+func parameters(f *pflag.FlagSet, options []Option) (url.Values, error) {
 	q := url.Values{}
 	for _, x := range options {
 		v, err := x.value(f)
@@ -156,9 +164,9 @@ func parameters(f *pflag.FlagSet, options []option) (url.Values, error) {
 		switch v := v.(type) {
 		case nil:
 		case []string:
-			q[x.at] = v
+			q[x.Field] = v
 		default:
-			q.Set(x.at, fmt.Sprint(v))
+			q.Set(x.Field, fmt.Sprint(v))
 		}
 	}
 	return q, nil
@@ -174,13 +182,13 @@ func readRetention(text string) (any, error) {
 	}
 	d, err := config.ParseDuration(text)
 	if err != nil || d < 0 || d%time.Second != 0 {
-		return nil, usage("--payload-retention must be whole seconds such as 90s, 24h or 7d, until-delivered or default, got %q", text)
+		return nil, Usagef("--payload-retention must be whole seconds such as 90s, 24h or 7d, until-delivered or default, got %q", text)
 	}
 	return int64(d / time.Second), nil
 }
 
-// givenAs are the members that flags name, in a type of the client.
-func givenAs[T any](cmd *cobra.Command, options []option) (out T, err error) {
+// DecodeOptions returns a T, a type of the client, with the fields whose flags were given.
+func DecodeOptions[T any](cmd *cobra.Command, options []Option) (out T, err error) {
 	given := map[string]any{}
 	if err := members(cmd.Flags(), options, given); err != nil {
 		return out, err

@@ -67,20 +67,21 @@ type Options struct {
 	Launch demo.Launcher
 
 	shown  bool        // progress is on the terminal
-	output *nodeOutput // nil: no node has a log
-	forLog []string    // warnings that wait for the log
+	output *NodeOutput // nil: no node has a log
+	forLog []string    // warnings about flags that wait for the node's log
 	query  hint.Query  // what the command has asked a node
 }
 
-func (o *Options) fill() {
+// SetDefaults fills in the version and the standard streams where they are missing.
+func (o *Options) SetDefaults() {
 	o.Version = cmp.Or(o.Version, "dev")
 	o.Stdin = cmp.Or[io.Reader](o.Stdin, strings.NewReader(""))
 	o.Stdout = cmp.Or(o.Stdout, io.Discard)
 	o.Stderr = cmp.Or(o.Stderr, io.Discard)
 }
 
-// getenv returns a variable of Environ; the last one counts.
-func (o *Options) getenv(name string) string {
+// Getenv returns a variable of Environ. If it is listed twice, the last value counts.
+func (o *Options) Getenv(name string) string {
 	v := ""
 	for _, e := range o.Environ {
 		if k, val, ok := strings.Cut(e, "="); ok && k == name {
@@ -90,7 +91,8 @@ func (o *Options) getenv(name string) string {
 	return v
 }
 
-func versionLine(o *Options) string {
+// VersionLine returns the line that "belfry version" prints.
+func VersionLine(o *Options) string {
 	revision := ""
 	if info, ok := debug.ReadBuildInfo(); ok {
 		for _, s := range info.Settings {

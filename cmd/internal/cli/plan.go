@@ -66,7 +66,7 @@ func (p *plan) apply(ctx context.Context) ([]client.ConfigurationChange, error) 
 	}
 	for _, part := range p.parts[1:] {
 		if _, err := p.c.ApplyConfiguration(ctx, part.Body); err != nil {
-			return nil, fmt.Errorf("the files were applied except for the descriptions, examples and schemas of some event types; run the command again: %s", withFields(err).Error())
+			return nil, fmt.Errorf("the files were applied except for the descriptions, examples and schemas of some event types; run the command again: %s", WithFields(err).Error())
 		}
 	}
 	return p.withLater(changes), nil
@@ -118,9 +118,9 @@ func eventNames(m client.MemberChange) (names []string) {
 
 func someNames(names []string) string {
 	if more := len(names) - maxPlannedNames; more > 0 {
-		return harmless(fmt.Sprintf("%s and %d more", strings.Join(names[:maxPlannedNames], ", "), more))
+		return Escape(fmt.Sprintf("%s and %d more", strings.Join(names[:maxPlannedNames], ", "), more))
 	}
-	return harmless(strings.Join(names, ", "))
+	return Escape(strings.Join(names, ", "))
 }
 
 // writeChanges shows changes with a sign for each, as diff does. Channels that are only hidden
@@ -146,7 +146,7 @@ func writeChanges(w io.Writer, changes []client.ConfigurationChange) {
 		case c.Kind == configfile.Defaults, c.Kind == configfile.Routing, c.Kind == configfile.HideBuiltInChannels:
 			what = c.Kind
 		case c.Channel != "":
-			what = configfile.One(c.Kind) + " " + harmless(c.Channel+"/"+c.ID)
+			what = configfile.One(c.Kind) + " " + Escape(c.Channel+"/"+c.ID)
 		}
 		fmt.Fprintf(w, "%s %s\n", signs[c.Action], what)
 		if dropped := droppedText(c); dropped != "" {
@@ -155,13 +155,13 @@ func writeChanges(w io.Writer, changes []client.ConfigurationChange) {
 		for _, m := range c.Members {
 			switch how, ofEvents := strings.CutPrefix(m.Member, "events."); {
 			case m.Secret:
-				fmt.Fprintf(w, "    %s: changed\n", harmless(m.Member))
+				fmt.Fprintf(w, "    %s: changed\n", Escape(m.Member))
 			case ofEvents && c.Kind == configfile.Channels:
-				fmt.Fprintf(w, "    %s %s: %s\n", count(len(eventNames(m)), "event type"), harmless(how), someNames(eventNames(m)))
+				fmt.Fprintf(w, "    %s %s: %s\n", Plural(len(eventNames(m)), "event type"), Escape(how), someNames(eventNames(m)))
 			case c.Action == "create":
-				fmt.Fprintf(w, "    %s: %s%s\n", harmless(m.Member), shownValue(m.After), map[string]string{configfile.Profiles: " (default)"}[c.Kind])
+				fmt.Fprintf(w, "    %s: %s%s\n", Escape(m.Member), shownValue(m.After), map[string]string{configfile.Profiles: " (default)"}[c.Kind])
 			default:
-				fmt.Fprintf(w, "    %s: %s → %s\n", harmless(m.Member), shownValue(m.Before), shownValue(m.After))
+				fmt.Fprintf(w, "    %s: %s → %s\n", Escape(m.Member), shownValue(m.Before), shownValue(m.After))
 			}
 		}
 	}

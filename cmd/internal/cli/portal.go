@@ -12,22 +12,23 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-func portalCommand(o *Options) *cobra.Command {
-	r := &remote{}
-	cmd := group(&cobra.Command{Use: "portal", Short: "Create and revoke links to a customer's portal"})
-	r.register(cmd.PersistentFlags())
+// PortalCommand returns the command "belfry portal".
+func PortalCommand(o *Options) *cobra.Command {
+	r := &Remote{}
+	cmd := Group(&cobra.Command{Use: "portal", Short: "Create and revoke links to a customer's portal"})
+	r.Register(cmd.PersistentFlags())
 	cmd.AddCommand(portalLinkCommand(o, r), portalRevokeCommand(o, r))
 	return cmd
 }
 
-func portalLinkCommand(o *Options, r *remote) *cobra.Command {
+func portalLinkCommand(o *Options, r *Remote) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "link ACCOUNT", Short: "Create a single-use portal link for an account",
 		Long: "Print a single-use portal link for a customer. Treat it like a password: whoever opens it first gets\n" +
 			"access to the account.\n\n" +
 			"Requires the admin:customers scope, or accounts:manage for your own account.",
 		Example: "  belfry portal link acme\n  belfry portal link acme --create-account --embedded --theme dark\n  belfry portal link acme --expires-in 24h --scope subscriptions:read,events:read",
-		Args:    takes(1, "one account ID"),
+		Args:    ExactArgs(1, "one account ID"),
 	}
 	var want client.PortalLinkRequest
 	f := cmd.Flags()
@@ -40,15 +41,15 @@ func portalLinkCommand(o *Options, r *remote) *cobra.Command {
 	f.StringVar((*string)(&want.Theme), "theme", "", "`THEME` of the portal: light, dark or system (default: the customer chooses)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if want.ExpiresInSeconds = int(*life / time.Second); want.ExpiresInSeconds < 1 {
-			return usage("--expires-in must be at least 1s, got %s", *life)
+			return Usagef("--expires-in must be at least 1s, got %s", *life)
 		}
 		if f.Changed("scope") && len(*scopes) == 0 {
-			return usage("--scope is empty: specify a scope, or omit the flag to use the default scopes")
+			return Usagef("--scope is empty: specify a scope, or omit the flag to use the default scopes")
 		}
 		for _, s := range *scopes {
 			want.Scopes = append(want.Scopes, model.Scope(s))
 		}
-		c, err := r.client(o)
+		c, err := r.Client(o)
 		if err != nil {
 			return err
 		}
@@ -57,23 +58,23 @@ func portalLinkCommand(o *Options, r *remote) *cobra.Command {
 			return err
 		}
 		answer := map[string]any{"url": l.URL.Reveal(), "linkId": l.LinkID, "scopes": l.Scopes, "expiresAt": l.ExpiresAt}
-		if err := r.print(o, answer, func(w *tabwriter.Writer) { fmt.Fprintln(w, l.URL.Reveal()) }); err != nil {
+		if err := r.Print(o, answer, func(w *tabwriter.Writer) { fmt.Fprintln(w, l.URL.Reveal()) }); err != nil {
 			return err
 		}
-		return o.note("The link works once and expires at %s. To revoke it: belfry portal revoke %s %s", r.showTime(l.ExpiresAt), args[0], l.LinkID)
+		return o.Note("The link works once and expires at %s. To revoke it: belfry portal revoke %s %s", r.FormatTime(l.ExpiresAt), args[0], l.LinkID)
 	}
 	return cmd
 }
 
-func portalRevokeCommand(o *Options, r *remote) *cobra.Command {
+func portalRevokeCommand(o *Options, r *Remote) *cobra.Command {
 	return &cobra.Command{
 		Use: "revoke ACCOUNT LINK", Short: "Revoke a link and its session, by the ID after /portal/ in its URL",
-		Args: takes(2, "an account ID and a link ID"),
-		RunE: r.withClient(o, func(ctx context.Context, c *client.Client, args []string) error {
+		Args: ExactArgs(2, "an account ID and a link ID"),
+		RunE: r.WithClient(o, func(ctx context.Context, c *client.Client, args []string) error {
 			if err := c.RevokePortalLink(ctx, args[0], args[1]); err != nil {
 				return err
 			}
-			return r.done(o, "portal link %s was revoked", args[1])
+			return r.PrintMessage(o, "portal link %s was revoked", args[1])
 		}),
 	}
 }

@@ -13,7 +13,7 @@ func TestPortal(t *testing.T) {
 		"DELETE /accounts/1/accounts/acme/portal-links/l1": {""},
 	})
 	portal := func(args string) outcome {
-		return run(t, "", []string{envAPIKey + "=a-key-of-sixteen", envURL + "=" + n.URL}, strings.Fields("portal "+args)...)
+		return run(t, "", []string{EnvAPIKey + "=a-key-of-sixteen", EnvURL + "=" + n.URL}, strings.Fields("portal "+args)...)
 	}
 	if got := portal("link acme --scope events:read"); got.code != ExitOK || got.out != "https://a.example/portal/l1/open?token=t\n" || !strings.Contains(got.err, "revoke acme l1") {
 		t.Errorf("link: %+v", got)

@@ -12,7 +12,8 @@ import (
 // maxAnswer is how long the answer to a question may be.
 const maxAnswer = 100
 
-func recoverCommand(o *Options) *cobra.Command {
+// RecoverCommand returns the command "belfry recover".
+func RecoverCommand(o *Options) *cobra.Command {
 	var r RecoverOptions
 	var yes bool
 	cmd := &cobra.Command{
@@ -27,15 +28,15 @@ func recoverCommand(o *Options) *cobra.Command {
 			"The command works on copies and keeps the old files in the data directory. If it is interrupted, run\n" +
 			"it again to continue.",
 		Example: "  belfry recover --node-id n3 --data-dir /var/lib/belfry --peer-addr 10.0.0.3:8700",
-		Args:    noCommand,
+		Args:    NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			for _, f := range []struct{ name, value string }{{"node-id", r.NodeID}, {"data-dir", r.DataDir}, {"peer-addr", r.PeerAddress}} {
 				if f.value == "" {
-					return usage("--%s is required", f.name)
+					return Usagef("--%s is required", f.name)
 				}
 			}
 			if !yes && !o.Terminal {
-				return usage("cannot prompt for confirmation without a terminal: stop the other nodes and move their data directories aside, then use --yes")
+				return Usagef("cannot prompt for confirmation without a terminal: stop the other nodes and move their data directories aside, then use --yes")
 			}
 			r.Agree = func(c Contents) error {
 				if err := tellContents(o, r.NodeID, c); err != nil || yes {
@@ -81,8 +82,8 @@ func agree(ctx context.Context, o *Options) error {
 	}
 	short := *o // reads no more than maxAnswer
 	short.Stdin = io.LimitReader(o.Stdin, maxAnswer)
-	if answer, _ := short.ask(ctx, "", false); strings.TrimSpace(answer) != "yes" { // without an answer it is no
-		return errNotAgreed
+	if answer, _ := short.Ask(ctx, "", false); strings.TrimSpace(answer) != "yes" { // without an answer it is no
+		return ErrNotConfirmed
 	}
 	return nil
 }

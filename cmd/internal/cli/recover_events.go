@@ -14,7 +14,8 @@ import (
 // leadsToRecovery begins the help of the commands that do a part of what recover-events does.
 const leadsToRecovery = "To send a profile all that it has missed, use \"belfry recover-events\".\n"
 
-func recoverEventsCommand(o *Options) *cobra.Command {
+// RecoverEventsCommand returns the command "belfry recover-events".
+func RecoverEventsCommand(o *Options) *cobra.Command {
 	var run askingRun
 	x := newRunner(o)
 	cmd := &cobra.Command{
@@ -23,11 +24,11 @@ func recoverEventsCommand(o *Options) *cobra.Command {
 			"that failed since --from are included however old they are. The command counts the events, asks for\n" +
 			"confirmation, and starts a replay (see \"belfry replay\").",
 		Example: "  belfry recover-events shop --from 2h\n  belfry recover-events shop --from 2026-12-31T00:00:00Z --yes",
-		Args:    takes(1, "the ID of a profile"), ValidArgsFunction: completeKind(o, x.r, "profile"),
+		Args:    ExactArgs(1, "the ID of a profile"), ValidArgsFunction: CompleteIDs(o, x.r, "profile"),
 	}
-	run.register(x, cmd, timeRange())
+	run.register(x, cmd, TimeRange())
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		f, err := run.filter(o, cmd, timeRange())
+		f, err := run.filter(o, cmd, TimeRange())
 		if err != nil {
 			return err
 		}
@@ -52,10 +53,10 @@ func (x *runner) recoverEvents(ctx context.Context, f *event.DeadFilter, run ask
 		text += fmt.Sprintf("; %d more failed before --from", n.Earlier)
 	}
 	switch show := run.dry || !run.yes && n.Count == 0 && !n.More; {
-	case show && x.r.output != outputTable:
-		return cmp.Or(x.r.print(x.o, n, nil), lacks)
+	case show && x.r.Output != OutputTable:
+		return cmp.Or(x.r.Print(x.o, n, nil), lacks)
 	case show:
-		return cmp.Or(x.r.done(x.o, "%s", text), lacks)
+		return cmp.Or(x.r.PrintMessage(x.o, "%s", text), lacks)
 	case !run.yes:
 		if err := x.confirmSending(ctx, text, lacks, "profile "+f.ProfileID); err != nil {
 			return err

@@ -18,7 +18,7 @@ func reload(ctx context.Context, n Reloader, log hclog.Logger) {
 	ctx, cancel := context.WithTimeout(ctx, reloadTimeout)
 	defer cancel()
 	if err := n.Reload(ctx); err != nil {
-		log.Error("reload partly failed; the node keeps the previous values for what failed", "error", oneLine(err.Error()))
+		log.Error("reload partly failed; the node keeps the previous values for what failed", "error", OneLine(err.Error()))
 		return
 	}
 	log.Info("reloaded")

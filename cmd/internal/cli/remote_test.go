@@ -22,11 +22,11 @@ func TestRemote_authority(t *testing.T) {
 	t.Cleanup(node.Close)
 	ca := write(t, "ca.pem", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: node.Certificate().Raw})))
 	other, _ := pair(t)
-	env := []string{envAPIKey + "=a-key-of-sixteen", envURL + "=" + node.URL}
+	env := []string{EnvAPIKey + "=a-key-of-sixteen", EnvURL + "=" + node.URL}
 	transfer := []string{"cluster", "transfer"}
 
 	run(t, "", env, append(transfer, "--ca", ca)...).expect(t, ExitOK, "")
-	run(t, "", append(env, envCA+"="+ca), transfer...).expect(t, ExitOK, "")
+	run(t, "", append(env, EnvCA+"="+ca), transfer...).expect(t, ExitOK, "")
 	run(t, "", env, transfer...).expect(t, ExitFailed, "pass the node's CA certificate with --ca FILE")
 	run(t, "", env, append(transfer, "--ca", other)...).expect(t, ExitFailed, "--ca FILE")
 	run(t, "", env, append(transfer, "--ca", write(t, "x", "no"))...).expect(t, ExitUsage, "contains no PEM certificate")
@@ -43,7 +43,7 @@ func TestRemote_output(t *testing.T) {
 	const receipts = `{"events":[{"eventId":"true","status":"ACCEPTED","deliveries":2}]}`
 	node := nodeServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, receipts) }))
 	t.Cleanup(node.Close)
-	env := []string{envAPIKey + "=a-key-of-sixteen", envURL + "=" + node.URL}
+	env := []string{EnvAPIKey + "=a-key-of-sixteen", EnvURL + "=" + node.URL}
 	for form, want := range map[string]string{
 		"table": "true ACCEPTED deliveries=2\n",
 		"json":  "{\n  \"events\": [\n    {\n      \"eventId\": \"true\",\n      \"status\": \"ACCEPTED\",\n      \"deliveries\": 2\n    }\n  ]\n}\n",
@@ -70,7 +70,7 @@ func TestRemote_fields(t *testing.T) {
 		_, _ = io.WriteString(w, `{"requestError":{"serviceException":{"text":"the request is not valid","validationErrors":{"a":["is missing"],"b":["is \u202elong"]}}}}`)
 	}))
 	t.Cleanup(node.Close)
-	run(t, "", []string{envAPIKey + "=a-key-of-sixteen", envURL + "=" + node.URL}, "get", "profiles").
+	run(t, "", []string{EnvAPIKey + "=a-key-of-sixteen", EnvURL + "=" + node.URL}, "get", "profiles").
 		expect(t, ExitFailed, `belfry: the request is not valid: a is missing; b is \u202elong`)
 }
 

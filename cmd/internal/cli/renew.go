@@ -30,7 +30,8 @@ type renewalAnswer struct {
 	OldDeleted  bool               `json:"oldDeleted"`
 }
 
-func renewCommand(o *Options) *cobra.Command {
+// RenewCommand returns the command "belfry renew".
+func RenewCommand(o *Options) *cobra.Command {
 	return kindCommand(o, "renew", "Replace a client certificate in all profiles",
 		"Replace a client certificate in all profiles that use it, without interrupting deliveries.",
 		func(x *objects) *cobra.Command {
@@ -47,7 +48,7 @@ func renewCommand(o *Options) *cobra.Command {
 				Example: "  belfry renew certificate shop-2026 shop-2027 --cert shop.crt --private-key shop.key --delete-old",
 				Args: func(cmd *cobra.Command, args []string) error {
 					if len(args) != 2 || args[0] == args[1] {
-						return usage("%q takes two different IDs: the old certificate and the new one", cmd.CommandPath())
+						return Usagef("%q takes two different IDs: the old certificate and the new one", cmd.CommandPath())
 					}
 					return nil
 				},
@@ -84,25 +85,25 @@ func (n *renewal) run(ctx context.Context) (err error) {
 	if out.Certificate, err = n.client.Certificate(ctx, n.newID, client.Read{}); err != nil {
 		return n.takeBack(ctx, err)
 	}
-	n.o.progress("testing the endpoints")
+	n.o.Progress("testing the endpoints")
 	out.Renewal, err = n.client.Renew(ctx, n.oldID, n.newID, func(client.RenewalTest) bool { return n.force })
-	n.o.progress("")
+	n.o.Progress("")
 	if err != nil {
 		return n.takeBack(ctx, err)
 	}
-	if n.r.output == outputTable { // before the question
-		err = n.r.print(n.o, out, func(w *tabwriter.Writer) { n.write(w, out) })
+	if n.r.Output == OutputTable { // before the question
+		err = n.r.Print(n.o, out, func(w *tabwriter.Writer) { n.write(w, out) })
 	}
 	switch {
 	case out.Moved == nil:
 		err = errors.Join(err, n.takeBack(ctx, errors.New("the new certificate did not pass every test, so no profile was moved; --force moves them anyway")))
 	case out.Moved.Remaining > 0:
-		err = errors.Join(err, fmt.Errorf("%s is still used by profiles that switched to it during the renewal: run \"belfry renew certificate %[1]s %s\"", harmless(n.oldID), harmless(n.newID)))
+		err = errors.Join(err, fmt.Errorf("%s is still used by profiles that switched to it during the renewal: run \"belfry renew certificate %[1]s %s\"", Escape(n.oldID), Escape(n.newID)))
 	case err == nil:
 		out.OldDeleted, err = n.offerDeletion(ctx)
 	}
-	if n.r.output != outputTable {
-		err = errors.Join(err, n.r.print(n.o, out, nil))
+	if n.r.Output != OutputTable {
+		err = errors.Join(err, n.r.Print(n.o, out, nil))
 	}
 	return err
 }
@@ -114,25 +115,25 @@ func (n *renewal) takeBack(ctx context.Context, reason error) error {
 		return reason
 	}
 	if err := n.client.DeleteCertificate(context.WithoutCancel(ctx), n.newID); err != nil {
-		return fmt.Errorf("%w; could not delete the uploaded certificate %s: %s", withFields(reason), harmless(n.newID), err.Error())
+		return fmt.Errorf("%w; could not delete the uploaded certificate %s: %s", WithFields(reason), Escape(n.newID), err.Error())
 	}
-	return fmt.Errorf("%w; the uploaded certificate %s was deleted", withFields(reason), harmless(n.newID))
+	return fmt.Errorf("%w; the uploaded certificate %s was deleted", WithFields(reason), Escape(n.newID))
 }
 
 func (n *renewal) offerDeletion(ctx context.Context) (deleted bool, err error) {
-	id := harmless(n.oldID)
+	id := Escape(n.oldID)
 	if !n.deleteOld && (!n.o.Terminal || n.confirm(ctx, []string{n.oldID}) != nil) {
-		return false, n.o.note("no profile uses %s; to delete it, run \"belfry delete certificate %s\"", id, id)
+		return false, n.o.Note("no profile uses %s; to delete it, run \"belfry delete certificate %s\"", id, id)
 	}
 	if err := n.client.DeleteCertificate(ctx, n.oldID); err != nil {
 		return false, fmt.Errorf("the profiles were moved, but %s was not deleted: %w", id, err)
 	}
-	return true, n.o.note("certificate %s was deleted", id)
+	return true, n.o.Note("certificate %s was deleted", id)
 }
 
 func (n *renewal) write(w *tabwriter.Writer, a renewalAnswer) {
 	c := a.Certificate
-	fmt.Fprintf(w, "New certificate: %s, issued to %s\nSHA-256 fingerprint: %s\n", harmless(c.CertificateID), harmless(c.IssuedTo), harmless(c.SHA256Fingerprint))
+	fmt.Fprintf(w, "New certificate: %s, issued to %s\nSHA-256 fingerprint: %s\n", Escape(c.CertificateID), Escape(c.IssuedTo), Escape(c.SHA256Fingerprint))
 	if len(a.Test.Tests) > 0 {
 		fmt.Fprintln(w, "\nRESULT\tWEBHOOK\tPROFILES")
 	}
@@ -141,14 +142,14 @@ func (n *renewal) write(w *tabwriter.Writer, a renewalAnswer) {
 		if more := len(t.ProfileIDs) - renewNames; more > 0 {
 			names += fmt.Sprintf(" and %d more", more)
 		}
-		fmt.Fprintf(w, "%s\t%s\t%s\n", harmless(t.Result), harmless(t.WebhookURL), harmless(names))
+		fmt.Fprintf(w, "%s\t%s\t%s\n", Escape(t.Result), Escape(t.WebhookURL), Escape(names))
 	}
 	for _, t := range a.Test.Tests {
 		if len(t.FailReasons) > 0 {
-			fmt.Fprintf(w, "\n%s: %s\n  %s\n", harmless(t.WebhookURL), harmless(strings.Join(t.FailReasons, "; ")), harmless(t.Hint))
+			fmt.Fprintf(w, "\n%s: %s\n  %s\n", Escape(t.WebhookURL), Escape(strings.Join(t.FailReasons, "; ")), Escape(t.Hint))
 		}
 	}
 	if a.Moved != nil {
-		fmt.Fprintf(w, "\nProfiles moved from %s to %s: %d\n", harmless(n.oldID), harmless(n.newID), len(a.Moved.ProfileIDs))
+		fmt.Fprintf(w, "\nProfiles moved from %s to %s: %d\n", Escape(n.oldID), Escape(n.newID), len(a.Moved.ProfileIDs))
 	}
 }

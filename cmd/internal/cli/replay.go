@@ -15,15 +15,16 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-func replayCommand(o *Options) *cobra.Command {
-	cmd := group(&cobra.Command{
+// ReplayCommand returns the command "belfry replay".
+func ReplayCommand(o *Options) *cobra.Command {
+	cmd := Group(&cobra.Command{
 		Use: "replay", Short: "Deliver dead letters again",
 		Long: leadsToRecovery + "This starts, follows or cancels a replay, which runs in the cluster. \"belfry get replays\" lists them.",
 	})
 	for _, sub := range []func(*runner) *cobra.Command{startReplayCommand, followReplayCommand, cancelReplayCommand} {
 		x := newRunner(o)
 		c := sub(x)
-		x.r.registerWithAccount(c, model.ScopeAdminEvents)
+		x.r.RegisterWithAccount(c, model.ScopeAdminEvents)
 		cmd.AddCommand(c)
 	}
 	return cmd
@@ -39,13 +40,13 @@ func startReplayCommand(x *runner) *cobra.Command {
 		Long: "Replay individual dead letters by delivery ID, or all that match the flags. With flags, the command\n" +
 			"shows progress until all of them are pending again.",
 		Example:           "  belfry replay start --profile shop --from 2h\n  belfry replay start --all --rate 10",
-		ValidArgsFunction: completeKind(x.o, x.r, "dead-letter"),
+		ValidArgsFunction: CompleteIDs(x.o, x.r, "dead-letter"),
 	}
-	registerOptions(x.o, x.r, cmd, deadFilters())
+	RegisterOptions(x.o, x.r, cmd, DeadLetterFilters())
 	cmd.Flags().BoolVar(&all, "all", false, "replay all dead letters of the account")
 	run.register(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		filter, err := givenAs[event.DeadFilter](cmd, deadFilters())
+		filter, err := DecodeOptions[event.DeadFilter](cmd, DeadLetterFilters())
 		if err != nil {
 			return err
 		}
@@ -57,10 +58,10 @@ func startReplayCommand(x *runner) *cobra.Command {
 			}
 		}
 		if given != 1 {
-			return usage("specify exactly one of: delivery IDs, filters such as --profile, or --all")
+			return Usagef("specify exactly one of: delivery IDs, filters such as --profile, or --all")
 		}
 		if run.dry && len(args) > 0 {
-			return usage("--dry-run requires filters or --all")
+			return Usagef("--dry-run requires filters or --all")
 		}
 		if err := x.open(); err != nil {
 			return err
@@ -69,7 +70,7 @@ func startReplayCommand(x *runner) *cobra.Command {
 			if err := x.client.ReplayDeadLetter(cmd.Context(), id); err != nil {
 				return err
 			}
-			if err := x.r.done(x.o, "delivery %s is pending again", harmless(id)); err != nil {
+			if err := x.r.PrintMessage(x.o, "delivery %s is pending again", Escape(id)); err != nil {
 				return err
 			}
 		}
@@ -121,7 +122,7 @@ func (x *runner) started(ctx context.Context, job *event.ReplayJob, run replayRu
 
 func followReplayCommand(x *runner) *cobra.Command {
 	return &cobra.Command{
-		Use: "follow ID", Short: "Wait until a replay is done", Args: takes(1, "one ID"), ValidArgsFunction: completeKind(x.o, x.r, "replay"),
+		Use: "follow ID", Short: "Wait until a replay is done", Args: ExactArgs(1, "one ID"), ValidArgsFunction: CompleteIDs(x.o, x.r, "replay"),
 		RunE: x.opened(func(cmd *cobra.Command, args []string) error { return x.follow(cmd.Context(), args[0], false) }),
 	}
 }
@@ -129,7 +130,7 @@ func followReplayCommand(x *runner) *cobra.Command {
 func cancelReplayCommand(x *runner) *cobra.Command {
 	return &cobra.Command{
 		Use: "cancel ID", Short: "Cancel a replay", Long: "Cancel a replay. Deliveries that were already replayed are not affected.",
-		Args: takes(1, "one ID"), ValidArgsFunction: completeKind(x.o, x.r, "replay"),
+		Args: ExactArgs(1, "one ID"), ValidArgsFunction: CompleteIDs(x.o, x.r, "replay"),
 		RunE: x.opened(func(cmd *cobra.Command, args []string) error {
 			job, err := x.client.CancelReplay(cmd.Context(), args[0])
 			if err != nil {
@@ -142,7 +143,7 @@ func cancelReplayCommand(x *runner) *cobra.Command {
 
 // follow waits for the end of a replay, and fails if that is not its success.
 func (x *runner) follow(ctx context.Context, id string, warned bool) error {
-	defer x.o.progress("")
+	defer x.o.Progress("")
 	for told := ""; ; {
 		job, err := x.client.Replay(ctx, id)
 		warned = warned || x.warnOfRepeats(job.MayRepeat)
@@ -152,16 +153,16 @@ func (x *runner) follow(ctx context.Context, id string, warned bool) error {
 		case err != nil:
 			return err
 		case job.State != event.ReplayRunning:
-			x.o.progress("")
+			x.o.Progress("")
 			return x.ended(&job)
 		}
 		if job.WaitReason != "" && job.WaitReason != told {
-			x.o.progress("")
-			_ = x.o.note("the replay is waiting: %s", harmless(job.WaitReason))
+			x.o.Progress("")
+			_ = x.o.Note("the replay is waiting: %s", Escape(job.WaitReason))
 			told = job.WaitReason
 		}
-		x.o.progress("%d of %d %s replayed", job.Replayed, job.Total, replayed(&job.Filter))
-		_ = sleep(ctx, waitEvery) // the next round checks ctx
+		x.o.Progress("%d of %d %s replayed", job.Replayed, job.Total, replayed(&job.Filter))
+		_ = Sleep(ctx, PollInterval) // the next round checks ctx
 	}
 }
 
@@ -169,7 +170,7 @@ func (x *runner) follow(ctx context.Context, id string, warned bool) error {
 func (x *runner) ended(job *event.ReplayJob) error {
 	switch missing := job.Coverage().Besides(job.Skipped); {
 	case job.State == event.ReplayCancelled:
-		return errors.New(strings.TrimSuffix(fmt.Sprintf("the replay was cancelled after %d of %d %s: %s", job.Replayed, job.Total, replayed(&job.Filter), harmless(job.Reason)), ": "))
+		return errors.New(strings.TrimSuffix(fmt.Sprintf("the replay was cancelled after %d of %d %s: %s", job.Replayed, job.Total, replayed(&job.Filter), Escape(job.Reason)), ": "))
 	case job.Incomplete && job.Gaps == nil:
 		return fmt.Errorf("%d deliveries are pending again, but a node was unreachable and its deliveries may be missing: run the command again when it is back", job.Replayed)
 	case job.Filter.Walks() && !job.Filter.Matching() && slices.ContainsFunc(missing.Gaps, func(g event.Gap) bool { return !g.Skips() }): // with the exit code of release 0.2
@@ -193,10 +194,10 @@ func lacking(f *event.DeadFilter, skipped event.Skipped, c event.Coverage) strin
 	return why
 }
 
-// lackOf wraps errIncomplete; nil: nothing is left out.
+// lackOf returns an error that wraps ErrIncomplete, or nil if the job leaves nothing out.
 func lackOf(f *event.DeadFilter, skipped event.Skipped, c event.Coverage) error {
 	if why := lacking(f, skipped, c); why != "" {
-		return fmt.Errorf("%w: %s", errIncomplete, why)
+		return fmt.Errorf("%w: %s", ErrIncomplete, why)
 	}
 	return nil
 }
@@ -204,14 +205,14 @@ func lackOf(f *event.DeadFilter, skipped event.Skipped, c event.Coverage) error 
 // warnOfRepeats warns if may, and reports that.
 func (x *runner) warnOfRepeats(may bool) bool {
 	if may {
-		_ = x.o.note("warning: the history cannot tell whether some of these events were already sent, so receivers may get them twice")
+		_ = x.o.Note("warning: the history cannot tell whether some of these events were already sent, so receivers may get them twice")
 	}
 	return may
 }
 
 func (x *runner) showReplay(job *event.ReplayJob) error {
-	if x.r.output != outputTable {
-		return x.r.print(x.o, job, nil)
+	if x.r.Output != OutputTable {
+		return x.r.Print(x.o, job, nil)
 	}
 	are := "pending again"
 	if job.Filter.Matching() {
@@ -221,23 +222,23 @@ func (x *runner) showReplay(job *event.ReplayJob) error {
 		are += byKind(job.Recovered)
 	}
 	if job.WaitReason != "" {
-		are += "; it is waiting: " + harmless(job.WaitReason)
+		are += "; it is waiting: " + Escape(job.WaitReason)
 	}
-	return x.r.done(x.o, "replay %s is %s: %d of %d %s are %s", job.ID, job.State, job.Replayed, job.Total, replayed(&job.Filter), are)
+	return x.r.PrintMessage(x.o, "replay %s is %s: %d of %d %s are %s", job.ID, job.State, job.Replayed, job.Total, replayed(&job.Filter), are)
 }
 
-// showCount fails with ExitIncomplete if the job would leave something out.
+// showCount prints the count of a dry run. It returns ErrIncomplete if the job would leave something out.
 func (x *runner) showCount(f *event.DeadFilter, n event.ReplayCount) error {
 	lacks := lackOf(f, n.Skipped, n.Coverage)
 	x.warnOfRepeats(n.MayRepeat)
-	if x.r.output != outputTable {
-		return cmp.Or(x.r.print(x.o, n, nil), lacks)
+	if x.r.Output != OutputTable {
+		return cmp.Or(x.r.Print(x.o, n, nil), lacks)
 	}
 	text := counted(f, n)
 	if n.Count == 0 {
-		text += x.r.reach(n.Coverage)
+		text += x.r.HistoryNote(n.Coverage)
 	}
-	return cmp.Or(x.r.done(x.o, "%s", text), lacks)
+	return cmp.Or(x.r.PrintMessage(x.o, "%s", text), lacks)
 }
 
 func counted(f *event.DeadFilter, n event.ReplayCount) string {

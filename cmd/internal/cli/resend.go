@@ -14,21 +14,22 @@ import (
 )
 
 // resendFilters are the members of a replay's filter.
-func resendFilters() []option {
+func resendFilters() []Option {
 	statuses := func() (names []string) {
 		for _, s := range event.ReplayStatuses() {
 			names = append(names, string(s))
 		}
 		return names
 	}
-	return append(slices.DeleteFunc(deadFilters(), func(x option) bool { return x.form == formPast }),
-		option{flag: "status", at: "status", help: "only deliveries with this `STATUS`: " + strings.Join(statuses(), ", ") + " (default UNDELIVERED)", values: statuses},
-		option{flag: "from", at: "from", help: "only events accepted since this `TIME`, or a duration ago; with --status DEAD, dead letters created since then", form: formPast},
-		option{flag: "to", at: "to", help: "only those before this `TIME`, or a duration ago", form: formPast},
+	return append(slices.DeleteFunc(DeadLetterFilters(), func(x Option) bool { return x.Form == FormPast }),
+		Option{Flag: "status", Field: "status", Help: "only deliveries with this `STATUS`: " + strings.Join(statuses(), ", ") + " (default UNDELIVERED)", Values: statuses},
+		Option{Flag: "from", Field: "from", Help: "only events accepted since this `TIME`, or a duration ago; with --status DEAD, dead letters created since then", Form: FormPast},
+		Option{Flag: "to", Field: "to", Help: "only those before this `TIME`, or a duration ago", Form: FormPast},
 	)
 }
 
-func resendCommand(o *Options) *cobra.Command {
+// ResendCommand returns the command "belfry resend".
+func ResendCommand(o *Options) *cobra.Command {
 	var (
 		req   client.ReplayRequest
 		run   replayRun
@@ -43,21 +44,21 @@ func resendCommand(o *Options) *cobra.Command {
 			"  belfry resend --profile shop --try",
 		ValidArgsFunction: cobra.NoFileCompletions,
 	}
-	registerOptions(o, x.r, cmd, resendFilters())
+	RegisterOptions(o, x.r, cmd, resendFilters())
 	run.register(cmd)
 	cmd.Flags().BoolVar(&probe, "try", false, "send one pending request of --profile now, and the rest only if it succeeds")
-	x.r.registerWithAccount(cmd, model.ScopeAdminEvents)
+	x.r.RegisterWithAccount(cmd, model.ScopeAdminEvents)
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
-		if req.Filter, err = givenAs[event.DeadFilter](cmd, resendFilters()); err != nil {
+		if req.Filter, err = DecodeOptions[event.DeadFilter](cmd, resendFilters()); err != nil {
 			return err
 		}
 		switch profile := req.Filter.ProfileID; {
 		case (len(args) > 0) == (req.Filter != event.DeadFilter{}):
-			return usage("specify either delivery IDs or filters such as --profile and --status")
+			return Usagef("specify either delivery IDs or filters such as --profile and --status")
 		case probe && (profile == "" || req.Filter != event.DeadFilter{ProfileID: profile}):
-			return usage("--try requires --profile and no other filter")
+			return Usagef("--try requires --profile and no other filter")
 		case run.dry && (probe || len(args) > 0):
-			return usage("--dry-run requires filters, and cannot be combined with --try")
+			return Usagef("--dry-run requires filters, and cannot be combined with --try")
 		}
 		switch err := x.open(); {
 		case err != nil:
@@ -80,13 +81,13 @@ func (x *runner) resendEach(ctx context.Context, ids []string) error {
 		resent, err := x.client.Resend(ctx, id, "")
 		switch {
 		case err != nil:
-			return fmt.Errorf("delivery %s: %w", harmless(id), err)
-		case x.r.output != outputTable:
-			err = x.r.print(x.o, resent, nil)
+			return fmt.Errorf("delivery %s: %w", Escape(id), err)
+		case x.r.Output != OutputTable:
+			err = x.r.Print(x.o, resent, nil)
 		case resent.PreviousStatus.Final():
-			err = x.r.done(x.o, "delivery %s was %s and is pending again", harmless(id), resent.PreviousStatus)
+			err = x.r.PrintMessage(x.o, "delivery %s was %s and is pending again", Escape(id), resent.PreviousStatus)
 		default:
-			err = x.r.done(x.o, "delivery %s is being sent now", harmless(id))
+			err = x.r.PrintMessage(x.o, "delivery %s is being sent now", Escape(id))
 		}
 		if err != nil {
 			return err
@@ -99,11 +100,11 @@ func (x *runner) tryProfile(ctx context.Context, id string) error {
 	switch pending, err := x.client.RetryProfile(ctx, id); {
 	case err != nil:
 		return err
-	case x.r.output != outputTable:
-		return x.r.print(x.o, map[string]int{"pending": pending}, nil)
+	case x.r.Output != OutputTable:
+		return x.r.Print(x.o, map[string]int{"pending": pending}, nil)
 	case pending == 0:
-		return x.r.done(x.o, "no pending deliveries for %s", harmless(id))
+		return x.r.PrintMessage(x.o, "no pending deliveries for %s", Escape(id))
 	default:
-		return x.r.done(x.o, "trying the endpoint of %s now; if it succeeds, all pending deliveries (%d) are sent", harmless(id), pending)
+		return x.r.PrintMessage(x.o, "trying the endpoint of %s now; if it succeeds, all pending deliveries (%d) are sent", Escape(id), pending)
 	}
 }

@@ -11,7 +11,8 @@ import (
 	"example.com/belfry/dispatch/event"
 )
 
-func searchCommand(o *Options) *cobra.Command {
+// SearchCommand returns the command "belfry search".
+func SearchCommand(o *Options) *cobra.Command {
 	x := newRunner(o)
 	var search client.Search
 	cmd := &cobra.Command{
@@ -23,10 +24,10 @@ func searchCommand(o *Options) *cobra.Command {
 		Args:    cobra.ArbitraryArgs,
 	}
 	cmd.Flags().IntVar(&search.Limit, "limit", 10, "maximum results of each kind, up to 50")
-	x.r.register(cmd.Flags())
+	x.r.Register(cmd.Flags())
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if search.Text = strings.Join(args, " "); search.Text == "" {
-			return usage("specify what to search for: a message ID, phone number, ID, name or URL")
+			return Usagef("specify what to search for: a message ID, phone number, ID, name or URL")
 		}
 		if err := x.open(); err != nil {
 			return err
@@ -35,38 +36,38 @@ func searchCommand(o *Options) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		o.setEmpty(len(found.Objects)+len(found.Events) == 0)
-		if x.r.output != outputTable {
-			err = x.r.print(o, found, nil)
+		o.SetEmptyResult(len(found.Objects)+len(found.Events) == 0)
+		if x.r.Output != OutputTable {
+			err = x.r.Print(o, found, nil)
 		} else {
 			err = x.showResults(&found)
 		}
-		return cmp.Or(err, lack{Coverage: found.Coverage, Unreachable: found.Unreachable}.err())
+		return cmp.Or(err, Completeness{Coverage: found.Coverage, Unreachable: found.Unreachable}.Err())
 	}
 	return cmd
 }
 
 func (x *runner) showResults(found *client.SearchResults) error {
-	t := newTable(x.o.Stdout, x.o.width(), "KIND", "ACCOUNT", "ID", "ABOUT")
+	t := NewTable(x.o.Stdout, x.o.TerminalWidth(), "KIND", "ACCOUNT", "ID", "ABOUT")
 	for _, f := range found.Objects {
-		_ = t.row(f.Kind, f.AccountID, f.ID, strings.TrimSpace(f.Channel+" "+cmp.Or(f.Name, f.URL))) // flush has the error
+		_ = t.Row(f.Kind, f.AccountID, f.ID, strings.TrimSpace(f.Channel+" "+cmp.Or(f.Name, f.URL))) // flush has the error
 	}
 	for _, f := range found.Events {
 		e := &f.Event
 		var states []string
 		for _, d := range e.Deliveries {
-			states = append(states, statusOf(d.Status, d.OutcomeUnknown))
+			states = append(states, DeliveryStatus(d.Status, d.OutcomeUnknown))
 		}
-		about := e.Channel + " " + e.Name + ", " + x.r.showTime(e.AcceptedAt) + ", " + cmp.Or(strings.Join(states, " "), "no deliveries")
+		about := e.Channel + " " + e.Name + ", " + x.r.FormatTime(e.AcceptedAt) + ", " + cmp.Or(strings.Join(states, " "), "no deliveries")
 		if e.Erased {
 			about += " (erased)"
 		}
-		_ = t.row("event", f.AccountID, e.ID, about)
+		_ = t.Row("event", f.AccountID, e.ID, about)
 	}
 	var notes []string
 	if len(found.Objects)+len(found.Events) == 0 {
-		notes = append(notes, "no results"+x.r.reach(found.Coverage))
-	} else if err := t.flush(); err != nil {
+		notes = append(notes, "no results"+x.r.HistoryNote(found.Coverage))
+	} else if err := t.Flush(); err != nil {
 		return err
 	}
 	if len(found.More) > 0 {
@@ -75,7 +76,7 @@ func (x *runner) showResults(found *client.SearchResults) error {
 	if len(notes) == 0 {
 		return nil
 	}
-	return x.o.note("%s", strings.Join(notes, "; "))
+	return x.o.Note("%s", strings.Join(notes, "; "))
 }
 
 // whyUnmatched says why an event has no deliveries.
@@ -89,17 +90,17 @@ func whyUnmatched(e *event.Record) string {
 	case u == nil:
 		return "\"belfry match\" explains which subscriptions match.\n"
 	case len(u.Subscriptions) == 0:
-		return "the account has no subscriptions to the channel " + harmless(e.Channel) + ".\n"
+		return "the account has no subscriptions to the channel " + Escape(e.Channel) + ".\n"
 	}
 	var b strings.Builder
 	b.WriteString("no subscription matched.\n")
 	for _, s := range u.Subscriptions {
-		b.WriteString("\nSubscription " + harmless(s.SubscriptionID) + " (profile " + harmless(s.ProfileID) + ")\n")
+		b.WriteString("\nSubscription " + Escape(s.SubscriptionID) + " (profile " + Escape(s.ProfileID) + ")\n")
 		for _, reason := range s.Reasons {
-			b.WriteString("  " + harmless(reason) + "\n")
+			b.WriteString("  " + Escape(reason) + "\n")
 		}
 		if s.MatchesNow {
-			b.WriteString("  to send it this event and later ones, run: belfry catch-up " + shellWord(s.SubscriptionID) + " --channel " + shellWord(e.Channel) +
+			b.WriteString("  to send it this event and later ones, run: belfry catch-up " + ShellQuote(s.SubscriptionID) + " --channel " + ShellQuote(e.Channel) +
 				" --from " + e.AcceptedAt.UTC().Format(time.RFC3339Nano) + "\n")
 		}
 	}

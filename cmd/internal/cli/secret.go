@@ -39,13 +39,13 @@ func (s *newSecret) add(ctx context.Context, o *Options, k *kind, object, curren
 	if apiobject.Get(object, at) != nil {
 		return nil
 	}
-	if !s.wanted() && (!needed || apiobject.NoClientSecret(current) && o.getenv(envNewSecret) == "") {
+	if !s.wanted() && (!needed || apiobject.NoClientSecret(current) && o.Getenv(envNewSecret) == "") {
 		return nil
 	}
 	if at == "" {
-		return usage("secrets of this type must be set with --file")
+		return Usagef("secrets of this type must be set with --file")
 	}
-	text, question := o.getenv(envNewSecret), "New secret ("+at+"): "
+	text, question := o.Getenv(envNewSecret), "New secret ("+at+"): "
 	// The certificate of a profile can prove who an OAuth client is.
 	optional := !s.wanted() && at == "credentials.clientSecret" && apiobject.Get(current, "credentials.clientAuthMethod") == nil
 	if optional {
@@ -53,7 +53,7 @@ func (s *newSecret) add(ctx context.Context, o *Options, k *kind, object, curren
 	}
 	if s.file == "" && text == "" && o.Terminal {
 		var err error
-		if text, err = o.askTwice(ctx, question); err != nil {
+		if text, err = o.AskTwice(ctx, question); err != nil {
 			return err
 		}
 	}
@@ -62,7 +62,7 @@ func (s *newSecret) add(ctx context.Context, o *Options, k *kind, object, curren
 		return nil
 	}
 	if s.file != "" || text == "" {
-		secret, err := secretFrom(o, envNewSecret, "secret-file", s.file)
+		secret, err := ReadSecret(o, envNewSecret, "secret-file", s.file)
 		if err != nil {
 			return err
 		}

@@ -24,9 +24,10 @@ const (
 	envSecret = "BELFRY_WEBHOOK_SECRET" //nolint:gosec // the name of a variable
 )
 
-func sendCommand(o *Options) *cobra.Command {
+// SendCommand returns the command "belfry send".
+func SendCommand(o *Options) *cobra.Command {
 	var (
-		r             remote
+		r             Remote
 		file, payload string
 		e             sentEvent
 		noNotify      bool
@@ -37,17 +38,17 @@ func sendCommand(o *Options) *cobra.Command {
 		Use:   "send",
 		Short: "Post events to a node",
 		Long: "Post one event built from flags, or a file with one event, an array of events or one event per line,\n" +
-			"and print the receipts. The API key is read from " + envAPIKey + " or --key-file.\n\n" +
+			"and print the receipts. The API key is read from " + EnvAPIKey + " or --key-file.\n\n" +
 			"A file with more than 1,000 events or 4 MiB is sent in order, in several requests. Rejected events\n" +
 			"are reported by line number, and the others are accepted. A terminal shows progress instead of\n" +
 			"receipts.",
 		Example: "  echo '{\"messageId\":\"m-1\"}' | belfry send --channel SMS --event DELIVERY --payload -\n" +
 			"  belfry send --event invoice.paid --payload invoice.json\n" +
 			"  belfry send --file events.ndjson",
-		Args: noCommand,
+		Args: NoArgs,
 	}
 	f := cmd.Flags()
-	r.register(f)
+	r.Register(f)
 	f.StringVar(&file, "file", "", "`FILE` with complete events; - for standard input")
 	f.IntVar(&skip, "skip", 0, "skip the first `N` events of --file, to resume an interrupted send")
 	f.BoolVar(&lenient, "lenient", false, "accept the valid events of --file even if it fits into one request, and print a receipt for each rejected one")
@@ -68,33 +69,33 @@ func sendCommand(o *Options) *cobra.Command {
 		}
 		switch {
 		case (file == "") == (payload == ""):
-			return usage("specify either --file, or --event and --payload")
+			return Usagef("specify either --file, or --event and --payload")
 		case file != "" && e.AccountID != "": // the events would be of the key's own account
-			return usage("--account requires --payload: in a file, set accountId on each event")
+			return Usagef("--account requires --payload: in a file, set accountId on each event")
 		case file == "" && skip != 0:
-			return usage("--skip requires --file")
+			return Usagef("--skip requires --file")
 		case file == "" && lenient:
-			return usage("--lenient requires --file")
+			return Usagef("--lenient requires --file")
 		case skip < 0:
-			return usage("--skip must be 0 or more")
+			return Usagef("--skip must be 0 or more")
 		case file != "":
 			if !reflect.ValueOf(e).IsZero() {
-				o.warn("the flags that describe an event, such as --channel, are ignored with --file: set the fields in the file, or use --payload")
+				o.Warn("the flags that describe an event, such as --channel, are ignored with --file: set the fields in the file, or use --payload")
 			}
 			return sendFile(cmd.Context(), o, &r, file, skip, lenient)
 		}
-		c, err := r.client(o)
+		c, err := r.Client(o)
 		if err != nil {
 			return err
 		}
-		e.AccountID = cmp.Or(e.AccountID, r.account)
+		e.AccountID = cmp.Or(e.AccountID, r.Account)
 		body, err := sendBody(o, payload, e)
 		if err != nil {
 			return err
 		}
 		receipts, err := c.PublishRaw(cmd.Context(), jsonType, body, false)
 		if err != nil {
-			return sendFailure(r.node(o), err)
+			return sendFailure(r.NodeURL(o), err)
 		}
 		return received(o, &r, receipts)
 	}
@@ -119,7 +120,7 @@ type sentEvent struct {
 // sendBody makes the body of one event.
 func sendBody(o *Options, payload string, e sentEvent) (body []byte, err error) {
 	if e.Event == "" {
-		return nil, usage("--event is required with --payload")
+		return nil, Usagef("--event is required with --payload")
 	}
 	if e.Payload, err = readPayload(o, payload); err != nil {
 		return nil, err
@@ -129,12 +130,12 @@ func sendBody(o *Options, payload string, e sentEvent) (body []byte, err error) 
 
 // readPayload reads the file of --payload.
 func readPayload(o *Options, file string) (json.RawMessage, error) {
-	b, err := readLimited(o, file, maxRequestBytes)
+	b, err := ReadLimited(o, file, MaxRequestBytes)
 	if err != nil {
-		return nil, usage("--payload: %w", err)
+		return nil, Usagef("--payload: %w", err)
 	}
 	if b = model.PlainText(b); !json.Valid(b) {
-		return nil, usage("--payload: %s is not valid JSON", file)
+		return nil, Usagef("--payload: %s is not valid JSON", file)
 	}
 	return b, nil
 }

@@ -42,12 +42,12 @@ const jsonType, linesType = "application/json", "application/x-ndjson"
 
 // sendFile posts the events of a file: in one request if they fit in it, so that all
 // are taken or none, and otherwise or if lenient in as many as it takes.
-func sendFile(ctx context.Context, o *Options, r *remote, name string, skip int, lenient bool) error {
+func sendFile(ctx context.Context, o *Options, r *Remote, name string, skip int, lenient bool) error {
 	in, size := o.Stdin, int64(0)
 	if name != "-" {
 		f, err := os.Open(name) //nolint:gosec // the path is the caller's own argument
 		if err != nil {
-			return usage("--file: %w", err)
+			return Usagef("--file: %w", err)
 		}
 		defer func() { _ = f.Close() }()
 		if st, err := f.Stat(); err == nil && st.Mode().IsRegular() {
@@ -57,16 +57,16 @@ func sendFile(ctx context.Context, o *Options, r *remote, name string, skip int,
 	}
 	read := &countingReader{in: in}
 	text := plainText(read)
-	c, err := r.client(o)
+	c, err := r.Client(o)
 	if err != nil {
 		return err
 	}
-	if r.account != "" { // of the context
-		c = c.AsAccount(r.account)
+	if r.Account != "" { // of the context
+		c = c.AsAccount(r.Account)
 	}
 	ending := strings.ToLower(filepath.Ext(name))
 	lines := ending == ".ndjson" || ending == ".jsonl"
-	body, err := text.Peek(maxRequestBytes + 1)
+	body, err := text.Peek(MaxRequestBytes + 1)
 	if errors.Is(err, io.EOF) && skip == 0 && !lenient && fewEvents(body, lines) {
 		return sendWhole(ctx, o, r, c, bytes.Clone(body), lines)
 	}
@@ -75,7 +75,7 @@ func sendFile(ctx context.Context, o *Options, r *remote, name string, skip int,
 		_, err = events.peek()
 	}
 	if err != nil && !errors.Is(err, io.EOF) {
-		return usage("--file: %s: %w", name, err)
+		return Usagef("--file: %s: %w", name, err)
 	}
 	s := &fileSender{o: o, r: r, publish: c.PublishRaw, name: name, read: read, size: size, skip: skip}
 	if lenient {
@@ -97,7 +97,7 @@ func fewEvents(text []byte, lines bool) bool {
 	return true
 }
 
-func sendWhole(ctx context.Context, o *Options, r *remote, c *client.Client, text []byte, lines bool) error {
+func sendWhole(ctx context.Context, o *Options, r *Remote, c *client.Client, text []byte, lines bool) error {
 	body, contentType := text, jsonType
 	if array := bytes.HasPrefix(bytes.TrimSpace(body), []byte{'['}); lines && !array {
 		contentType = linesType
@@ -106,7 +106,7 @@ func sendWhole(ctx context.Context, o *Options, r *remote, c *client.Client, tex
 	}
 	receipts, err := c.PublishRaw(ctx, contentType, body, false)
 	if err != nil {
-		return fmt.Errorf("%s%w", wrongLines(text, lines, wrongEvents(err, maxRequestEvents)), sendFailure(r.node(o), err))
+		return fmt.Errorf("%s%w", wrongLines(text, lines, wrongEvents(err, maxRequestEvents)), sendFailure(r.NodeURL(o), err))
 	}
 	return received(o, r, receipts)
 }
@@ -128,7 +128,7 @@ func wrongLines(text []byte, lines bool, wrong map[int]string) string {
 }
 
 // received prints the receipts of one request; conflicts are an error.
-func received(o *Options, r *remote, receipts []event.Receipt) error {
+func received(o *Options, r *Remote, receipts []event.Receipt) error {
 	if err := printReceipts(o, r, receipts); err != nil {
 		return err
 	}
@@ -144,11 +144,11 @@ func received(o *Options, r *remote, receipts []event.Receipt) error {
 	return fmt.Errorf("%d events were rejected because their eventId belongs to a different event: %s", len(taken), strings.Join(taken[:min(len(taken), maxNamed)], ", "))
 }
 
-func printReceipts(o *Options, r *remote, receipts []event.Receipt) error {
-	return r.print(o, map[string]any{"events": receipts}, func(w *tabwriter.Writer) {
+func printReceipts(o *Options, r *Remote, receipts []event.Receipt) error {
+	return r.Print(o, map[string]any{"events": receipts}, func(w *tabwriter.Writer) {
 		for _, x := range receipts {
 			if x.Status == event.Rejected {
-				fmt.Fprintf(w, "%s %s %s\n", cmp.Or(x.EventID, "-"), x.Status, harmless(x.Why()))
+				fmt.Fprintf(w, "%s %s %s\n", cmp.Or(x.EventID, "-"), x.Status, Escape(x.Why()))
 				continue
 			}
 			fmt.Fprintf(w, "%s %s deliveries=%d\n", x.EventID, x.Status, x.Deliveries)
@@ -159,7 +159,7 @@ func printReceipts(o *Options, r *remote, receipts []event.Receipt) error {
 // fileSender posts a long file, one request after the other so that the order stays.
 type fileSender struct {
 	o    *Options
-	r    *remote
+	r    *Remote
 	name string
 	read *countingReader
 	size int64 // of the file; 0: not known
@@ -206,7 +206,7 @@ func (s *fileSender) send(ctx context.Context, events *eventFile) error {
 		}
 		s.progress()
 	}
-	s.o.progress("")
+	s.o.Progress("")
 	return s.summary(err)
 }
 
@@ -224,7 +224,7 @@ func (s *fileSender) batch(events *eventFile) (batch []fileEvent, err error) {
 			events.take()
 			continue
 		}
-		if size += len(e.json) + 1; size >= maxRequestBytes-eventIDRoom*maxRequestEvents && len(batch) > 0 {
+		if size += len(e.json) + 1; size >= MaxRequestBytes-eventIDRoom*maxRequestEvents && len(batch) > 0 {
 			return batch, nil
 		}
 		events.take()
@@ -279,9 +279,9 @@ func (s *fileSender) postAll(ctx, requests context.Context, events []fileEvent) 
 		return s.postHalves(ctx, requests, events)
 	case len(wrong) > 0:
 	case code != model.CodeInvalid && code != model.CodeTooLarge && code != model.CodeConflict, namesField(err):
-		return sendFailure(s.r.node(s.o), err)
+		return sendFailure(s.r.NodeURL(s.o), err)
 	case len(events) == 1:
-		wrong = map[int]string{0: sendFailure(s.r.node(s.o), err).Error()}
+		wrong = map[int]string{0: sendFailure(s.r.NodeURL(s.o), err).Error()}
 	default: // too large for this node, or it does not say which is wrong
 		return s.postHalves(ctx, requests, events)
 	}
@@ -338,10 +338,10 @@ func (s *fileSender) try(ctx, requests context.Context, events []fileEvent) ([]e
 			wait = min(time.Duration(min(e.RetryAfter, int(maxSendWait/time.Second)))*time.Second, maxSendWait)
 		}
 		if time.Since(began)+wait > sendPatience {
-			return nil, ends(sendFailure(s.r.node(s.o), err))
+			return nil, ends(sendFailure(s.r.NodeURL(s.o), err))
 		}
-		s.o.progress("%s; retrying", oneLine(sendFailure(s.r.node(s.o), err).Error()))
-		if sleep(ctx, wait) != nil {
+		s.o.Progress("%s; retrying", OneLine(sendFailure(s.r.NodeURL(s.o), err).Error()))
+		if Sleep(ctx, wait) != nil {
 			return nil, ends(errInterrupted)
 		}
 	}
@@ -355,12 +355,12 @@ func (s *fileSender) took(events []fileEvent, receipts []event.Receipt) error {
 		case r.Conflict && i < len(events):
 			s.refuse(events[i], "another event has the eventId "+strconv.Quote(r.EventID))
 		case r.Status == event.Rejected && i < len(events):
-			s.refuse(events[i], harmless(r.Why()))
+			s.refuse(events[i], Escape(r.Why()))
 		default:
 			s.taken++
 		}
 	}
-	if isTerminal(s.o.Stdout) {
+	if IsTerminal(s.o.Stdout) {
 		return nil
 	}
 	return printReceipts(s.o, s.r, receipts)
@@ -429,7 +429,7 @@ func (s *fileSender) summary(err error) error {
 	if !errors.Is(err, io.EOF) || s.refused > 0 {
 		return errors.New(sum)
 	}
-	if s.o.terminal() {
+	if s.o.StderrIsTerminal() {
 		fmt.Fprintln(s.o.Stderr, sum)
 	}
 	return nil
@@ -437,14 +437,14 @@ func (s *fileSender) summary(err error) error {
 
 // progress shows how far it is, where somebody can see it.
 func (s *fileSender) progress() {
-	if time.Since(s.told) <= progressPause {
+	if time.Since(s.told) <= ProgressInterval {
 		return
 	}
 	s.told = time.Now()
 	if s.size > 0 {
-		s.o.progress("%d events, %d%% of %s", s.done, min(100, s.read.n*100/s.size), s.name)
+		s.o.Progress("%d events, %d%% of %s", s.done, min(100, s.read.n*100/s.size), s.name)
 	} else {
-		s.o.progress("%d events", s.done)
+		s.o.Progress("%d events", s.done)
 	}
 }
 

@@ -54,7 +54,7 @@ func (k *taker) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case k.before != nil && k.before(k.requests, w):
 	case err != nil:
 		http.Error(w, err.Error(), http.StatusBadRequest)
-	case len(b) > maxRequestBytes || len(in) > k.most:
+	case len(b) > MaxRequestBytes || len(in) > k.most:
 		w.WriteHeader(http.StatusRequestEntityTooLarge)
 		_, _ = io.WriteString(w, `{"code":"too_large","detail":"the body is too large"}`)
 	case len(wrong) > 0:
@@ -212,7 +212,7 @@ func TestSendFile_broken(t *testing.T) {
 		k := &taker{most: 1000}
 		run(t, c.text, []string{"BELFRY_API_KEY=k"}, "send", "--url", k.serve(t), "--file", "-").expect(t, ExitFailed, c.want)
 	}
-	run(t, strings.Repeat("x", maxRequestBytes+1), []string{"BELFRY_API_KEY=k"}, "send", "--file", "-").expect(t, ExitUsage, "expected JSON: one event, an array of events")
+	run(t, strings.Repeat("x", MaxRequestBytes+1), []string{"BELFRY_API_KEY=k"}, "send", "--file", "-").expect(t, ExitUsage, "expected JSON: one event, an array of events")
 	run(t, "{}", []string{"BELFRY_API_KEY=k"}, "send", "--payload", "-", "--skip", "1").expect(t, ExitUsage, "--skip requires --file")
 	run(t, "{}", []string{"BELFRY_API_KEY=k"}, "send", "--file", "-", "--skip", "-1").expect(t, ExitUsage, "--skip must be 0 or more")
 }

@@ -24,9 +24,10 @@ const fastStop = 2 * time.Second
 
 var errFast = errors.New("stopped immediately after a second signal: deliveries in flight will be sent again")
 
-func serveCommand(o *Options) *cobra.Command {
+// ServeCommand returns the command "belfry serve".
+func ServeCommand(o *Options) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   serveName,
+		Use:   ServeName,
 		Short: "Run a node",
 		Long: "Run a node until SIGINT or SIGTERM. The first signal stops it gracefully, and a second one\n" +
 			"immediately. SIGHUP reloads settings, keys and certificates from their files.\n\n" +
@@ -35,7 +36,7 @@ func serveCommand(o *Options) *cobra.Command {
 		Example: "  belfry serve --node-id n1 --data-dir data/n1 --bootstrap --dev    # to try it out on this machine\n" +
 			"  belfry serve --node-id n1 --data-dir data/n1 --bootstrap --auto-tls\n" +
 			"  belfry serve --node-id n2 --data-dir data/n2 --api-addr 127.0.0.1:8601 --peer-addr 127.0.0.1:8701 --join-token TOKEN    # from \"belfry cluster token\"",
-		Args: noCommand,
+		Args: NoArgs,
 	}
 	cmd.Flags().SortFlags = false
 	l := config.Bind(cmd.Flags())
@@ -56,7 +57,7 @@ func loadValid(o *Options, l *config.Loader) (config.Loaded, error) {
 		err = loaded.Config.Validate()
 	}
 	if err != nil {
-		return config.Loaded{}, usageError{err: err}
+		return config.Loaded{}, UsageError{Err: err}
 	}
 	return loaded, nil
 }
@@ -66,18 +67,18 @@ func serve(ctx context.Context, o *Options, l *config.Loader, loaded config.Load
 	if err := checkFirstStart(cfg); err != nil {
 		return err
 	}
-	output := o.openOutput(cfg.LogLevel, cfg.LogFormat)
-	log := output.log
+	output := o.OpenOutput(cfg.LogLevel, cfg.LogFormat)
+	log := output.Log
 	if o.TakeStandardLog {
 		defer stdlog.Take(log)()
 	}
-	for _, w := range append(o.flagWarnings(), loaded.Warnings...) {
+	for _, w := range append(o.FlagWarnings(), loaded.Warnings...) {
 		log.Warn(w)
 	}
 	manager := newSupervisor(o, log)
 	defer manager.close()
 	manager.tell("STATUS=starting")
-	n, err := o.NewNode(NodeOptions{Config: cfg, Logger: log, Version: o.Version, DroppedLogLines: output.droppedLines})
+	n, err := o.NewNode(NodeOptions{Config: cfg, Logger: log, Version: o.Version, DroppedLogLines: output.DroppedLines})
 	if err != nil {
 		return err
 	}
@@ -124,10 +125,10 @@ func checkFirstStart(cfg config.Config) error {
 	}
 	entries, err := os.ReadDir(cfg.DataDir)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		return usage("--data-dir: %w", err)
+		return Usagef("--data-dir: %w", err)
 	}
 	if len(entries) == 0 {
-		return usage("--data-dir %s is empty, so this is a first start: to join a cluster, %s. %s", cfg.DataDir, datafile.AdviceJoin, datafile.AdviceNoCluster)
+		return Usagef("--data-dir %s is empty, so this is a first start: to join a cluster, %s. %s", cfg.DataDir, datafile.AdviceJoin, datafile.AdviceNoCluster)
 	}
 	return nil
 }
@@ -174,7 +175,7 @@ func stop(ctx context.Context, o *Options, n Node, drain time.Duration) error {
 }
 
 // announce says where the node can be reached, on standard output.
-func announce(o *Options, output *nodeOutput, cfg config.Config, n Node) {
+func announce(o *Options, output *NodeOutput, cfg config.Config, n Node) {
 	scheme := "http"
 	if cfg.APITLSCert != "" || cfg.APITLS == "auto" {
 		scheme = "https"
@@ -194,7 +195,7 @@ func announce(o *Options, output *nodeOutput, cfg config.Config, n Node) {
 			fmt.Fprintf(&text, "\nThe master key is in %s. Keep a copy separate from the backups: without it no stored secret can be read.\n", file)
 		}
 	}
-	output.announce(o.Stdout, text.String(), made)
+	output.Announce(o.Stdout, text.String(), made)
 }
 
 // explain turns a taken port into the flag that has to change.
@@ -208,7 +209,7 @@ func explain(cfg config.Config, err error) error {
 	}
 	for flag, addr := range map[string]string{"--api-addr": cfg.APIAddr, "--peer-addr": cfg.PeerAddr, "--admin-addr": cfg.AdminAddr} {
 		if samePort(addr, op.Addr.String()) {
-			return usage("%s is already in use: stop the other program, or choose another address with %s", op.Addr, flag)
+			return Usagef("%s is already in use: stop the other program, or choose another address with %s", op.Addr, flag)
 		}
 	}
 	return err

@@ -44,7 +44,7 @@ func exportSigning(ctx context.Context, o *Options, c *client.Client, objects *c
 		}
 		if signing.Secret = s.SecretKey.Reveal(); !s.PreviousSecretKey.IsZero() {
 			fmt.Fprintf(o.Stderr, "belfry: warning: profile %s: the previous secret, valid until %s, is not exported\n",
-				harmless(p.ProfileID), s.PreviousSecretKeyValidUntil.Format(time.RFC3339))
+				Escape(p.ProfileID), s.PreviousSecretKeyValidUntil.Format(time.RFC3339))
 		}
 	}
 	return nil
@@ -60,7 +60,7 @@ func revealed(ctx context.Context, c *client.Client, profileID string) (client.S
 		if model.CodeOf(err) != model.CodeLimit || waits == maxRevealWaits {
 			return s, err
 		}
-		if err := sleep(ctx, time.Second); err != nil {
+		if err := Sleep(ctx, time.Second); err != nil {
 			return s, err
 		}
 	}

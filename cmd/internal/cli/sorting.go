@@ -35,7 +35,7 @@ func (s *sortFlag) register(cmd *cobra.Command, k *kind) {
 
 func (s *sortFlag) set(value string) error {
 	if value, s.descending = strings.CutPrefix(value, "-"); !slices.Contains(s.keys, value) {
-		return usage("must be one of %s", strings.Join(s.keys, ", "))
+		return Usagef("must be one of %s", strings.Join(s.keys, ", "))
 	}
 	s.by = model.SortKey(strings.ToUpper(strings.ReplaceAll(value, "-", "_")))
 	return nil

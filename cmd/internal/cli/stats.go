@@ -19,24 +19,25 @@ import (
 const allAccountsHelp = "include all accounts; requires the admin:events scope"
 
 // clientOfAll is the client for a command that has --all-accounts.
-func clientOfAll(o *Options, r *remote, all bool) (*client.Client, error) {
-	if all && r.account != "" {
-		return nil, usage("--all-accounts cannot be combined with --account")
+func clientOfAll(o *Options, r *Remote, all bool) (*client.Client, error) {
+	if all && r.Account != "" {
+		return nil, Usagef("--all-accounts cannot be combined with --account")
 	}
-	return r.clientFor(o, "/events/")
+	return r.ClientFor(o, "/events/")
 }
 
-func statsCommand(o *Options) *cobra.Command {
+// StatsCommand returns the command "belfry stats".
+func StatsCommand(o *Options) *cobra.Command {
 	var f client.StatsFilter
 	var period string
 	var overTime bool
-	r := &remote{}
+	r := &Remote{}
 	cmd := &cobra.Command{
 		Use: "stats", Short: "Show delivery counts, failures and latency for up to 30 days",
 		Long: "Show delivery counts, failures and latency by profile, or with --all-accounts by account. The exit\n" +
 			"code is 3 if figures may be missing.",
 		Example: "  belfry stats --window 30d\n  belfry stats --profile shop --window 7d --series\n  belfry stats --all-accounts --sort delivered",
-		Args:    noCommand,
+		Args:    NoArgs,
 	}
 	cmd.Flags().StringVar(&period, "window", "24h", "how far to look back, a `DURATION` from 1m to 30d")
 	cmd.Flags().StringVar(&f.ProfileID, "profile", "", "show only the profile with this `ID`")
@@ -44,16 +45,16 @@ func statsCommand(o *Options) *cobra.Command {
 	cmd.Flags().BoolVar(&overTime, "series", false, "show a row for each minute, hour or day")
 	cmd.Flags().StringVar(&f.Sort, "sort", "failing", "sort by `FIELD`: failing, backlog, delivered, latency or name")
 	cmd.Flags().IntVar(&f.Size, "limit", 50, "maximum `NUMBER` of profiles or accounts to list, up to 100; 0 lists all")
-	r.registerWithAccount(cmd, model.ScopeAdminEvents)
+	r.RegisterWithAccount(cmd, model.ScopeAdminEvents)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		window, err := statsWindow(period)
 		switch {
 		case err != nil:
 			return err
 		case f.AllAccounts && f.ProfileID != "":
-			return usage("--all-accounts cannot be combined with --profile")
+			return Usagef("--all-accounts cannot be combined with --profile")
 		case f.Size < 0 || f.Size > model.MaxPageSize:
-			return usage("--limit must be between 0 and %d, got %d", model.MaxPageSize, f.Size)
+			return Usagef("--limit must be between 0 and %d, got %d", model.MaxPageSize, f.Size)
 		}
 		c, err := clientOfAll(o, r, f.AllAccounts)
 		if err != nil {
@@ -64,8 +65,8 @@ func statsCommand(o *Options) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			o.setEmpty(len(st.Profiles) == 0)
-			return cmp.Or(r.print(o, st, func(w *tabwriter.Writer) { writeStats(r, w, st, f) }), lackingFigures(r, st.IncompleteBefore, st.Unreachable))
+			o.SetEmptyResult(len(st.Profiles) == 0)
+			return cmp.Or(r.Print(o, st, func(w *tabwriter.Writer) { writeStats(r, w, st, f) }), lackingFigures(r, st.IncompleteBefore, st.Unreachable))
 		}
 		var s event.Series
 		if f.AllAccounts {
@@ -76,7 +77,7 @@ func statsCommand(o *Options) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return cmp.Or(r.print(o, s, func(w *tabwriter.Writer) { writeSeries(r, w, s, f.ProfileID == "") }), lackingFigures(r, s.IncompleteBefore, s.Unreachable))
+		return cmp.Or(r.Print(o, s, func(w *tabwriter.Writer) { writeSeries(r, w, s, f.ProfileID == "") }), lackingFigures(r, s.IncompleteBefore, s.Unreachable))
 	}
 	return cmd
 }
@@ -84,16 +85,16 @@ func statsCommand(o *Options) *cobra.Command {
 func statsWindow(text string) (time.Duration, error) {
 	d, err := config.ParseDuration(text)
 	if err != nil || d < time.Minute || d > event.MaxStatsWindow {
-		return 0, usage("--window must be a duration between 1m and 30d, such as 1h, 24h or 7d, got %q", text)
+		return 0, Usagef("--window must be a duration between 1m and 30d, such as 1h, 24h or 7d, got %q", text)
 	}
 	return d, nil
 }
 
-// lackingFigures wraps errIncomplete; nil: nothing is missing.
-func lackingFigures(r *remote, before time.Time, unreachable []string) error {
+// lackingFigures returns an error that wraps ErrIncomplete, or nil if no figures are missing.
+func lackingFigures(r *Remote, before time.Time, unreachable []string) error {
 	var why []string
 	if !before.IsZero() {
-		why = append(why, "figures before "+r.showTime(before)+" may be missing")
+		why = append(why, "figures before "+r.FormatTime(before)+" may be missing")
 	}
 	if len(unreachable) > 0 {
 		why = append(why, "no response from "+strings.Join(unreachable, ", "))
@@ -101,7 +102,7 @@ func lackingFigures(r *remote, before time.Time, unreachable []string) error {
 	if why == nil {
 		return nil
 	}
-	return fmt.Errorf("%w: %s", errIncomplete, strings.Join(why, "; "))
+	return fmt.Errorf("%w: %s", ErrIncomplete, strings.Join(why, "; "))
 }
 
 func latencyCells(q *event.Quantile) string {
@@ -111,20 +112,20 @@ func latencyCells(q *event.Quantile) string {
 	return fmt.Sprintf("%.0fms\t%.0fms", q.P50, q.P99)
 }
 
-func writeStats(r *remote, w *tabwriter.Writer, st client.Stats, f client.StatsFilter) {
+func writeStats(r *Remote, w *tabwriter.Writer, st client.Stats, f client.StatsFilter) {
 	row := func(name string, p event.ProfileStats) {
-		fmt.Fprintf(w, "%s\t%d\t%d\t%d\t%d\t%d\t%s\t%s\t%s\n", harmless(name), p.Delivered, p.Attempts, p.Attempts-p.Outcomes["ok"], p.Dead, p.Backlog,
-			latencyCells(p.LatencyMs), cmp.Or(r.showTime(p.LastDeliveredAt), "-"), cmp.Or(r.showTime(p.FailingSince), "-"))
+		fmt.Fprintf(w, "%s\t%d\t%d\t%d\t%d\t%d\t%s\t%s\t%s\n", Escape(name), p.Delivered, p.Attempts, p.Attempts-p.Outcomes["ok"], p.Dead, p.Backlog,
+			latencyCells(p.LatencyMs), cmp.Or(r.FormatTime(p.LastDeliveredAt), "-"), cmp.Or(r.FormatTime(p.FailingSince), "-"))
 	}
 	of := "PROFILE"
 	if f.AllAccounts {
 		of = "ACCOUNT"
 	}
 	if f.ProfileID != "" && len(st.Profiles) == 0 {
-		fmt.Fprintf(w, "No deliveries to %s since %s.\n", harmless(f.ProfileID), r.showTime(st.From))
+		fmt.Fprintf(w, "No deliveries to %s since %s.\n", Escape(f.ProfileID), r.FormatTime(st.From))
 		return
 	}
-	fmt.Fprintf(w, "Since %s\n\n%s\tDELIVERED\tATTEMPTS\tFAILED\tDEAD\tPENDING\tP50\tP99\tLAST DELIVERY\tFAILING SINCE\n", r.showTime(st.From), of)
+	fmt.Fprintf(w, "Since %s\n\n%s\tDELIVERED\tATTEMPTS\tFAILED\tDEAD\tPENDING\tP50\tP99\tLAST DELIVERY\tFAILING SINCE\n", r.FormatTime(st.From), of)
 	for _, p := range st.Profiles {
 		row(cmp.Or(p.ProfileID, "(per-event URLs)"), p)
 	}
@@ -139,13 +140,13 @@ func writeStats(r *remote, w *tabwriter.Writer, st client.Stats, f client.StatsF
 	}
 }
 
-func writeSeries(r *remote, w *tabwriter.Writer, s event.Series, withAccepted bool) {
+func writeSeries(r *Remote, w *tabwriter.Writer, s event.Series, withAccepted bool) {
 	fmt.Fprintln(w, "FROM\tACCEPTED\tDELIVERED\tATTEMPTS\tFAILED\tDEAD\tP50\tP99")
 	for _, p := range s.Points {
 		accepted := "-"
 		if withAccepted {
 			accepted = strconv.FormatInt(p.Accepted, 10)
 		}
-		fmt.Fprintf(w, "%s\t%s\t%d\t%d\t%d\t%d\t%s\n", r.showTime(p.At), accepted, p.Delivered, p.Attempts, p.Failed, p.Dead, latencyCells(p.LatencyMs))
+		fmt.Fprintf(w, "%s\t%s\t%d\t%d\t%d\t%d\t%s\n", r.FormatTime(p.At), accepted, p.Delivered, p.Attempts, p.Failed, p.Dead, latencyCells(p.LatencyMs))
 	}
 }

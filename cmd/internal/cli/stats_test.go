@@ -20,7 +20,7 @@ func nodeWith(t *testing.T, answers map[string]string) (env []string) {
 		_, _ = io.WriteString(w, answer)
 	}))
 	t.Cleanup(node.Close)
-	return []string{envURL + "=" + node.URL, envAPIKey + "=key-of-the-operator"}
+	return []string{EnvURL + "=" + node.URL, EnvAPIKey + "=key-of-the-operator"}
 }
 
 func TestStats(t *testing.T) {

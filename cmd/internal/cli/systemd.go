@@ -37,7 +37,7 @@ type supervisor struct {
 
 func newSupervisor(o *Options, log hclog.Logger) *supervisor {
 	s := &supervisor{log: log, timeout: tellTimeout}
-	path := o.getenv("NOTIFY_SOCKET")
+	path := o.Getenv("NOTIFY_SOCKET")
 	if path == "" {
 		return s
 	}
@@ -47,8 +47,8 @@ func newSupervisor(o *Options, log hclog.Logger) *supervisor {
 		return s
 	}
 	s.conn = conn
-	if pid := o.getenv("WATCHDOG_PID"); pid == "" || pid == strconv.Itoa(os.Getpid()) {
-		if usec, err := strconv.ParseInt(o.getenv("WATCHDOG_USEC"), 10, 64); err == nil && usec > 0 {
+	if pid := o.Getenv("WATCHDOG_PID"); pid == "" || pid == strconv.Itoa(os.Getpid()) {
+		if usec, err := strconv.ParseInt(o.Getenv("WATCHDOG_USEC"), 10, 64); err == nil && usec > 0 {
 			s.every = time.Duration(usec) * time.Microsecond / 2
 		}
 	}
@@ -108,7 +108,7 @@ func (s *supervisor) watch(ctx context.Context, n Node) {
 			s.tell("WATCHDOG=1")
 		} else if !hangs {
 			s.log.Error("the node is unresponsive; waiting for the service manager to restart it", "error", err)
-			s.tell("STATUS=unresponsive: " + oneLine(err.Error()))
+			s.tell("STATUS=unresponsive: " + OneLine(err.Error()))
 		}
 		hangs = err != nil
 		select {

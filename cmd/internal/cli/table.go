@@ -21,31 +21,33 @@ const (
 	longID = 20
 )
 
-// table prints rows of text in columns.
-type table struct {
+// Table prints rows of text in columns.
+type Table struct {
 	out    *bufio.Writer
 	fit    int // columns of the terminal; 0: as wide as needed
 	rows   [][]string
 	widths []int // once they are known
 }
 
-func newTable(out io.Writer, fit int, headings ...string) *table {
-	return &table{out: bufio.NewWriter(out), fit: fit, rows: [][]string{headings}}
+// NewTable returns a table that fits a terminal of fit columns. With 0 it is as wide as needed.
+func NewTable(out io.Writer, fit int, headings ...string) *Table {
+	return &Table{out: bufio.NewWriter(out), fit: fit, rows: [][]string{headings}}
 }
 
-func (t *table) row(cells ...string) error {
+// Row adds a row and escapes its cells.
+func (t *Table) Row(cells ...string) error {
 	for i, c := range cells {
-		cells[i] = harmless(c)
+		cells[i] = Escape(c)
 	}
 	t.rows = append(t.rows, cells)
 	if t.widths != nil || len(t.rows) > tableLook {
-		return t.flush()
+		return t.Flush()
 	}
 	return nil
 }
 
-// flush prints the rows so far.
-func (t *table) flush() error {
+// Flush prints the rows so far.
+func (t *Table) Flush() error {
 	if t.widths == nil {
 		t.measure()
 	}
@@ -68,7 +70,7 @@ func (t *table) flush() error {
 
 // measure makes the columns as wide as their widest cell. For a terminal the widest
 // give way; the first one has the id, which is of no use without its end.
-func (t *table) measure() {
+func (t *Table) measure() {
 	t.widths = make([]int, len(t.rows[0]))
 	for _, cells := range t.rows {
 		for i, c := range cells {

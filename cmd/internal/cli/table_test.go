@@ -18,13 +18,13 @@ func TestTable(t *testing.T) {
 		{10, "ID      NAME      WHY\nlong-1  中文      a very …\n2       \\u001b[…  b\n"},
 	} {
 		var out bytes.Buffer
-		tab := newTable(&out, c.fit, "ID", "NAME", "WHY")
+		tab := NewTable(&out, c.fit, "ID", "NAME", "WHY")
 		for _, row := range [][]string{{"long-1", "中文", "a very long reason"}, {"2", "\x1b[31m\u202ered", "b"}} {
-			if err := tab.row(row...); err != nil {
+			if err := tab.Row(row...); err != nil {
 				t.Fatal(err)
 			}
 		}
-		if err := tab.flush(); err != nil {
+		if err := tab.Flush(); err != nil {
 			t.Fatal(err)
 		}
 		if out.String() != c.want {
@@ -37,19 +37,19 @@ func TestTable(t *testing.T) {
 func TestTable_long(t *testing.T) {
 	t.Parallel()
 	var out bytes.Buffer
-	tab := newTable(&out, 0, "N")
+	tab := NewTable(&out, 0, "N")
 	for range tableLook - 1 {
-		if err := tab.row("x"); err != nil {
+		if err := tab.Row("x"); err != nil {
 			t.Fatal(err)
 		}
 	}
 	if out.Len() > 0 {
 		t.Error("printed before the columns were known")
 	}
-	if err := tab.row("x"); err != nil {
+	if err := tab.Row("x"); err != nil {
 		t.Fatal(err)
 	}
-	if err := tab.row("much wider"); err != nil {
+	if err := tab.Row("much wider"); err != nil {
 		t.Fatal(err)
 	}
 	if n := strings.Count(out.String(), "\n"); n != tableLook+2 {
@@ -62,7 +62,7 @@ func TestHarmless(t *testing.T) {
 	for text, want := range map[string]string{
 		"Grüße 👩‍🚀": "Grüße 👩‍🚀", "a\nb": `a\u000ab`, "\u009b31m": `\u009b31m`, "a\u2028b": `a\u2028b`, "\U000e0041x": `\udb40\udc41x`,
 	} {
-		if got := harmless(text); got != want {
+		if got := Escape(text); got != want {
 			t.Errorf("%q became %q, want %q", text, got, want)
 		}
 	}

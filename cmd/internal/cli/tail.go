@@ -18,9 +18,10 @@ import (
 // tailPause is between two streams, when a node ended the first.
 const tailPause = time.Second
 
-func tailCommand(o *Options) *cobra.Command {
+// TailCommand returns the command "belfry tail".
+func TailCommand(o *Options) *cobra.Command {
 	var (
-		r            remote
+		r            Remote
 		asJSON       bool
 		f            event.TailFilter
 		kind, status string
@@ -29,13 +30,13 @@ func tailCommand(o *Options) *cobra.Command {
 		Use:   "tail",
 		Short: "Show events and delivery attempts as they happen",
 		Long: "Stream the account's new events and delivery attempts from all nodes. Press Ctrl-C to stop. The API\n" +
-			"key is read from " + envAPIKey + " or --key-file.",
+			"key is read from " + EnvAPIKey + " or --key-file.",
 		Example: "  belfry tail --channel SMS --status RETRYING",
-		Args:    noCommand,
+		Args:    NoArgs,
 	}
 	fs := cmd.Flags()
-	r.register(fs)
-	r.registerAccount(fs, model.ScopeAdminEvents)
+	r.Register(fs)
+	r.RegisterAccount(fs, model.ScopeAdminEvents)
 	fs.StringVar(&kind, "kind", "", "kind of entry to show: accepted or attempt (default: both)")
 	fs.StringVar(&f.Channel, "channel", "", "channel, such as SMS")
 	fs.StringVar(&f.Name, "event", "", "event name, such as DELIVERY")
@@ -50,21 +51,21 @@ func tailCommand(o *Options) *cobra.Command {
 	fs.BoolVar(&asJSON, "json", false, "print one JSON object per line; the same as --output json")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		f.Kind, f.Status = event.TailKind(kind), event.Status(status)
-		c, err := r.client(o)
+		c, err := r.Client(o)
 		if err != nil {
 			return err
 		}
-		c = c.ForAccount(r.account)
+		c = c.ForAccount(r.Account)
 		show := func(e *event.TailEntry) (string, error) { return showEntry(&r, e) }
 		switch {
-		case asJSON || r.output == outputJSON:
+		case asJSON || r.Output == OutputJSON:
 			show = jsonEntry
-		case r.output == outputYAML:
+		case r.Output == OutputYAML:
 			show = yamlEntry
 		}
-		o.setEmpty(true) // so far
+		o.SetEmptyResult(true) // so far
 		var hints sync.WaitGroup
-		hints.Go(func() { o.printHints(cmd) }) // beside the stream, which would miss events meanwhile
+		hints.Go(func() { o.PrintHints(cmd) }) // beside the stream, which would miss events meanwhile
 		defer hints.Wait()
 		return follow(cmd.Context(), c, f, func(b event.TailBatch) error { return printBatch(o, b, show) })
 	}
@@ -77,7 +78,7 @@ func follow(ctx context.Context, c *client.Client, f event.TailFilter, take func
 		if err := c.Tail(ctx, f, take); err != nil && ctx.Err() == nil {
 			return err
 		}
-		if sleep(ctx, tailPause) != nil {
+		if Sleep(ctx, tailPause) != nil {
 			return nil //nolint:nilerr // ended as asked
 		}
 	}
@@ -103,25 +104,25 @@ func printBatch(o *Options, b event.TailBatch, show func(*event.TailEntry) (stri
 
 func jsonEntry(e *event.TailEntry) (string, error) {
 	b, err := json.Marshal(e)
-	return string(readableJSON(b)), err
+	return string(ReadableJSON(b)), err
 }
 
 // yamlEntry makes a document of its own.
 func yamlEntry(e *event.TailEntry) (string, error) {
 	var b strings.Builder
-	err := writeYAML(&b, e)
+	err := WriteYAML(&b, e)
 	return "---\n" + strings.TrimSuffix(b.String(), "\n"), err
 }
 
-func timeOfDay(r *remote, t time.Time) string {
-	if r.utc {
+func timeOfDay(r *Remote, t time.Time) string {
+	if r.UTC {
 		return t.UTC().Format("15:04:05.000Z")
 	}
 	return t.Local().Format("15:04:05.000")
 }
 
 // showEntry makes a line for people.
-func showEntry(r *remote, e *event.TailEntry) (string, error) {
+func showEntry(r *Remote, e *event.TailEntry) (string, error) {
 	parts := []string{timeOfDay(r, e.At), e.NodeID, string(e.Kind), e.Channel, e.Name, e.EventID}
 	if e.Deliveries != nil {
 		parts = append(parts, fmt.Sprintf("deliveries=%d", *e.Deliveries))
@@ -141,5 +142,5 @@ func showEntry(r *remote, e *event.TailEntry) (string, error) {
 			parts = append(parts, fmt.Sprintf("error=%q", a.Error))
 		}
 	}
-	return harmless(strings.Join(parts, " ")), nil
+	return Escape(strings.Join(parts, " ")), nil
 }

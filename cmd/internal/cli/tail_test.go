@@ -46,7 +46,7 @@ func TestTail(t *testing.T) {
 			var errs strings.Builder
 			o := Options{
 				Stdout: out, Stderr: &errs,
-				Environ: []string{envAPIKey + "=a-key-of-sixteen", envURL + "=" + node.URL},
+				Environ: []string{EnvAPIKey + "=a-key-of-sixteen", EnvURL + "=" + node.URL},
 			}
 			ended := make(chan int, 1)
 			go func() { ended <- Run(ctx, o, append([]string{"tail", "--channel", "SMS"}, tc.args...)) }()

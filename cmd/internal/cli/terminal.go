@@ -18,8 +18,8 @@ import (
 const (
 	// clearLine returns the cursor to the start of the line and erases the line.
 	clearLine = "\r\x1b[K"
-	// progressPause is the shortest time between two updates of a progress line.
-	progressPause = 200 * time.Millisecond
+	// ProgressInterval is the shortest time between two updates of a progress line.
+	ProgressInterval = 200 * time.Millisecond
 )
 
 // maxAnswerLine bounds what somebody types as an answer, in bytes.
@@ -28,9 +28,9 @@ const maxAnswerLine = 4 << 10
 // errNoAnswer is the error of a question that nobody answered.
 var errNoAnswer = errors.New("no input received")
 
-// harmless shows text of users as it is, but for characters that would steer the
-// terminal or hide what stands beside them: these become escapes.
-func harmless(s string) string {
+// Escape makes user-supplied text safe to print. It escapes the characters that would control the terminal
+// or hide the text beside them.
+func Escape(s string) string {
 	if !strings.ContainsFunc(s, steers) {
 		return s
 	}
@@ -47,12 +47,11 @@ func harmless(s string) string {
 	return b.String()
 }
 
-// harmlessLines is harmless for text of several lines, such as indented JSON, which
-// means the same afterwards.
-func harmlessLines(b []byte) []byte {
+// EscapeLines is [Escape] for text of several lines, such as indented JSON, whose meaning does not change.
+func EscapeLines(b []byte) []byte {
 	lines := strings.Split(string(b), "\n")
 	for i := range lines {
-		lines[i] = harmless(lines[i])
+		lines[i] = Escape(lines[i])
 	}
 	return []byte(strings.Join(lines, "\n"))
 }
@@ -61,17 +60,17 @@ func harmlessLines(b []byte) []byte {
 // that the text after it is not taken for an escape.
 var htmlEscapes = strings.NewReplacer(`\\`, `\\`, `\u0026`, "&", `\u003c`, "<", `\u003e`, ">")
 
-// readableJSON is harmlessLines for JSON, in which links can then be copied. It works on the text
-// because the JSON of older nodes arrives escaped.
-func readableJSON(b []byte) []byte { return harmlessLines([]byte(htmlEscapes.Replace(string(b)))) }
+// ReadableJSON is [EscapeLines] for JSON, and also undoes HTML escapes so that links can be copied. It
+// works on the text because the JSON of older nodes arrives escaped.
+func ReadableJSON(b []byte) []byte { return EscapeLines([]byte(htmlEscapes.Replace(string(b)))) }
 
 func steers(r rune) bool {
 	const joiner = '\u200d' // of emoji
 	return unicode.IsControl(r) || r != joiner && unicode.Is(unicode.Cf, r) || unicode.In(r, unicode.Zl, unicode.Zp)
 }
 
-// width is how many columns the terminal of the output has; 0: it is none.
-func (o *Options) width() int {
+// TerminalWidth returns the number of columns of standard output, or 0 if it is not a terminal.
+func (o *Options) TerminalWidth() int {
 	f, ok := o.Stdout.(*os.File)
 	if !ok {
 		return 0
@@ -83,18 +82,17 @@ func (o *Options) width() int {
 	return w
 }
 
-// progress shows on a terminal how far a command is, in one line that the next
-// one replaces. An empty text takes the line away.
-func (o *Options) progress(format string, args ...any) {
-	if o.terminal() && (format != "" || o.shown) {
+// Progress shows on a terminal how far a command is, in one line that the next call replaces. An empty
+// format removes the line.
+func (o *Options) Progress(format string, args ...any) {
+	if o.StderrIsTerminal() && (format != "" || o.shown) {
 		o.shown = format != ""
 		fmt.Fprintf(o.Stderr, clearLine+format, args...)
 	}
 }
 
-// ask puts a question and reads the answer of one line. A hidden one is not shown
-// while it is typed.
-func (o *Options) ask(ctx context.Context, question string, hidden bool) (string, error) {
+// Ask prints a question and reads one line as the answer. A hidden answer is not shown while it is typed.
+func (o *Options) Ask(ctx context.Context, question string, hidden bool) (string, error) {
 	if _, err := fmt.Fprint(o.Stderr, question); err != nil {
 		return "", err
 	}
@@ -133,34 +131,35 @@ func (o *Options) ask(ctx context.Context, question string, hidden bool) (string
 	}
 }
 
-// askTwice asks for a new secret, which nobody can see while it is typed.
-func (o *Options) askTwice(ctx context.Context, question string) (string, error) {
-	text, err := o.ask(ctx, question, true)
+// AskTwice asks for a new secret and its confirmation, and shows neither while it is typed.
+func (o *Options) AskTwice(ctx context.Context, question string) (string, error) {
+	text, err := o.Ask(ctx, question, true)
 	if err != nil {
 		return "", err
 	}
-	again, err := o.ask(ctx, "Repeat to confirm: ", true)
+	again, err := o.Ask(ctx, "Repeat to confirm: ", true)
 	if err == nil && text != again {
-		err = usage("the entries do not match: try again")
+		err = Usagef("the entries do not match: try again")
 	}
 	return text, err
 }
 
-// showTime is a time for people, in a form that every flag and the API take too.
-func (r *remote) showTime(t time.Time) string {
+// FormatTime formats a time for people, in a form that every flag and the API accept too.
+func (r *Remote) FormatTime(t time.Time) string {
 	switch {
 	case t.IsZero():
 		return ""
-	case r.utc:
+	case r.UTC:
 		return t.UTC().Format(time.RFC3339)
 	}
 	return t.Local().Format(time.RFC3339) //nolint:gosmopolitan // it is for whoever sits at this terminal
 }
 
-// terminal reports whether standard error is one.
-func (o *Options) terminal() bool { return isTerminal(o.Stderr) }
+// StderrIsTerminal reports whether standard error is a terminal.
+func (o *Options) StderrIsTerminal() bool { return IsTerminal(o.Stderr) }
 
-func isTerminal(w io.Writer) bool {
+// IsTerminal reports whether w is a terminal.
+func IsTerminal(w io.Writer) bool {
 	f, ok := w.(*os.File)
 	if !ok {
 		return false
@@ -169,11 +168,11 @@ func isTerminal(w io.Writer) bool {
 	return err == nil && st.Mode()&os.ModeCharDevice != 0
 }
 
-// note tells people something that is no part of the answer.
-func (o *Options) note(format string, args ...any) error {
+// Note prints a line on standard error that is no part of the result.
+func (o *Options) Note(format string, args ...any) error {
 	_, err := fmt.Fprintf(o.Stderr, format+"\n", args...)
 	return err
 }
 
-// warn tells people of something that is valid, but probably not what they meant.
-func (o *Options) warn(text string) { fmt.Fprintln(o.Stderr, "belfry: warning: "+harmless(text)) }
+// Warn tells the user about input that is valid, but probably not what they meant.
+func (o *Options) Warn(text string) { fmt.Fprintln(o.Stderr, "belfry: warning: "+Escape(text)) }

@@ -9,33 +9,35 @@ import (
 	"example.com/belfry/dispatch/event"
 )
 
-func count(n int, what string) string {
+// Plural returns a number with its noun, such as "1 file" or "2 files".
+func Plural(n int, what string) string {
 	if n != 1 {
 		what += "s"
 	}
 	return fmt.Sprint(n, " ", what)
 }
 
-// shellWord quotes an id unless every shell takes it as it is.
-func shellWord(id string) string {
+// ShellQuote quotes an ID unless every shell takes it as it is.
+func ShellQuote(id string) string {
 	if strings.Trim(id, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.") == "" {
 		return id
 	}
-	return "'" + strings.ReplaceAll(harmless(id), "'", `'\''`) + "'"
+	return "'" + strings.ReplaceAll(Escape(id), "'", `'\''`) + "'"
 }
 
-// statusOf is the status of a delivery for people.
-func statusOf(status event.Status, outcomeUnknown bool) string {
+// DeliveryStatus returns the status of a delivery as tables show it.
+func DeliveryStatus(status event.Status, outcomeUnknown bool) string {
 	if outcomeUnknown {
 		return "UNKNOWN"
 	}
 	return string(status)
 }
 
-func writeNodeWarnings(w *tabwriter.Writer, h client.ClusterHealth) {
+// WriteNodeWarnings writes a line for each warning of each node.
+func WriteNodeWarnings(w *tabwriter.Writer, h client.ClusterHealth) {
 	for _, n := range h.Nodes {
 		for _, warning := range n.Warnings {
-			fmt.Fprintf(w, "Warning: node %s: %s\n", n.NodeID, harmless(warning))
+			fmt.Fprintf(w, "Warning: node %s: %s\n", n.NodeID, Escape(warning))
 		}
 	}
 }

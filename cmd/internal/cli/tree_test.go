@@ -70,7 +70,7 @@ func remoteLines(t *testing.T, other string) map[*cobra.Command][]string {
 }
 
 func keysFor(url string) Options {
-	return Options{Environ: []string{envURL + "=" + url, envAPIKey + "=" + toTestKey, envFromKey + "=" + fromTestKey, envNewSecret + "=a-long-secret"}}
+	return Options{Environ: []string{EnvURL + "=" + url, EnvAPIKey + "=" + toTestKey, envFromKey + "=" + fromTestKey, envNewSecret + "=a-long-secret"}}
 }
 
 // INV cli-key-to-nodes.
@@ -114,8 +114,8 @@ func TestRemote_trustedURL(t *testing.T) {
 	}))
 	defer gateway.Close()
 	env := keysFor(gateway.URL).Environ
-	run(t, "", env, "cluster", "transfer").expect(t, ExitUsage, envTrustedURL)
-	env = append(env, envTrustedURL+"="+gateway.URL+"/")
+	run(t, "", env, "cluster", "transfer").expect(t, ExitUsage, EnvTrustedURL)
+	env = append(env, EnvTrustedURL+"="+gateway.URL+"/")
 	run(t, "", env, "cluster", "transfer").expect(t, ExitOK, "")
 	run(t, "", env, "cluster", "transfer", "--url", gateway.URL+"/hook").expect(t, ExitUsage, "is not a belfry node")
 }

@@ -12,23 +12,24 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-func usageCommand(o *Options) *cobra.Command {
+// UsageCommand returns the command "belfry usage".
+func UsageCommand(o *Options) *cobra.Command {
 	var f client.UsageFilter
 	var from, to, form, out string
-	r := &remote{}
+	r := &Remote{}
 	cmd := &cobra.Command{
 		Use: "usage", Short: "Export usage by account and day",
 		Long: "Export events, attempts and deliveries by account and day (UTC). Usage is kept for 62 days. With\n" +
 			"--all-accounts, deleted accounts are included. The exit code is 3 if usage may be missing.",
 		Example: "  belfry usage --all-accounts --out usage.csv\n  belfry usage --account acme --from 2026-11-01 --to 2026-11-30",
-		Args:    noCommand,
+		Args:    NoArgs,
 	}
 	cmd.Flags().BoolVar(&f.AllAccounts, "all-accounts", false, allAccountsHelp)
 	cmd.Flags().StringVar(&from, "from", "", "first day, a `DATE` such as 2026-11-01 (default: 30 days ago)")
 	cmd.Flags().StringVar(&to, "to", "", "last day, a `DATE` that is included (default: today)")
 	cmd.Flags().StringVar(&form, "format", "csv", "file format: csv or ndjson")
 	cmd.Flags().StringVar(&out, "out", "", "`FILE` to write; it must not exist (default: standard output)")
-	r.registerWithAccount(cmd, model.ScopeAdminEvents)
+	r.RegisterWithAccount(cmd, model.ScopeAdminEvents)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		if f.From, err = dateOf("--from", from); err != nil {
 			return err
@@ -51,7 +52,7 @@ func usageCommand(o *Options) *cobra.Command {
 			}
 			_, missing, err := w.end()
 			if err == nil && missing != "" {
-				return fmt.Errorf("%w: %s", errIncomplete, missing)
+				return fmt.Errorf("%w: %s", ErrIncomplete, missing)
 			}
 			return err
 		})
@@ -64,7 +65,7 @@ func dateOf(flag, text string) (t time.Time, err error) {
 		return time.Now().Add(-d), nil
 	}
 	if t, err = time.Parse(time.DateOnly, text); err != nil && text != "" {
-		return t, usage("%s must be a date such as 2026-11-01 or a duration such as 7d, got %q", flag, text)
+		return t, Usagef("%s must be a date such as 2026-11-01 or a duration such as 7d, got %q", flag, text)
 	}
 	return t, nil
 }

@@ -16,7 +16,8 @@ import (
 
 var errSignature = errors.New("do not trust the request")
 
-func verifyCommand(o *Options) *cobra.Command {
+// VerifyCommand returns the command "belfry verify-signature".
+func VerifyCommand(o *Options) *cobra.Command {
 	var (
 		secretFile, body, algorithm, hmacHeader, at, url string
 		chosen                                           model.SigningScheme
@@ -30,7 +31,7 @@ func verifyCommand(o *Options) *cobra.Command {
 			"present must be valid. The secret is read from " + envSecret + " or --secret-file.",
 		Example: "  belfry verify-signature --secret-file secret --body body.json -H 'X-Ib-Hmac-Signature: SHA256=…'\n" +
 			"  belfry verify-signature --secret-file secret --body body.json -H 'Stripe-Signature: t=…,v1=…'",
-		Args: noCommand,
+		Args: NoArgs,
 	}
 	f := cmd.Flags()
 	f.SortFlags = false
@@ -55,21 +56,21 @@ func verifyCommand(o *Options) *cobra.Command {
 			return err
 		}
 		if row.SignsURL() && url == "" {
-			return usage("--request-url is required: the %s scheme signs the URL", row.Name)
+			return Usagef("--request-url is required: the %s scheme signs the URL", row.Name)
 		}
 		now := time.Now()
 		if at != "" {
 			if now, err = time.Parse(time.RFC3339, at); err != nil {
-				return usage("--at must be a time such as 2026-01-31T12:00:00Z")
+				return Usagef("--at must be a time such as 2026-01-31T12:00:00Z")
 			}
 		}
-		secret, err := secretFrom(o, envSecret, "secret-file", secretFile)
+		secret, err := ReadSecret(o, envSecret, "secret-file", secretFile)
 		if err != nil {
 			return err
 		}
-		b, err := readLimited(o, body, maxInput)
+		b, err := ReadLimited(o, body, maxInput)
 		if err != nil {
-			return usage("--body: %w", err)
+			return Usagef("--body: %w", err)
 		}
 		if chosen != (model.SigningScheme{}) { // an HMAC header beside it has another secret
 			verdicts := []verdict{{row.Header(), signature.Scheme(row, h, secret, scheme.Message{URL: url, Body: b}, now)}}
@@ -104,7 +105,7 @@ func registerScheme(cmd *cobra.Command, s *model.SigningScheme, otherwise string
 func schemeRow(s model.SigningScheme) (scheme.Scheme, error) {
 	row, ok := s.Row()
 	if !ok {
-		return row, usage("--signing-scheme must be one of %s", strings.Join(scheme.Names(), ", "))
+		return row, Usagef("--signing-scheme must be one of %s", strings.Join(scheme.Names(), ", "))
 	}
 	return row, nil
 }
@@ -157,7 +158,7 @@ func parseHeaders(lines []string) (http.Header, error) {
 	for _, l := range lines {
 		name, value, ok := strings.Cut(l, ":")
 		if !ok || strings.TrimSpace(name) == "" {
-			return nil, usage("--header must be \"NAME: VALUE\", got %q", l)
+			return nil, Usagef("--header must be \"NAME: VALUE\", got %q", l)
 		}
 		h.Add(strings.TrimSpace(name), strings.TrimSpace(value))
 	}

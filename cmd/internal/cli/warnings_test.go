@@ -13,7 +13,7 @@ func TestWarnings_ofTheNode(t *testing.T) {
 		w.Write([]byte(`{}`))
 	}))
 	defer node.Close()
-	env := []string{envAPIKey + "=" + toTestKey, envURL + "=" + node.URL}
+	env := []string{EnvAPIKey + "=" + toTestKey, EnvURL + "=" + node.URL}
 	for method, want := range map[string]string{"POST": "belfry: warning: profile p: look\n", "GET": ""} {
 		if got := run(t, "", env, "api", method, "/subscriptions/1/profiles"); got.err != want {
 			t.Errorf("%s: standard error is %q, want %q", method, got.err, want)
