@@ -1,14 +1,18 @@
-package cli
+package cli_test
 
 import (
 	"strings"
 	"testing"
+
+	"example.com/belfry/cmd/internal/cli"
+	"example.com/belfry/cmd/internal/cli/internal/clitest"
+	"example.com/belfry/cmd/internal/cli/internal/cmdutil"
 )
 
 // The exit code is the verdict, and a profile brings its URL.
 func TestTestCertificate(t *testing.T) {
 	t.Parallel()
-	n := newClusterNode(t, map[string][]string{
+	n := clitest.NewSequenceNode(t, map[string][]string{
 		"GET /subscriptions/1/profiles/shop": {`{"profileId":"shop","webhook":{"notifyUrl":"https://a.example/"}}`},
 		"GET /subscriptions/1/profiles/pull": {`{"profileId":"pull"}`},
 		"POST /subscriptions/1/certificates/test/webhook": {
@@ -16,16 +20,16 @@ func TestTestCertificate(t *testing.T) {
 			`{"webhookUrl":"https://b.example/","result":"FAIL","failReasons":["refused","expired"],"hint":"Renew it."}`,
 		},
 	})
-	test := func(args string) outcome {
-		return run(t, "", []string{EnvAPIKey + "=a-key-of-sixteen", EnvURL + "=" + n.URL}, strings.Fields("test certificate "+args)...)
+	test := func(args string) clitest.Result {
+		return clitest.Run(t, "", []string{cmdutil.EnvAPIKey + "=a-key-of-sixteen", cmdutil.EnvURL + "=" + n.URL}, strings.Fields("test certificate "+args)...)
 	}
-	if got := test("c --profile shop"); got.code != ExitOK || got.out != "SUCCESS: https://a.example/\n" {
+	if got := test("c --profile shop"); got.Code != cli.ExitOK || got.Out != "SUCCESS: https://a.example/\n" {
 		t.Errorf("%+v", got)
 	}
-	if got := test("c --webhook https://b.example/"); got.code != ExitFailed || got.out != "FAIL: https://b.example/\n  refused\n  expired\nRenew it.\n" {
+	if got := test("c --webhook https://b.example/"); got.Code != cli.ExitFailed || got.Out != "FAIL: https://b.example/\n  refused\n  expired\nRenew it.\n" {
 		t.Errorf("%+v", got)
 	}
-	test("c --profile pull").expect(t, ExitUsage, "has no webhook")
-	test("c").expect(t, ExitUsage, "--profile or --webhook is required")
-	test("--profile shop").expect(t, ExitUsage, "one certificate ID")
+	test("c --profile pull").Expect(t, cli.ExitUsage, "has no webhook")
+	test("c").Expect(t, cli.ExitUsage, "--profile or --webhook is required")
+	test("--profile shop").Expect(t, cli.ExitUsage, "one certificate ID")
 }

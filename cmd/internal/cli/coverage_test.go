@@ -1,8 +1,11 @@
-package cli
+package cli_test
 
 import (
 	"strings"
 	"testing"
+
+	"example.com/belfry/cmd/internal/cli"
+	"example.com/belfry/cmd/internal/cli/internal/clitest"
 )
 
 // Only an answer that may lack something has an exit code of its own.
@@ -13,7 +16,7 @@ func TestHistory_exitCodes(t *testing.T) {
 		expired = `"incomplete":true,"gaps":[{"reason":"EXPIRED","to":"2026-11-01T00:00:00Z"}],` + reach
 		erased  = `"eventId":"e-1","channel":"SMS","event":"DELIVERY","erased":true,"deliveries":[{"deliveryId":"d-1","status":"DROPPED","outcomeUnknown":true}]`
 	)
-	_, env := scripted(t, map[string]string{
+	_, env := clitest.Scripted(t, map[string]string{
 		"GET /events/1/events?limit=51":              `{"events":[],"unreachableNodes":["n3"],` + reach + `}`,
 		"GET /events/1/events?channel=SMS&limit=51":  `{"events":[{` + erased + `}],` + expired + `}`,
 		"GET /events/1/events/e-1":                   `{` + erased + `,"payload":{},` + expired + `}`,
@@ -24,16 +27,16 @@ func TestHistory_exitCodes(t *testing.T) {
 		code     int
 		out, err string
 	}{
-		{"get events", ExitOK, "", "no events; history reaches back to 2026-11-01T00:00:00Z"},
-		{"search 417930267", ExitOK, "", "no results; history reaches back to 2026-11-01T00:00:00Z"},
-		{"get events --channel SMS", ExitIncomplete, "UNKNOWN (erased)\n", "may be incomplete: history before 2026-11-01T00:00:00Z has expired"},
-		{"get events --channel SMS --output json", ExitIncomplete, "}\n]\n", "has expired"},
-		{"get event e-1", ExitIncomplete, "erased: true", "has expired"},
-		{"event e-1", ExitIncomplete, "erased, on request", "has expired"},
+		{"get events", cli.ExitOK, "", "no events; history reaches back to 2026-11-01T00:00:00Z"},
+		{"search 417930267", cli.ExitOK, "", "no results; history reaches back to 2026-11-01T00:00:00Z"},
+		{"get events --channel SMS", cli.ExitIncomplete, "UNKNOWN (erased)\n", "may be incomplete: history before 2026-11-01T00:00:00Z has expired"},
+		{"get events --channel SMS --output json", cli.ExitIncomplete, "}\n]\n", "has expired"},
+		{"get event e-1", cli.ExitIncomplete, "erased: true", "has expired"},
+		{"event e-1", cli.ExitIncomplete, "erased, on request", "has expired"},
 	} {
-		got := run(t, "", env, append(strings.Fields(c.args), "--utc")...)
-		if got.expect(t, c.code, c.err); !strings.Contains(got.out, c.out) {
-			t.Errorf("%s printed %s", c.args, got.out)
+		got := clitest.Run(t, "", env, append(strings.Fields(c.args), "--utc")...)
+		if got.Expect(t, c.code, c.err); !strings.Contains(got.Out, c.out) {
+			t.Errorf("%s printed %s", c.args, got.Out)
 		}
 	}
 }

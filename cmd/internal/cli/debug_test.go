@@ -1,4 +1,4 @@
-package cli
+package cli_test
 
 import (
 	"archive/tar"
@@ -10,6 +10,10 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"example.com/belfry/cmd/internal/cli"
+	"example.com/belfry/cmd/internal/cli/internal/clitest"
+	"example.com/belfry/cmd/internal/cli/internal/cmdutil"
 )
 
 // readBundle returns the files of a bundle by their name below its folder.
@@ -44,22 +48,22 @@ func readBundle(t *testing.T, file string) map[string]string {
 
 func TestDebugBundle(t *testing.T) {
 	t.Parallel()
-	n := newClusterNode(t, map[string][]string{
+	n := clitest.NewSequenceNode(t, map[string][]string{
 		"GET /cluster/1/health": {`{"nodes":[{"nodeId":"n1","version":"v1"}]}`},
 		"GET /readyz?verbose":   {`{"status":"ok"}`},
 		"GET /metrics":          {"belfry_raft_term 3\n"},
 	})
-	n.answers["GET /cluster/1/nodes"] = []string{`{"nodes":[{"nodeId":"n1","apiAddress":"` + strings.TrimPrefix(n.URL, "http://") + `"},{"nodeId":"n2"}]}`}
+	n.Answers["GET /cluster/1/nodes"] = []string{`{"nodes":[{"nodeId":"n1","apiAddress":"` + strings.TrimPrefix(n.URL, "http://") + `"},{"nodeId":"n2"}]}`}
 	dir := t.TempDir()
 	out, log := filepath.Join(dir, "x.tar.gz"), filepath.Join(dir, "n1.log")
 	if err := os.WriteFile(log, []byte("a line\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	bundle := func(args ...string) outcome {
-		return run(t, "", []string{EnvAPIKey + "=a-key-of-sixteen", EnvURL + "=" + n.URL}, append([]string{"debug", "bundle", "--out", out}, args...)...)
+	bundle := func(args ...string) clitest.Result {
+		return clitest.Run(t, "", []string{cmdutil.EnvAPIKey + "=a-key-of-sixteen", cmdutil.EnvURL + "=" + n.URL}, append([]string{"debug", "bundle", "--out", out}, args...)...)
 	}
 	got := bundle("--add", log)
-	got.expect(t, ExitOK, "")
+	got.Expect(t, cli.ExitOK, "")
 	files := readBundle(t, out)
 	for name, want := range map[string]string{
 		"about.txt": "v1.2.3", "nodes.json": `"n2"`, "health.json": `"v1"`, "nodes/n1/metrics.txt": "belfry_raft_term 3",
@@ -84,11 +88,11 @@ func TestDebugBundle(t *testing.T) {
 	if added != "a line\n" {
 		t.Errorf("added is %q", added)
 	}
-	bundle().expect(t, ExitUsage, "already exists")
+	bundle().Expect(t, cli.ExitUsage, "already exists")
 	if err := os.Remove(out); err != nil {
 		t.Fatal(err)
 	}
-	bundle("--add", dir).expect(t, ExitFailed, "is not a file")
+	bundle("--add", dir).Expect(t, cli.ExitFailed, "is not a file")
 	if _, err := os.Stat(out); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("half a bundle stayed: %v", err)
 	}

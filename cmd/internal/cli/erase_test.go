@@ -1,4 +1,4 @@
-package cli
+package cli_test
 
 import (
 	"fmt"
@@ -8,6 +8,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"example.com/belfry/cmd/internal/cli"
+	"example.com/belfry/cmd/internal/cli/internal/clitest"
 )
 
 func TestErase(t *testing.T) {
@@ -25,47 +28,47 @@ func TestErase(t *testing.T) {
 		code           int
 		requests, want string
 	}{
-		{"erase --yes", "", nil, ExitUsage, "", "exactly one of"},
-		{"erase --event-id e --before 1h --yes", "", nil, ExitUsage, "", "exactly one of"},
-		{"erase --event-id e", "", nil, ExitUsage, "", "use --yes or --dry-run"},
-		{"erase --before soon --yes", "", nil, ExitUsage, "", "--before must be a time"},
-		{"erase --search - --dry-run", term + "\n", []string{`{"events":1}`}, ExitOK, start + `?dryRun=true{"search":"` + term + `"}`, "1 event would be erased"},
-		{"erase --value cus_Q81xT1 --event-id e --yes", "", nil, ExitUsage, "", "exactly one of"},
-		{"erase --search= --yes", "", nil, ExitUsage, "", "exactly one of"},
-		{"erase --value-file -", "", nil, ExitUsage, "", "use --yes or --dry-run"},
-		{"erase --search-file - --yes", term + "\n" + term + "x", nil, ExitFailed, "", "standard input line 2 must be a complete"},
-		{"erase --search-file - --yes", "\n", nil, ExitFailed, "", "has no terms"},
-		{"erase --value cus_Q81xT1 --yes --detach", "", []string{running}, ExitOK, start + `{"value":"cus_Q81xT1"}`, "has started in account acme"},
+		{"erase --yes", "", nil, cli.ExitUsage, "", "exactly one of"},
+		{"erase --event-id e --before 1h --yes", "", nil, cli.ExitUsage, "", "exactly one of"},
+		{"erase --event-id e", "", nil, cli.ExitUsage, "", "use --yes or --dry-run"},
+		{"erase --before soon --yes", "", nil, cli.ExitUsage, "", "--before must be a time"},
+		{"erase --search - --dry-run", term + "\n", []string{`{"events":1}`}, cli.ExitOK, start + `?dryRun=true{"search":"` + term + `"}`, "1 event would be erased"},
+		{"erase --value cus_Q81xT1 --event-id e --yes", "", nil, cli.ExitUsage, "", "exactly one of"},
+		{"erase --search= --yes", "", nil, cli.ExitUsage, "", "exactly one of"},
+		{"erase --value-file -", "", nil, cli.ExitUsage, "", "use --yes or --dry-run"},
+		{"erase --search-file - --yes", term + "\n" + term + "x", nil, cli.ExitFailed, "", "standard input line 2 must be a complete"},
+		{"erase --search-file - --yes", "\n", nil, cli.ExitFailed, "", "has no terms"},
+		{"erase --value cus_Q81xT1 --yes --detach", "", []string{running}, cli.ExitOK, start + `{"value":"cus_Q81xT1"}`, "has started in account acme"},
 		{
 			"erase --value a,bcdef --value ghijkl --search-file - --dry-run --utc", "\ufeff\"" + term + "\"\r\n",
 			[]string{`{"events":9,"accountId":"acme","matches":[{"eventId":"e1","channel":"SMS","event":"DELIVERY","acceptedAt":"2026-01-02T03:04:05Z"}]}`},
-			ExitOK, start + `?dryRun=true{"searches":["` + term + `"],"values":["a,bcdef","ghijkl"]}`, "9 events would be erased in account acme; the newest:\n  2026-01-02T03:04:05Z  SMS  DELIVERY  e1\n",
+			cli.ExitOK, start + `?dryRun=true{"searches":["` + term + `"],"values":["a,bcdef","ghijkl"]}`, "9 events would be erased in account acme; the newest:\n  2026-01-02T03:04:05Z  SMS  DELIVERY  e1\n",
 		},
-		{"erase --event-id e --dry-run", "", []string{`{"events":3,"unreachableNodes":["n3"]}`}, ExitIncomplete, start + `?dryRun=true{"eventId":"e"}`, "no response from n3"},
-		{"erase --search " + term + " --yes", "", []string{running, running, done}, ExitOK, start + `{"search":"` + term + `"}` + look + look, "DONE: 2 events erased in account acme\nerasure x in account acme is waiting: no response from n3"},
-		{"erase --before 2026-01-01T00:00:00Z --yes --detach --output json", "", []string{running}, ExitOK, start + `{"before":"2026-01-01T00:00:00Z"}`, `"state": "RUNNING"`},
-		{"erase --search - --value-file - --yes", term, nil, ExitUsage, "", "only once"},
-		{"erase --event-id - --yes", "e", nil, ExitUsage, "", "does not read standard input"},
-		{"erase --value - --yes", "subscription\nsub_000000", nil, ExitFailed, "", "standard input line 1 looks like a heading"},
-		{"erase --value cus_1,cus_2 --yes --detach", "", []string{running}, ExitOK, start + `{"value":"cus_1,cus_2"}`, "--value is not split at commas"},
-		{"erase --event-id a,b --yes --detach", "", []string{running}, ExitOK, start + `{"eventId":"a,b"}`, "--event-id takes one value"},
-		{"erase --follow x", "", []string{`{"erasureId":"x","state":"FAILED","problems":["why"]}`}, ExitFailed, look[1:], "erasure x in the API key's account failed: why"},
-		{"create account a --payload-retention until-delivered", "", []string{`{}`}, ExitOK, `POST /accounts/1/accounts{"accountId":"a","payloadRetentionSeconds":0}`, ""},
-		{"create account a --payload-retention 24h", "", []string{`{}`}, ExitOK, `POST /accounts/1/accounts{"accountId":"a","payloadRetentionSeconds":86400}`, ""},
-		{"create account a --payload-retention default", "", []string{`{}`}, ExitOK, `POST /accounts/1/accounts{"accountId":"a","payloadRetentionSeconds":null}`, ""},
-		{"create account a --payload-retention 1ms", "", nil, ExitUsage, "", "whole seconds"},
+		{"erase --event-id e --dry-run", "", []string{`{"events":3,"unreachableNodes":["n3"]}`}, cli.ExitIncomplete, start + `?dryRun=true{"eventId":"e"}`, "no response from n3"},
+		{"erase --search " + term + " --yes", "", []string{running, running, done}, cli.ExitOK, start + `{"search":"` + term + `"}` + look + look, "DONE: 2 events erased in account acme\nerasure x in account acme is waiting: no response from n3"},
+		{"erase --before 2026-01-01T00:00:00Z --yes --detach --output json", "", []string{running}, cli.ExitOK, start + `{"before":"2026-01-01T00:00:00Z"}`, `"state": "RUNNING"`},
+		{"erase --search - --value-file - --yes", term, nil, cli.ExitUsage, "", "only once"},
+		{"erase --event-id - --yes", "e", nil, cli.ExitUsage, "", "does not read standard input"},
+		{"erase --value - --yes", "subscription\nsub_000000", nil, cli.ExitFailed, "", "standard input line 1 looks like a heading"},
+		{"erase --value cus_1,cus_2 --yes --detach", "", []string{running}, cli.ExitOK, start + `{"value":"cus_1,cus_2"}`, "--value is not split at commas"},
+		{"erase --event-id a,b --yes --detach", "", []string{running}, cli.ExitOK, start + `{"eventId":"a,b"}`, "--event-id takes one value"},
+		{"erase --follow x", "", []string{`{"erasureId":"x","state":"FAILED","problems":["why"]}`}, cli.ExitFailed, look[1:], "erasure x in the API key's account failed: why"},
+		{"create account a --payload-retention until-delivered", "", []string{`{}`}, cli.ExitOK, `POST /accounts/1/accounts{"accountId":"a","payloadRetentionSeconds":0}`, ""},
+		{"create account a --payload-retention 24h", "", []string{`{}`}, cli.ExitOK, `POST /accounts/1/accounts{"accountId":"a","payloadRetentionSeconds":86400}`, ""},
+		{"create account a --payload-retention default", "", []string{`{}`}, cli.ExitOK, `POST /accounts/1/accounts{"accountId":"a","payloadRetentionSeconds":null}`, ""},
+		{"create account a --payload-retention 1ms", "", nil, cli.ExitUsage, "", "whole seconds"},
 	} {
 		var requests []string
-		srv := plainNode(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		srv := clitest.PlainNode(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			body, _ := io.ReadAll(r.Body)
 			requests = append(requests, r.Method+" "+r.URL.RequestURI()+string(body))
 			w.Header().Set("Content-Type", "application/json")
 			_, _ = fmt.Fprint(w, c.answers[min(len(requests), len(c.answers))-1])
 		}))
-		got := run(t, c.stdin, []string{"BELFRY_API_KEY=the-key", "BELFRY_URL=" + srv.URL}, strings.Fields(c.args)...)
+		got := clitest.Run(t, c.stdin, []string{"BELFRY_API_KEY=the-key", "BELFRY_URL=" + srv.URL}, strings.Fields(c.args)...)
 		srv.Close()
-		if out := got.out + got.err; got.code != c.code || !strings.Contains(out, c.want) || strings.Contains(out, term) || strings.Join(requests, "|") != c.requests {
-			t.Errorf("%s: exit %d after %q: %s", c.args, got.code, requests, out)
+		if out := got.Out + got.Err; got.Code != c.code || !strings.Contains(out, c.want) || strings.Contains(out, term) || strings.Join(requests, "|") != c.requests {
+			t.Errorf("%s: exit %d after %q: %s", c.args, got.Code, requests, out)
 		}
 	}
 }
@@ -84,16 +87,16 @@ func TestErase_termCounts(t *testing.T) {
 		code, misses   int
 		want           string
 	}{
-		{"--dry-run", counts, ExitOK, 1, table + miss},
-		{"--dry-run --output json", counts, ExitOK, 1, "}\n" + miss},
-		{"", counts, ExitOK, 1, table + miss + "Erase 3 events"},
-		{"--yes", counts, ExitOK, 1, miss},
-		{"--yes --detach", `"events":0`, ExitOK, 3, miss},
-		{"--yes", `"events":3`, ExitOK, 0, "until all nodes are upgraded"},
-		{"--yes", "broken", ExitOK, 0, "the dry run failed"},
-		{"--dry-run", counts + `,"unreachableNodes":["n3"]`, ExitIncomplete, 0, "1 event or more\nbelfry: warning: cannot tell whether " + file + " line 3 matches"},
+		{"--dry-run", counts, cli.ExitOK, 1, table + miss},
+		{"--dry-run --output json", counts, cli.ExitOK, 1, "}\n" + miss},
+		{"", counts, cli.ExitOK, 1, table + miss + "Erase 3 events"},
+		{"--yes", counts, cli.ExitOK, 1, miss},
+		{"--yes --detach", `"events":0`, cli.ExitOK, 3, miss},
+		{"--yes", `"events":3`, cli.ExitOK, 0, "until all nodes are upgraded"},
+		{"--yes", "broken", cli.ExitOK, 0, "the dry run failed"},
+		{"--dry-run", counts + `,"unreachableNodes":["n3"]`, cli.ExitIncomplete, 0, "1 event or more\nbelfry: warning: cannot tell whether " + file + " line 3 matches"},
 	} {
-		srv := plainNode(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		srv := clitest.PlainNode(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			body := `"erasureId":"x","state":"DONE"`
 			if r.URL.Query().Has("dryRun") {
 				body = c.preview
@@ -101,8 +104,8 @@ func TestErase_termCounts(t *testing.T) {
 			w.Header().Set("Content-Type", "application/json")
 			fmt.Fprint(w, "{"+body+"}")
 		}))
-		var out lockedBuffer
-		code := Run(t.Context(), Options{
+		var out clitest.Buffer
+		code := cli.Run(t.Context(), cli.Options{
 			Environ: []string{"BELFRY_API_KEY=the-key", "BELFRY_URL=" + srv.URL}, Terminal: true, Stdin: strings.NewReader("yes\n"), Stdout: &out, Stderr: &out,
 		}, append([]string{"erase", "--value", "cus_7700900", "--search-file", file}, strings.Fields(c.flags)...))
 		srv.Close()

@@ -1,10 +1,13 @@
-package cli
+package cli_test
 
 import (
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"example.com/belfry/cmd/internal/cli"
+	"example.com/belfry/cmd/internal/cli/internal/clitest"
 )
 
 // Linked files and folders are read, each once, and a link that leads nowhere prunes nothing.
@@ -29,22 +32,22 @@ func TestFiles_links(t *testing.T) {
 	for name, to := range map[string]string{"mount/..data": "..v1", "mount/a.YAML": "..data/a.YAML", "mount/team": "..data/team", "mount/twice": "team", "mount/..v1/team/loop": "../..", "top": "mount"} {
 		link(name, to)
 	}
-	s, env := scripted(t, map[string]string{comparePath: `{"changes":[]}`})
+	s, env := clitest.Scripted(t, map[string]string{comparePath: `{"changes":[]}`})
 	args := []string{"diff", "-f", filepath.Join(dir, "top"), "-f", filepath.Join(dir, "mount", "a.YAML")}
-	run(t, "", env, args...).expect(t, ExitOK, "")
+	clitest.Run(t, "", env, args...).Expect(t, cli.ExitOK, "")
 	if got := sent(s, comparePath); len(got) != 1 || got[0] != `{"profiles":[{"profileId":"a"},{"profileId":"b","transform":"payload"}]}` {
 		t.Errorf("sent %q", got)
 	}
 	link("mount/gone", "nowhere")
-	run(t, "", env, args...).expect(t, ExitOK, "")
-	run(t, "", env, append(args, "--prune")...).expect(t, ExitUsage, "fix or remove it")
+	clitest.Run(t, "", env, args...).Expect(t, cli.ExitOK, "")
+	clitest.Run(t, "", env, append(args, "--prune")...).Expect(t, cli.ExitUsage, "fix or remove it")
 }
 
 // All commands read a file in the same way.
 func TestFiles_oneReader(t *testing.T) {
 	t.Parallel()
 	const path = "/subscriptions/1/profiles"
-	s, env := scripted(t, map[string]string{"GET " + path + "/p": `{}`, comparePath: `{"changes":[]}`})
+	s, env := clitest.Scripted(t, map[string]string{"GET " + path + "/p": `{}`, comparePath: `{"changes":[]}`})
 	env = append(env, "SHOP=meant")
 	const object = `{headers: {A: 2024-06-20, Auth: "${X}", B: 010, C: {env: SHOP}}, rateLimit: 010}`
 	const want = `{"headers":{"A":"2024-06-20","Auth":"${X}","B":"010","C":"meant"},"rateLimit":10}`
@@ -54,21 +57,21 @@ func TestFiles_oneReader(t *testing.T) {
 			form = "profiles: [%s]"
 		}
 		args = append(args, "--file", "-")
-		before := s.changes.String()
-		run(t, strings.Replace(form, "%s", object, 1), env, args...).expect(t, ExitOK, "-:1: headers.Auth looks like a variable")
-		run(t, strings.Replace(form, "%s", "{transform: !env SHOP }", 1), env, args...).expect(t, ExitUsage, "transform begins with !")
-		if got := strings.TrimPrefix(s.changes.String(), before); !strings.Contains(got, want) || strings.Count(got, "\n") != 1 {
+		before := s.Changes.String()
+		clitest.Run(t, strings.Replace(form, "%s", object, 1), env, args...).Expect(t, cli.ExitOK, "-:1: headers.Auth looks like a variable")
+		clitest.Run(t, strings.Replace(form, "%s", "{transform: !env SHOP }", 1), env, args...).Expect(t, cli.ExitUsage, "transform begins with !")
+		if got := strings.TrimPrefix(s.Changes.String(), before); !strings.Contains(got, want) || strings.Count(got, "\n") != 1 {
 			t.Errorf("%v sent %s", args, got)
 		}
 	}
-	run(t, "password: {env: NONE}", env, "create", "user", "u", "--file", "-").expect(t, ExitUsage, "not set: env NONE")
+	clitest.Run(t, "password: {env: NONE}", env, "create", "user", "u", "--file", "-").Expect(t, cli.ExitUsage, "not set: env NONE")
 }
 
 // INV configfile-references-unprinted.
 func TestFiles_referencesAreNotPrinted(t *testing.T) {
 	t.Parallel()
 	const refused = `!{"detail":"webhook.notifyUrl: canary.example is private","errors":[{"pointer":"/webhook/notifyUrl","detail":"canary.example is private"}]}`
-	_, env := scripted(t, map[string]string{
+	_, env := clitest.Scripted(t, map[string]string{
 		comparePath:                      `{"changes":[{"action":"update","kind":"profiles","id":"p","members":[{"member":"webhook.notifyUrl","before":"https://canary.example/0","after":"https://canary.example/1"}]}]}`,
 		"POST /subscriptions/1/profiles": refused, "PUT /subscriptions/1/profiles/p": refused, "POST /echo": `{"url":"https://canary.example/1"}`,
 	})
@@ -79,8 +82,8 @@ func TestFiles_referencesAreNotPrinted(t *testing.T) {
 		if args[0] == "diff" {
 			text = "profiles: [" + object + "]"
 		}
-		got := run(t, text, env, append(args, "--file", "-")...)
-		if said := got.out + got.err; strings.Contains(said, "canary") || strings.Count(said, "notifyUrl")+strings.Count(said, `"url"`) != 1 {
+		got := clitest.Run(t, text, env, append(args, "--file", "-")...)
+		if said := got.Out + got.Err; strings.Contains(said, "canary") || strings.Count(said, "notifyUrl")+strings.Count(said, `"url"`) != 1 {
 			t.Errorf("%v: %s", args, said)
 		}
 	}
@@ -89,10 +92,10 @@ func TestFiles_referencesAreNotPrinted(t *testing.T) {
 // A plan counts what it drops, and shows a filter as it is written.
 func TestApply_plan(t *testing.T) {
 	t.Parallel()
-	_, env := scripted(t, map[string]string{comparePath: `{"changes":[{"action":"update","kind":"subscriptions","channel":"SMS","id":"f","members":[{"member":"filter","after":"a \u003e 1 \u0026\u0026 b"}]},
+	_, env := clitest.Scripted(t, map[string]string{comparePath: `{"changes":[{"action":"update","kind":"subscriptions","channel":"SMS","id":"f","members":[{"member":"filter","after":"a \u003e 1 \u0026\u0026 b"}]},
 		{"action":"delete","kind":"subscriptions","channel":"SMS","id":"s","droppedDeliveries":22,"droppedMore":true},{"action":"delete","kind":"profiles","id":"p","droppedDeliveries":1}]}`})
-	got := run(t, "profiles: []", env, "apply", "-f", "-", "--prune")
-	got.expect(t, ExitUsage, "this would delete 2 objects and 23 or more pending deliveries")
+	got := clitest.Run(t, "profiles: []", env, "apply", "-f", "-", "--prune")
+	got.Expect(t, cli.ExitUsage, "this would delete 2 objects and 23 or more pending deliveries")
 	const want = `~ subscription SMS/f
     filter: (none) → "a > 1 && b"
 - subscription SMS/s
@@ -101,8 +104,8 @@ func TestApply_plan(t *testing.T) {
     drops 1 pending delivery
 0 to create, 1 to update, 2 to delete, 23 or more pending deliveries to drop
 `
-	if got.out != want {
-		t.Errorf("printed\n%s", got.out)
+	if got.Out != want {
+		t.Errorf("printed\n%s", got.Out)
 	}
 }
 
@@ -121,25 +124,13 @@ func TestUpdate_innerObjects(t *testing.T) {
 		{"security", "credentials: {headers: {B: b}, parameters: {q: 2}}", `"v1" {"credentials":{"headers":{"A":"********","B":"b"},"parameters":{"p":"1","q":"2"}}}`},
 		{"security", "{type: CUSTOM, credentials: {headers: {B: b}}}", `"v1" {"credentials":{"headers":{"B":"b"}},"type":"CUSTOM"}`},
 	} {
-		s, env := scripted(t, map[string]string{
+		s, env := clitest.Scripted(t, map[string]string{
 			"GET /subscriptions/1/profiles/x": `{"webhook":{"notifyUrl":"https://x/"},"headers":{"Authorization":"a","X-Old":"o"},"retry":{"policy":"custom","schedule":[1],"maxAge":60}}`,
 			"GET /subscriptions/1/security/x": `{"type":"OAUTH","credentials":{"headers":{"A":"********"},"parameters":{"p":"1"}}}`,
 		})
-		got := run(t, tt.file, env, "update", tt.kind, "x", "--file", "-")
-		if puts := sent(s, "PUT "+kindByName(tt.kind).path+"/x"); got.code != ExitOK || len(puts) != 1 || puts[0] != tt.want {
-			t.Errorf("%s: sent %q, %s", tt.file, puts, got.err)
-		}
-	}
-}
-
-// A file that is sent in one request has its wrong events named by their lines.
-func TestSend_namesLines(t *testing.T) {
-	t.Parallel()
-	_, env := scripted(t, map[string]string{"POST /events/1/events": `!{"title":"Invalid","detail":"/1/channel: is none","errors":[{"pointer":"/1/channel","detail":"is none"}]}`})
-	for _, text := range []string{"{}\n\n{}\n{}", "[\n{},\n{\n}]"} {
-		got := run(t, text, env, "send", "--file", "-")
-		if want := "belfry: no events were accepted because of line 3: the server returned 409: Invalid; /1/channel is none\n"; got.err != want {
-			t.Errorf("%q: %s", text, got.err)
+		got := clitest.Run(t, tt.file, env, "update", tt.kind, "x", "--file", "-")
+		if puts := sent(s, "PUT "+map[string]string{"profile": "/subscriptions/1/profiles", "security": "/subscriptions/1/security"}[tt.kind]+"/x"); got.Code != cli.ExitOK || len(puts) != 1 || puts[0] != tt.want {
+			t.Errorf("%s: sent %q, %s", tt.file, puts, got.Err)
 		}
 	}
 }

@@ -1,10 +1,13 @@
-package cli
+package cli_test
 
 import (
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"example.com/belfry/cmd/internal/cli"
+	"example.com/belfry/cmd/internal/cli/internal/clitest"
 )
 
 const (
@@ -20,29 +23,29 @@ func TestDiff_exitCodes(t *testing.T) {
 		answer, out, err string
 		code             int
 	}{
-		{`{"changes":[]}`, "no differences\n", "", ExitOK},
+		{`{"changes":[]}`, "no differences\n", "", cli.ExitOK},
 		{
 			`{"changes":[{"action":"update","kind":"profiles","id":"shop","members":[{"member":"rateLimit","after":7},{"member":"headers.X-Key","secret":true}]},{"action":"delete","kind":"subscriptions","channel":"SMS","id":"x"}]}`,
-			"~ profile shop\n    rateLimit: (none) → 7\n    headers.X-Key: changed\n- subscription SMS/x\n0 to create, 1 to update, 1 to delete\n", "", ExitFailed,
+			"~ profile shop\n    rateLimit: (none) → 7\n    headers.X-Key: changed\n- subscription SMS/x\n0 to create, 1 to update, 1 to delete\n", "", cli.ExitFailed,
 		},
 		{
 			`!{"title":"Invalid request","status":400,"code":"invalid","detail":"the request is not valid","errors":[{"pointer":"/profiles/0/webhook/notifyUrl","detail":"must begin with https:// or http://"}]}`,
-			"", file + ":3: profile shop: webhook.notifyUrl must begin with https:// or http://", ExitUsage,
+			"", file + ":3: profile shop: webhook.notifyUrl must begin with https:// or http://", cli.ExitUsage,
 		},
 	} {
-		_, env := scripted(t, map[string]string{comparePath: tt.answer})
-		got := run(t, "", env, "diff", "--file", file)
-		if got.code != tt.code || got.out != tt.out || !strings.Contains(got.err, tt.err) || tt.err == "" && got.err != "" {
-			t.Errorf("%s: code %d, printed %q and %q", tt.answer, got.code, got.out, got.err)
+		_, env := clitest.Scripted(t, map[string]string{comparePath: tt.answer})
+		got := clitest.Run(t, "", env, "diff", "--file", file)
+		if got.Code != tt.code || got.Out != tt.out || !strings.Contains(got.Err, tt.err) || tt.err == "" && got.Err != "" {
+			t.Errorf("%s: code %d, printed %q and %q", tt.answer, got.Code, got.Out, got.Err)
 		}
 	}
-	run(t, "", nil, "diff").expect(t, ExitUsage, "--file is required")
-	run(t, "profile: []", []string{"BELFRY_API_KEY=k"}, "diff", "-f", "-").expect(t, ExitUsage, `-:1: unknown section "profile"`)
+	clitest.Run(t, "", nil, "diff").Expect(t, cli.ExitUsage, "--file is required")
+	clitest.Run(t, "profile: []", []string{"BELFRY_API_KEY=k"}, "diff", "-f", "-").Expect(t, cli.ExitUsage, `-:1: unknown section "profile"`)
 }
 
 // sent are the requests of a line, with If-Match and the body.
-func sent(s *script, line string) (out []string) {
-	for got := range strings.Lines(s.changes.String()) {
+func sent(s *clitest.Script, line string) (out []string) {
+	for got := range strings.Lines(s.Changes.String()) {
 		if rest, ok := strings.CutPrefix(got, line+" "); ok {
 			out = append(out, strings.TrimSpace(rest))
 		}
@@ -64,12 +67,12 @@ func TestApply_deletes(t *testing.T) {
 	t.Parallel()
 	const gone = `{"changes":[{"action":"delete","kind":"profiles","id":"old"}]}`
 	file := configurationFile(t, "none.yaml", "profiles: []\n")
-	s, env := scripted(t, map[string]string{comparePath: gone, applyPath: gone})
-	run(t, "", env, "apply", "--file", file, "--prune").expect(t, ExitUsage, "this would delete 1 object: run the command again with --yes")
+	s, env := clitest.Scripted(t, map[string]string{comparePath: gone, applyPath: gone})
+	clitest.Run(t, "", env, "apply", "--file", file, "--prune").Expect(t, cli.ExitUsage, "this would delete 1 object: run the command again with --yes")
 	if len(sent(s, applyPath)) > 0 {
 		t.Error("it was deleted")
 	}
-	run(t, "", env, "apply", "--file", file, "--prune", "--yes").expect(t, ExitOK, "")
+	clitest.Run(t, "", env, "apply", "--file", file, "--prune", "--yes").Expect(t, cli.ExitOK, "")
 	if got := sent(s, applyPath); len(got) != 1 || got[0] != `"v1" {"profiles":[],"prune":["profiles"]}` {
 		t.Errorf("sent %q", got)
 	}
@@ -90,29 +93,11 @@ func TestFiles_folders(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	s, env := scripted(t, map[string]string{comparePath: `{"changes":[]}`})
-	run(t, "", env, "apply", "--file", dir).expect(t, ExitOK, "")
+	s, env := clitest.Scripted(t, map[string]string{comparePath: `{"changes":[]}`})
+	clitest.Run(t, "", env, "apply", "--file", dir).Expect(t, cli.ExitOK, "")
 	if got := sent(s, comparePath); len(got) != 1 || !strings.Contains(got[0], `{"profiles":[{"profileId":"b"},{"profileId":"c"},{"profileId":"a"}]}`) {
 		t.Errorf("sent %q", got)
 	}
-	run(t, "", env, "apply", "--file", filepath.Join(dir, ".git")).expect(t, ExitUsage, "")
-	run(t, "", env, "apply", "--file", filepath.Join(dir, "none")).expect(t, ExitUsage, "no such file")
-}
-
-// INV configfile-references-unprinted holds for warnings too.
-func TestWarnings_concealReferences(t *testing.T) {
-	t.Parallel()
-	var printed strings.Builder
-	o := &Options{Stderr: &printed, Environ: []string{"WORD=open sesame"}}
-	set := newFileSet(o)
-	if err := set.Add("f.yaml", []byte("subscriptions: [{keywords: [{env: WORD}]}]")); err != nil {
-		t.Fatal(err)
-	}
-	warn := warnOfFiles(o, set)
-	for range 2 {
-		warn("open sesame can never match")
-	}
-	if got := printed.String(); got != "belfry: warning: {env: WORD} can never match\n" {
-		t.Error(got)
-	}
+	clitest.Run(t, "", env, "apply", "--file", filepath.Join(dir, ".git")).Expect(t, cli.ExitUsage, "")
+	clitest.Run(t, "", env, "apply", "--file", filepath.Join(dir, "none")).Expect(t, cli.ExitUsage, "no such file")
 }

@@ -1,15 +1,19 @@
-package cli
+package cli_test
 
 import (
 	"io"
 	"net/http"
 	"strings"
 	"testing"
+
+	"example.com/belfry/cmd/internal/cli"
+	"example.com/belfry/cmd/internal/cli/internal/clitest"
+	"example.com/belfry/cmd/internal/cli/internal/cmdutil"
 )
 
 func TestHealth_allAccounts(t *testing.T) {
 	t.Parallel()
-	node := nodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	node := clitest.NodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/cluster/1/health" {
 			_, _ = io.WriteString(w, `{"nodes":[{"nodeId":"n3","warnings":["this cluster is a drill: it sends nothing","settings differ"]}]}`)
 			return
@@ -20,8 +24,8 @@ func TestHealth_allAccounts(t *testing.T) {
 		_, _ = io.WriteString(w, `{"drill":true,"failing":1,"webhooks":[{"accountId":"acme","profileId":"shop","trouble":"FAILING","pending":141}],"refusals":[{"accountId":"bank","reason":"too fast"}],"unreachableNodes":["n2"]}`)
 	}))
 	defer node.Close()
-	env := []string{EnvURL + "=" + node.URL, EnvAPIKey + "=key-of-the-operator"}
-	got := strings.Join(strings.Fields(run(t, "", env, "health", "--all-accounts").out), " ")
+	env := []string{cmdutil.EnvURL + "=" + node.URL, cmdutil.EnvAPIKey + "=key-of-the-operator"}
+	got := strings.Join(strings.Fields(clitest.Run(t, "", env, "health", "--all-accounts").Out), " ")
 	for _, want := range []string{"Warning: node n3: settings differ", "1 failing", "acme shop FAILING 141", "too fast", "missing from these nodes: n2"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q lacks %q", got, want)
@@ -30,5 +34,5 @@ func TestHealth_allAccounts(t *testing.T) {
 	if strings.Count(got, "is a drill") != 1 {
 		t.Errorf("%q should say once that it is a drill", got)
 	}
-	run(t, "", env, "health", "--all-accounts", "--account", "acme").expect(t, ExitUsage, "cannot be combined")
+	clitest.Run(t, "", env, "health", "--all-accounts", "--account", "acme").Expect(t, cli.ExitUsage, "cannot be combined")
 }

@@ -1,27 +1,20 @@
-package cli
+package cli_test
 
 import (
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
-)
 
-// plainNode is nodeServer for a test that checks every request of a command: it answers those for hints itself.
-func plainNode(h http.Handler) *httptest.Server {
-	mux := http.NewServeMux()
-	mux.Handle("/", h)
-	mux.Handle("GET /catalogue/1/channels", http.NotFoundHandler())
-	mux.HandleFunc("GET /auth/1/session", func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, `{"accountId":"default"}`) })
-	return nodeServer(mux)
-}
+	"example.com/belfry/cmd/internal/cli"
+	"example.com/belfry/cmd/internal/cli/internal/clitest"
+)
 
 // platform starts a node whose customer acme is failing, while the key's own account has nothing.
 func platform(t *testing.T, scope, accounts string) (url string) {
 	t.Helper()
-	node := nodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	node := clitest.NodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		answer := "{}"
 		switch path := r.URL.Path; {
 		case path == "/auth/1/session":
@@ -52,15 +45,15 @@ func TestTree_nothingFound(t *testing.T) {
 		if cmd.Flag("account") == nil || slices.Contains([]string{"api", "context add", "send"}, pathOf(cmd)) {
 			continue
 		}
-		if got := at(t, "", keysFor(url), line...); strings.Count(got.err, "only the account default") != 1 || strings.Contains(got.out, "only the") {
+		if got := clitest.RunIn(t, "", clitest.OptionsFor(url), line...); strings.Count(got.Err, "only the account default") != 1 || strings.Contains(got.Out, "only the") {
 			t.Errorf("%s: %+v", line, got)
 		}
 		for _, flag := range []string{"profile", "subscription", "security", "certificate"} {
 			if cmd.Flag(flag) == nil {
 				continue
 			}
-			got := at(t, "", keysFor(url), slices.Concat(line, []string{"--account", "acme", "--" + flag, "typo"})...)
-			if got.code == ExitOK && !strings.Contains(got.err, "there is no "+flag+` "typo"`) || strings.Contains(got.err, "only the") {
+			got := clitest.RunIn(t, "", clitest.OptionsFor(url), slices.Concat(line, []string{"--account", "acme", "--" + flag, "typo"})...)
+			if got.Code == cli.ExitOK && !strings.Contains(got.Err, "there is no "+flag+` "typo"`) || strings.Contains(got.Err, "only the") {
 				t.Errorf("%s --%s typo: %+v", line, flag, got)
 			}
 		}
@@ -86,35 +79,35 @@ func TestHints(t *testing.T) {
 		{customer, "health", ""},
 		{customer, "dead-letters --profile typo", `cannot check whether the profile "typo" exists`},
 	} {
-		if got := at(t, "", keysFor(tc.url), strings.Fields(tc.line)...); !strings.Contains(got.err, tc.want) || tc.want == "" && got.err != "" {
-			t.Errorf("%s: %q, want %q", tc.line, got.err, tc.want)
+		if got := clitest.RunIn(t, "", clitest.OptionsFor(tc.url), strings.Fields(tc.line)...); !strings.Contains(got.Err, tc.want) || tc.want == "" && got.Err != "" {
+			t.Errorf("%s: %q, want %q", tc.line, got.Err, tc.want)
 		}
 	}
 	dir := t.TempDir()
-	at(t, dir, keysFor(admin), "context", "add", "c", "--account", "acme").expect(t, ExitOK, "")
-	at(t, dir, keysFor(admin), "search", "nothing").expect(t, ExitOK, "only the account acme, which the context selects")
+	clitest.RunIn(t, dir, clitest.OptionsFor(admin), "context", "add", "c", "--account", "acme").Expect(t, cli.ExitOK, "")
+	clitest.RunIn(t, dir, clitest.OptionsFor(admin), "search", "nothing").Expect(t, cli.ExitOK, "only the account acme, which the context selects")
 }
 
 func TestTree_suggestions(t *testing.T) {
 	t.Parallel()
-	for _, cmd := range allCommands(Root()) {
+	for _, cmd := range allCommands(cli.Root()) {
 		if cmd.Hidden || cmd.Parent().ValidateArgs([]string{"an-id"}) == nil {
 			continue
 		}
-		got := run(t, "", nil, strings.Fields(pathOf(cmd)+"q --no-such-flag")...)
-		if _, meant, _ := strings.Cut(got.err, "did you mean"); got.code != ExitUsage || !strings.Contains(meant, cmd.Name()) {
+		got := clitest.Run(t, "", nil, strings.Fields(pathOf(cmd)+"q --no-such-flag")...)
+		if _, meant, _ := strings.Cut(got.Err, "did you mean"); got.Code != cli.ExitUsage || !strings.Contains(meant, cmd.Name()) {
 			t.Errorf("%sq: %+v", pathOf(cmd), got)
 		}
 	}
-	run(t, "", nil, "get", "api-kyes").expect(t, ExitUsage, "api-keys")
+	clitest.Run(t, "", nil, "get", "api-kyes").Expect(t, cli.ExitUsage, "api-keys")
 }
 
 func TestErrors_areSaidOnce(t *testing.T) {
 	t.Parallel()
-	_, env := scripted(t, map[string]string{
+	_, env := clitest.Scripted(t, map[string]string{
 		"GET /x": `!{"requestError":{"serviceException":{"text":"Bad request: a is wrong","validationErrors":{"a":["is wrong"],"b":["is wrong"]}}}}`,
 	})
-	run(t, "", env, "api", "/x").expect(t, ExitFailed, "belfry: Bad request: a is wrong: b is wrong\n")
+	clitest.Run(t, "", env, "api", "/x").Expect(t, cli.ExitFailed, "belfry: Bad request: a is wrong: b is wrong\n")
 }
 
 func TestContext_warnsOfAccount(t *testing.T) {
@@ -126,8 +119,8 @@ func TestContext_warnsOfAccount(t *testing.T) {
 		{"events:read", "acme", "only in its own account"},
 		{"events:read", "default", ""},
 	} {
-		got := at(t, t.TempDir(), keysFor(platform(t, tc.scope, "2")), "context", "add", "c", "--account", tc.account)
-		if got.code != ExitOK || !strings.Contains(got.err, tc.want) || tc.want == "" && got.err != "" {
+		got := clitest.RunIn(t, t.TempDir(), clitest.OptionsFor(platform(t, tc.scope, "2")), "context", "add", "c", "--account", tc.account)
+		if got.Code != cli.ExitOK || !strings.Contains(got.Err, tc.want) || tc.want == "" && got.Err != "" {
 			t.Errorf("%s in %s: %+v, want %q", tc.scope, tc.account, got, tc.want)
 		}
 	}

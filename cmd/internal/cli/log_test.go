@@ -1,31 +1,34 @@
-package cli
+package cli_test
 
 import (
 	"context"
 	"errors"
-	"io"
 	"net/http"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"example.com/belfry/cmd/internal/cli"
+	"example.com/belfry/cmd/internal/cli/internal/clitest"
+	"example.com/belfry/cmd/internal/cli/internal/cmdutil"
 )
 
 // stalledReader takes nothing until reads is closed.
 type stalledReader struct {
-	lockedBuffer
+	clitest.Buffer
 	reads chan struct{}
 }
 
 func (r *stalledReader) Write(p []byte) (int, error) {
 	<-r.reads
-	return r.lockedBuffer.Write(p)
+	return r.Buffer.Write(p)
 }
 
 // INV cli-last-words, and the limits of all other waits for a reader.
 func TestServe_stalledReader(t *testing.T) {
 	t.Parallel()
-	const soon = FlushTimeout - time.Millisecond
+	const soon = cmdutil.FlushTimeout - time.Millisecond
 	for name, tt := range map[string]struct {
 		key          string
 		fails        bool
@@ -33,12 +36,12 @@ func TestServe_stalledReader(t *testing.T) {
 		reads, exits time.Duration
 		want         string
 	}{
-		"a stop":                     {signals: 1, reads: time.Hour, exits: FlushTimeout},
+		"a stop":                     {signals: 1, reads: time.Hour, exits: cmdutil.FlushTimeout},
 		"a reader just in time":      {signals: 1, reads: soon, exits: soon, want: "log lines were dropped"},
 		"the first key":              {key: "blf_first", signals: 1, reads: time.Hour, exits: time.Hour, want: "blf_first"},
-		"the key and two signals":    {key: "blf_first", signals: 2, reads: time.Hour, exits: BriefFlush},
+		"the key and two signals":    {key: "blf_first", signals: 2, reads: time.Hour, exits: cmdutil.BriefFlush},
 		"a fatal error":              {fails: true, reads: time.Hour, exits: time.Hour, want: "the disk is gone"},
-		"a fatal error and a signal": {fails: true, signals: 1, reads: time.Hour, exits: FlushTimeout},
+		"a fatal error and a signal": {fails: true, signals: 1, reads: time.Hour, exits: cmdutil.FlushTimeout},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -48,10 +51,10 @@ func TestServe_stalledReader(t *testing.T) {
 				ctx, stop := context.WithCancel(t.Context())
 				defer stop()
 				fast, ended := make(chan struct{}), make(chan struct{})
-				o := Options{NewNode: func(o NodeOptions) (Node, error) { n.o = o; return n, nil }, Stdout: out, Stderr: out, Fast: fast}
+				o := cli.Options{NewNode: func(o cli.NodeOptions) (cli.Node, error) { n.o = o; return n, nil }, Stdout: out, Stderr: out, Fast: fast}
 				go func() {
 					defer close(ended)
-					Run(ctx, o, []string{"serve", "--node-id", "n1", "--data-dir", t.TempDir(), "--bootstrap", "--dev"})
+					cli.Run(ctx, o, []string{"serve", "--node-id", "n1", "--data-dir", t.TempDir(), "--bootstrap", "--dev"})
 				}()
 				synctest.Wait()
 				for n.o.DroppedLogLines() < 200 {
@@ -79,20 +82,6 @@ func TestServe_stalledReader(t *testing.T) {
 	}
 }
 
-func TestAnnounce_closedOutput(t *testing.T) {
-	t.Parallel()
-	var log lockedBuffer
-	o := &Options{Stderr: &log}
-	out := o.OpenOutput("error", "text")
-	r, w := io.Pipe()
-	r.Close()
-	out.Announce(w, "blf_first", true)
-	o.FlushOutput(t.Context())
-	if got := log.String(); !strings.Contains(got, "belfry keys recover-admin") || strings.Contains(got, "blf_first") {
-		t.Errorf("the log: %q", got)
-	}
-}
-
 // What others in the process write to the standard library's log stays out of a node's log.
 func TestServe_sharedProcess(t *testing.T) {
 	t.Parallel()
@@ -101,7 +90,7 @@ func TestServe_sharedProcess(t *testing.T) {
 	<-n.started
 	_ = (&http.Cookie{Name: "a", Value: ";"}).String() // net/http logs the invalid byte
 	s.stop()
-	if code := <-s.code; code != ExitOK || strings.Contains(s.err.String(), "invalid byte") {
+	if code := <-s.code; code != cli.ExitOK || strings.Contains(s.err.String(), "invalid byte") {
 		t.Errorf("exit %d: %s", code, s.err.String())
 	}
 }

@@ -1,4 +1,4 @@
-package cli
+package cli_test
 
 import (
 	"context"
@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"example.com/belfry/cmd/internal/cli"
+	"example.com/belfry/cmd/internal/cli/internal/clitest"
 	"example.com/belfry/config"
 )
 
@@ -44,13 +46,13 @@ func TestServe_reload(t *testing.T) {
 	write("logLevel: warn\n")
 	n := &reloadingNode{fakeNode: newFakeNode(), reloaded: make(chan struct{})}
 	requests := make(chan struct{})
-	var out, errOut lockedBuffer
+	var out, errOut clitest.Buffer
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	code := make(chan int, 1)
 	go func() {
-		code <- Run(ctx, Options{
-			NewNode: func(o NodeOptions) (Node, error) { n.o = o; return n, nil }, Stdout: &out, Stderr: &errOut,
+		code <- cli.Run(ctx, cli.Options{
+			NewNode: func(o cli.NodeOptions) (cli.Node, error) { n.o = o; return n, nil }, Stdout: &out, Stderr: &errOut,
 			Reloads: func() <-chan struct{} { return requests }, Environ: []string{"BELFRY_CONFIG=" + file},
 		}, []string{"serve", "--node-id", "n1", "--data-dir", filepath.Join(t.TempDir(), "d"), "--bootstrap", "--dev"})
 	}()
@@ -70,7 +72,7 @@ func TestServe_reload(t *testing.T) {
 	stop()
 	select {
 	case c := <-code:
-		if c != ExitOK {
+		if c != cli.ExitOK {
 			t.Errorf("exit %d", c)
 		}
 	case <-time.After(10 * time.Second):

@@ -1,4 +1,4 @@
-package cli
+package cli_test
 
 import (
 	"cmp"
@@ -9,6 +9,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"example.com/belfry/cmd/internal/cli"
+	"example.com/belfry/cmd/internal/cli/internal/clitest"
 )
 
 func TestRenew(t *testing.T) {
@@ -24,18 +27,18 @@ func TestRenew(t *testing.T) {
 		code          int
 		changes, want string
 	}{
-		{"old", "", 0, ExitUsage, "", "takes two different IDs"},
-		{"none new --cert FILE", "", 0, ExitFailed, "", "404"},
-		{"old new --cert FILE", "", 0, ExitOK, "POST certificates, " + moved, `to delete it, run "belfry delete certificate old"`},
-		{"old new --delete-old", "", 0, ExitOK, moved + ", DELETE old", "SUCCESS  https://a.example/  a, b, c and 1 more"},
-		{"old new --delete-old --output json", "", 0, ExitOK, moved + ", DELETE old", `"oldDeleted": true`},
-		{"old new --delete-old", "", 1, ExitFailed, moved, "old is still used"},
-		{"old new --cert FILE --delete-old", "FAIL", 0, ExitFailed, "POST certificates, " + tested + ", DELETE new", "the uploaded certificate new was deleted"},
-		{"old new", "UNTESTED", 0, ExitFailed, tested, "SHA-256 fingerprint: AB:CD"},
-		{"old new --force", "FAIL", 0, ExitOK, moved, "Profiles moved from old to new: 2"},
+		{"old", "", 0, cli.ExitUsage, "", "takes two different IDs"},
+		{"none new --cert FILE", "", 0, cli.ExitFailed, "", "404"},
+		{"old new --cert FILE", "", 0, cli.ExitOK, "POST certificates, " + moved, `to delete it, run "belfry delete certificate old"`},
+		{"old new --delete-old", "", 0, cli.ExitOK, moved + ", DELETE old", "SUCCESS  https://a.example/  a, b, c and 1 more"},
+		{"old new --delete-old --output json", "", 0, cli.ExitOK, moved + ", DELETE old", `"oldDeleted": true`},
+		{"old new --delete-old", "", 1, cli.ExitFailed, moved, "old is still used"},
+		{"old new --cert FILE --delete-old", "FAIL", 0, cli.ExitFailed, "POST certificates, " + tested + ", DELETE new", "the uploaded certificate new was deleted"},
+		{"old new", "UNTESTED", 0, cli.ExitFailed, tested, "SHA-256 fingerprint: AB:CD"},
+		{"old new --force", "FAIL", 0, cli.ExitOK, moved, "Profiles moved from old to new: 2"},
 	} {
 		var changes []string
-		srv := nodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		srv := clitest.NodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			last := path.Base(r.URL.Path)
 			if r.Method != http.MethodGet {
 				changes = append(changes, r.Method+" "+last)
@@ -51,10 +54,10 @@ func TestRenew(t *testing.T) {
 		for i := range args {
 			args[i] = strings.Replace(args[i], "FILE", file, 1)
 		}
-		got := run(t, "", []string{"BELFRY_API_KEY=the-key", "BELFRY_URL=" + srv.URL}, args...)
+		got := clitest.Run(t, "", []string{"BELFRY_API_KEY=the-key", "BELFRY_URL=" + srv.URL}, args...)
 		srv.Close()
-		if got.code != c.code || !strings.Contains(got.out+got.err, c.want) || strings.Join(changes, ", ") != c.changes {
-			t.Errorf("%s: exit %d after %q\n%s%s", c.args, got.code, changes, got.out, got.err)
+		if got.Code != c.code || !strings.Contains(got.Out+got.Err, c.want) || strings.Join(changes, ", ") != c.changes {
+			t.Errorf("%s: exit %d after %q\n%s%s", c.args, got.Code, changes, got.Out, got.Err)
 		}
 	}
 }

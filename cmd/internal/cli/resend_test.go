@@ -1,4 +1,4 @@
-package cli
+package cli_test
 
 import (
 	"fmt"
@@ -6,6 +6,9 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"example.com/belfry/cmd/internal/cli"
+	"example.com/belfry/cmd/internal/cli/internal/clitest"
 )
 
 func TestResend(t *testing.T) {
@@ -15,25 +18,25 @@ func TestResend(t *testing.T) {
 		code          int
 		request, want string
 	}{
-		{"", ExitUsage, "", "specify either delivery IDs"},
-		{"d-1 --profile p", ExitUsage, "", "specify either delivery IDs"},
-		{"--try --status ANY", ExitUsage, "", "--try requires --profile"},
-		{"d-1", ExitOK, "deliveries/d-1/resend", "d-1 was DEAD and is pending again"},
-		{"--profile p --try", ExitOK, "profiles/p/retry", "all pending deliveries (7)"},
-		{"--profile p --detach", ExitOK, `replays{"filter":{"profileId":"p","status":"UNDELIVERED"}}`, "2 of 2 deliveries"},
-		{"--status delivered --rate 5", ExitFailed, `replays{"filter":{"status":"DELIVERED"},"rate":5}`, "a node was unreachable"},
+		{"", cli.ExitUsage, "", "specify either delivery IDs"},
+		{"d-1 --profile p", cli.ExitUsage, "", "specify either delivery IDs"},
+		{"--try --status ANY", cli.ExitUsage, "", "--try requires --profile"},
+		{"d-1", cli.ExitOK, "deliveries/d-1/resend", "d-1 was DEAD and is pending again"},
+		{"--profile p --try", cli.ExitOK, "profiles/p/retry", "all pending deliveries (7)"},
+		{"--profile p --detach", cli.ExitOK, `replays{"filter":{"profileId":"p","status":"UNDELIVERED"}}`, "2 of 2 deliveries"},
+		{"--status delivered --rate 5", cli.ExitFailed, `replays{"filter":{"status":"DELIVERED"},"rate":5}`, "a node was unreachable"},
 	} {
-		srv := nodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		srv := clitest.NodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if body, _ := io.ReadAll(r.Body); r.Method == http.MethodPost && r.URL.Path+string(body) != "/events/1/"+c.request {
 				t.Errorf("%s: posted %s %s", c.args, r.URL, body)
 			}
 			w.Header().Set("Content-Type", "application/json")
 			_, _ = fmt.Fprint(w, `{"previousStatus":"DEAD","pending":7,"replayId":"r","filter":{"status":"ANY"},"state":"DONE","total":2,"replayed":2,"incomplete":true}`)
 		}))
-		got := run(t, "", []string{"BELFRY_API_KEY=the-key", "BELFRY_URL=" + srv.URL}, strings.Fields("resend "+c.args)...)
+		got := clitest.Run(t, "", []string{"BELFRY_API_KEY=the-key", "BELFRY_URL=" + srv.URL}, strings.Fields("resend "+c.args)...)
 		srv.Close()
-		if got.code != c.code || !strings.Contains(got.out+got.err, c.want) {
-			t.Errorf("%s: exit %d, %s%s", c.args, got.code, got.out, got.err)
+		if got.Code != c.code || !strings.Contains(got.Out+got.Err, c.want) {
+			t.Errorf("%s: exit %d, %s%s", c.args, got.Code, got.Out, got.Err)
 		}
 	}
 }

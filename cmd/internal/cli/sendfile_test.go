@@ -1,4 +1,4 @@
-package cli
+package cli_test
 
 import (
 	"bytes"
@@ -12,6 +12,9 @@ import (
 	"sync"
 	"testing"
 
+	"example.com/belfry/cmd/internal/cli"
+	"example.com/belfry/cmd/internal/cli/internal/clitest"
+	"example.com/belfry/cmd/internal/cli/internal/cmdutil"
 	"example.com/belfry/dispatch/event"
 )
 
@@ -29,7 +32,7 @@ type taker struct {
 func (k *taker) serve(tb testing.TB) (url string) {
 	tb.Helper()
 	k.seen = map[string]string{}
-	srv := nodeServer(k)
+	srv := clitest.NodeServer(k)
 	tb.Cleanup(srv.Close)
 	return srv.URL
 }
@@ -54,7 +57,7 @@ func (k *taker) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case k.before != nil && k.before(k.requests, w):
 	case err != nil:
 		http.Error(w, err.Error(), http.StatusBadRequest)
-	case len(b) > MaxRequestBytes || len(in) > k.most:
+	case len(b) > cmdutil.MaxRequestBytes || len(in) > k.most:
 		w.WriteHeader(http.StatusRequestEntityTooLarge)
 		_, _ = io.WriteString(w, `{"code":"too_large","detail":"the body is too large"}`)
 	case len(wrong) > 0:
@@ -135,14 +138,14 @@ func TestSendFile_long(t *testing.T) {
 					return n == 2
 				}, after: func(n int) bool { return n == 5 }}
 				text := numbered(n, form, nil)
-				file, in := write(t, "events.json", "\ufeff"+text), ""
+				file, in := clitest.WriteFile(t, "events.json", "\ufeff"+text), ""
 				if stdin {
 					file, in = "-", text
 				}
-				o := run(t, in, []string{"BELFRY_API_KEY=k"}, "send", "--url", k.serve(t), "--file", file)
-				o.expect(t, ExitOK, "")
-				if !slices.Equal(k.order, numbers(n)) || strings.Count(o.out, "\n") != n {
-					t.Errorf("%d events were accepted, or in another order, with %d lines of receipts", len(k.order), strings.Count(o.out, "\n"))
+				o := clitest.Run(t, in, []string{"BELFRY_API_KEY=k"}, "send", "--url", k.serve(t), "--file", file)
+				o.Expect(t, cli.ExitOK, "")
+				if !slices.Equal(k.order, numbers(n)) || strings.Count(o.Out, "\n") != n {
+					t.Errorf("%d events were accepted, or in another order, with %d lines of receipts", len(k.order), strings.Count(o.Out, "\n"))
 				}
 			})
 		}
@@ -165,17 +168,17 @@ func TestSendFile_refused(t *testing.T) {
 		}
 		return ""
 	})
-	o := run(t, "", []string{"BELFRY_API_KEY=k"}, "send", "--url", k.serve(t), "--file", write(t, "events.json", text))
-	o.expect(t, ExitFailed, "1496 events were accepted; 4 were rejected: line 4: channel is not a channel of the catalogue; line 8: is not valid JSON; "+
+	o := clitest.Run(t, "", []string{"BELFRY_API_KEY=k"}, "send", "--url", k.serve(t), "--file", clitest.WriteFile(t, "events.json", text))
+	o.Expect(t, cli.ExitFailed, "1496 events were accepted; 4 were rejected: line 4: channel is not a channel of the catalogue; line 8: is not valid JSON; "+
 		`line 1201: channel is not a channel of the catalogue; line 1401: another event has the eventId "same"`)
 	if !slices.Equal(k.order, numbers(n, 3, 7, 1200, 1400)) {
 		t.Errorf("%d events were accepted, or in another order", len(k.order))
 	}
-	run(t, "", []string{"BELFRY_API_KEY=k"}, "send", "--url", k.serve(t), "--file", write(t, "two.json", `[{"eventId":"a","n":1},{"eventId":"a","n":2}]`)).
-		expect(t, ExitFailed, `1 events were rejected because their eventId belongs to a different event: "a"`)
+	clitest.Run(t, "", []string{"BELFRY_API_KEY=k"}, "send", "--url", k.serve(t), "--file", clitest.WriteFile(t, "two.json", `[{"eventId":"a","n":1},{"eventId":"a","n":2}]`)).
+		Expect(t, cli.ExitFailed, `1 events were rejected because their eventId belongs to a different event: "a"`)
 	none := &taker{most: 1000}
-	run(t, numbered(3000, "lines", func(int) string { return `{"channel":"NONE"}` }), []string{"BELFRY_API_KEY=k"}, "send", "--url", none.serve(t), "--file", "-").
-		expect(t, ExitFailed, "more than 1000 events were rejected")
+	clitest.Run(t, numbered(3000, "lines", func(int) string { return `{"channel":"NONE"}` }), []string{"BELFRY_API_KEY=k"}, "send", "--url", none.serve(t), "--file", "-").
+		Expect(t, cli.ExitFailed, "more than 1000 events were rejected")
 }
 
 // Who interrupts it learns how to go on, and nothing is missing or there twice.
@@ -189,13 +192,13 @@ func TestSendFile_interrupted(t *testing.T) {
 		}
 		return false
 	}}
-	url, file := k.serve(t), write(t, "events.ndjson", numbered(n, "lines", nil))
-	var out, errOut lockedBuffer
-	code := Run(ctx, Options{Stdout: &out, Stderr: &errOut, Environ: []string{"BELFRY_API_KEY=k"}}, []string{"send", "--url", url, "--file", file})
-	if said := errOut.String(); code != ExitFailed || !strings.Contains(said, "interrupted; 2000 events were accepted, up to line 2000; send the rest with --skip 2000") {
+	url, file := k.serve(t), clitest.WriteFile(t, "events.ndjson", numbered(n, "lines", nil))
+	var out, errOut clitest.Buffer
+	code := cli.Run(ctx, cli.Options{Stdout: &out, Stderr: &errOut, Environ: []string{"BELFRY_API_KEY=k"}}, []string{"send", "--url", url, "--file", file})
+	if said := errOut.String(); code != cli.ExitFailed || !strings.Contains(said, "interrupted; 2000 events were accepted, up to line 2000; send the rest with --skip 2000") {
 		t.Errorf("exit %d: %s", code, said)
 	}
-	run(t, "", []string{"BELFRY_API_KEY=k"}, "send", "--url", url, "--file", file, "--skip", "2000").expect(t, ExitOK, "")
+	clitest.Run(t, "", []string{"BELFRY_API_KEY=k"}, "send", "--url", url, "--file", file, "--skip", "2000").Expect(t, cli.ExitOK, "")
 	if !slices.Equal(k.order, numbers(n)) {
 		t.Errorf("%d events were accepted, or in another order", len(k.order))
 	}
@@ -210,9 +213,21 @@ func TestSendFile_broken(t *testing.T) {
 		{numbered(1500, "indented", nil) + "x", "line 6001: invalid character 'x' looking for beginning of value; 1500 events were accepted"},
 	} {
 		k := &taker{most: 1000}
-		run(t, c.text, []string{"BELFRY_API_KEY=k"}, "send", "--url", k.serve(t), "--file", "-").expect(t, ExitFailed, c.want)
+		clitest.Run(t, c.text, []string{"BELFRY_API_KEY=k"}, "send", "--url", k.serve(t), "--file", "-").Expect(t, cli.ExitFailed, c.want)
 	}
-	run(t, strings.Repeat("x", MaxRequestBytes+1), []string{"BELFRY_API_KEY=k"}, "send", "--file", "-").expect(t, ExitUsage, "expected JSON: one event, an array of events")
-	run(t, "{}", []string{"BELFRY_API_KEY=k"}, "send", "--payload", "-", "--skip", "1").expect(t, ExitUsage, "--skip requires --file")
-	run(t, "{}", []string{"BELFRY_API_KEY=k"}, "send", "--file", "-", "--skip", "-1").expect(t, ExitUsage, "--skip must be 0 or more")
+	clitest.Run(t, strings.Repeat("x", cmdutil.MaxRequestBytes+1), []string{"BELFRY_API_KEY=k"}, "send", "--file", "-").Expect(t, cli.ExitUsage, "expected JSON: one event, an array of events")
+	clitest.Run(t, "{}", []string{"BELFRY_API_KEY=k"}, "send", "--payload", "-", "--skip", "1").Expect(t, cli.ExitUsage, "--skip requires --file")
+	clitest.Run(t, "{}", []string{"BELFRY_API_KEY=k"}, "send", "--file", "-", "--skip", "-1").Expect(t, cli.ExitUsage, "--skip must be 0 or more")
+}
+
+// A file that is sent in one request has its wrong events named by their lines.
+func TestSend_namesLines(t *testing.T) {
+	t.Parallel()
+	_, env := clitest.Scripted(t, map[string]string{"POST /events/1/events": `!{"title":"Invalid","detail":"/1/channel: is none","errors":[{"pointer":"/1/channel","detail":"is none"}]}`})
+	for _, text := range []string{"{}\n\n{}\n{}", "[\n{},\n{\n}]"} {
+		got := clitest.Run(t, text, env, "send", "--file", "-")
+		if want := "belfry: no events were accepted because of line 3: the server returned 409: Invalid; /1/channel is none\n"; got.Err != want {
+			t.Errorf("%q: %s", text, got.Err)
+		}
+	}
 }

@@ -1,16 +1,19 @@
-package cli
+package cli_test
 
 import (
 	"io"
 	"net/http"
 	"strings"
 	"testing"
+
+	"example.com/belfry/cmd/internal/cli"
+	"example.com/belfry/cmd/internal/cli/internal/clitest"
 )
 
 // An export refers to signing secrets, and still applies to a node of a release without the field.
 func TestApply_signingOnOlderNode(t *testing.T) {
 	t.Parallel()
-	node := nodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	node := clitest.NodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if body, _ := io.ReadAll(r.Body); !strings.Contains(string(body), "signing") {
 			_, _ = io.WriteString(w, `{"changes":[]}`)
 			return
@@ -22,6 +25,6 @@ func TestApply_signingOnOlderNode(t *testing.T) {
 	defer node.Close()
 	const file = "profiles:\n  - {profileId: p, signing: {secret: {env: P_SIGNING_SECRET}}}\n"
 	env := []string{"BELFRY_URL=" + node.URL, "BELFRY_API_KEY=k"}
-	run(t, file, env, "apply", "--file", "-").expect(t, ExitOK, "")
-	run(t, file, append(env, "P_SIGNING_SECRET=s"), "apply", "--file", "-").expect(t, ExitFailed, "signing is not a known field")
+	clitest.Run(t, file, env, "apply", "--file", "-").Expect(t, cli.ExitOK, "")
+	clitest.Run(t, file, append(env, "P_SIGNING_SECRET=s"), "apply", "--file", "-").Expect(t, cli.ExitFailed, "signing is not a known field")
 }

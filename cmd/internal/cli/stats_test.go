@@ -1,18 +1,20 @@
-package cli
+package cli_test
 
 import (
 	"io"
 	"net/http"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
+
+	"example.com/belfry/cmd/internal/cli"
+	"example.com/belfry/cmd/internal/cli/internal/clitest"
+	"example.com/belfry/cmd/internal/cli/internal/cmdutil"
 )
 
 // nodeWith answers the requests with these addresses.
 func nodeWith(t *testing.T, answers map[string]string) (env []string) {
 	t.Helper()
-	node := nodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	node := clitest.NodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		answer, known := answers[r.URL.RequestURI()]
 		if !known {
 			http.Error(w, "asked for "+r.URL.String(), http.StatusBadRequest)
@@ -20,7 +22,7 @@ func nodeWith(t *testing.T, answers map[string]string) (env []string) {
 		_, _ = io.WriteString(w, answer)
 	}))
 	t.Cleanup(node.Close)
-	return []string{EnvURL + "=" + node.URL, EnvAPIKey + "=key-of-the-operator"}
+	return []string{cmdutil.EnvURL + "=" + node.URL, cmdutil.EnvAPIKey + "=key-of-the-operator"}
 }
 
 func TestStats(t *testing.T) {
@@ -36,37 +38,20 @@ func TestStats(t *testing.T) {
 		code int
 		want []string
 	}{
-		{"--window 30d", ExitOK, []string{"shop 7 9 2 0 1 20ms 95ms - 2026-11-2", "Showing 1 of 51"}},
-		{"--all-accounts --limit 0", ExitIncomplete, []string{"acme 3 0"}},
-		{"--series --profile shop --window 1h", ExitOK, []string{"- 4 5 1 0 - -"}},
+		{"--window 30d", cli.ExitOK, []string{"shop 7 9 2 0 1 20ms 95ms - 2026-11-2", "Showing 1 of 51"}},
+		{"--all-accounts --limit 0", cli.ExitIncomplete, []string{"acme 3 0"}},
+		{"--series --profile shop --window 1h", cli.ExitOK, []string{"- 4 5 1 0 - -"}},
 	} {
-		res := run(t, "", env, strings.Fields("stats "+tt.args)...)
-		res.expect(t, tt.code, "")
+		res := clitest.Run(t, "", env, strings.Fields("stats "+tt.args)...)
+		res.Expect(t, tt.code, "")
 		for _, want := range tt.want {
-			if got := strings.Join(strings.Fields(res.out), " "); !strings.Contains(got, want) {
+			if got := strings.Join(strings.Fields(res.Out), " "); !strings.Contains(got, want) {
 				t.Errorf("%q lacks %q", got, want)
 			}
 		}
 	}
-	run(t, "", env, "stats", "--all-accounts", "--limit", "0").expect(t, ExitIncomplete, "may be missing; no response from n2")
+	clitest.Run(t, "", env, "stats", "--all-accounts", "--limit", "0").Expect(t, cli.ExitIncomplete, "may be missing; no response from n2")
 	for _, window := range []string{"31d", "59s", "month"} {
-		run(t, "", env, "stats", "--window", window).expect(t, ExitUsage, "between 1m and 30d")
+		clitest.Run(t, "", env, "stats", "--window", window).Expect(t, cli.ExitUsage, "between 1m and 30d")
 	}
-}
-
-func TestUsage_export(t *testing.T) {
-	t.Parallel()
-	const rows = "\"date\"\r\n\"2026-11-01\"\r\n"
-	env := nodeWith(t, map[string]string{
-		"/events/1/stats/usage?allAccounts=true&from=2026-11-01&to=2026-11-30": rows,
-		"/events/1/stats/usage": rows + "\"# incomplete: no answer from n2\",\r\n",
-	})
-	out := filepath.Join(t.TempDir(), "usage.csv")
-	run(t, "", env, "usage", "--from", "2020-01-01", "--out", out).expect(t, ExitFailed, "")
-	run(t, "", env, "usage", "--all-accounts", "--from", "2026-11-01", "--to", "2026-11-30", "--out", out).expect(t, ExitOK, "")
-	if got, err := os.ReadFile(out); string(got) != rows {
-		t.Errorf("%q, %v", got, err)
-	}
-	run(t, "", env, "usage").expect(t, ExitIncomplete, "no answer from n2")
-	run(t, "", env, "usage", "--to", "today").expect(t, ExitUsage, "--to must be a date")
 }

@@ -1,4 +1,4 @@
-package cli
+package cli_test
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
+	"example.com/belfry/cmd/internal/cli"
 )
 
 // livelyNode may hang.
@@ -75,8 +75,8 @@ func TestServe_notifies(t *testing.T) {
 		defer stop()
 		code := make(chan int, 1)
 		go func() {
-			code <- Run(ctx, Options{
-				NewNode: func(o NodeOptions) (Node, error) { n.o = o; return n, nil }, Reloads: func() <-chan struct{} { return requests },
+			code <- cli.Run(ctx, cli.Options{
+				NewNode: func(o cli.NodeOptions) (cli.Node, error) { n.o = o; return n, nil }, Reloads: func() <-chan struct{} { return requests },
 				Environ: []string{"NOTIFY_SOCKET=" + path, "WATCHDOG_USEC=20000", "WATCHDOG_PID=" + strconv.Itoa(os.Getpid())},
 			}, []string{"serve", "--node-id", "n1", "--data-dir", filepath.Join(dir, "d"), "--bootstrap", "--dev", "--drain-timeout", "7s"})
 		}()
@@ -105,25 +105,8 @@ func TestServe_notifies(t *testing.T) {
 		}
 		stop()
 		expect("STOPPING=1\n", "EXTEND_TIMEOUT_USEC=9000000\n")
-		if c := <-code; c != ExitOK {
+		if c := <-code; c != cli.ExitOK {
 			t.Errorf("%s: exit %d", name, c)
 		}
-	}
-}
-
-// A service manager that does not read holds up no message for longer than the timeout.
-func TestSupervisor_notRead(t *testing.T) {
-	t.Parallel()
-	path := filepath.Join(t.TempDir(), "s")
-	messages(t, path)
-	var log lockedBuffer
-	s := newSupervisor(&Options{Environ: []string{"NOTIFY_SOCKET=" + path}}, hclog.New(&hclog.LoggerOptions{Output: &log, Level: hclog.Debug}))
-	defer s.close()
-	s.timeout = 10 * time.Millisecond
-	for i := 0; i < 100_000 && log.String() == ""; i++ {
-		s.tell("WATCHDOG=1")
-	}
-	if !strings.Contains(log.String(), "does not listen") {
-		t.Errorf("the log: %q", log.String())
 	}
 }

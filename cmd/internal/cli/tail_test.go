@@ -1,4 +1,4 @@
-package cli
+package cli_test
 
 import (
 	"context"
@@ -8,6 +8,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"example.com/belfry/cmd/internal/cli"
+	"example.com/belfry/cmd/internal/cli/internal/clitest"
+	"example.com/belfry/cmd/internal/cli/internal/cmdutil"
 )
 
 // The tail prints what a node streams, for people or as JSON, begins again when
@@ -28,7 +32,7 @@ func TestTail(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			streams := 0
-			node := plainNode(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			node := clitest.PlainNode(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				if r.URL.Path != "/events/1/tail" || r.URL.Query().Get("channel") != "SMS" || slices.Contains(tc.args, "acme") != r.URL.Query().Has("accountId") || r.Header.Get("Authorization") != "App a-key-of-sixteen" {
 					t.Errorf("asked for %s with %q", r.URL, r.Header.Get("Authorization"))
 				}
@@ -44,12 +48,12 @@ func TestTail(t *testing.T) {
 			defer node.Close()
 			out := &signalBuffer{written: make(chan struct{}, 10)}
 			var errs strings.Builder
-			o := Options{
+			o := cli.Options{
 				Stdout: out, Stderr: &errs,
-				Environ: []string{EnvAPIKey + "=a-key-of-sixteen", EnvURL + "=" + node.URL},
+				Environ: []string{cmdutil.EnvAPIKey + "=a-key-of-sixteen", cmdutil.EnvURL + "=" + node.URL},
 			}
 			ended := make(chan int, 1)
-			go func() { ended <- Run(ctx, o, append([]string{"tail", "--channel", "SMS"}, tc.args...)) }()
+			go func() { ended <- cli.Run(ctx, o, append([]string{"tail", "--channel", "SMS"}, tc.args...)) }()
 			<-out.written
 			cancel()
 			if code := <-ended; code != 0 {

@@ -1,4 +1,4 @@
-package cli
+package cli_test
 
 import (
 	"io"
@@ -14,18 +14,11 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"example.com/belfry/cmd/internal/cli"
+	"example.com/belfry/cmd/internal/cli/internal/clitest"
+	"example.com/belfry/cmd/internal/cli/internal/cmdutil"
 	"example.com/belfry/cmd/internal/cli/internal/flagrules"
 )
-
-// nodeServer starts a server that responds as a node does, and leaves all but /livez to h.
-func nodeServer(h http.Handler) *httptest.Server {
-	return httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("Belfry-Node", "n1")
-		if r.URL.Path != "/livez" {
-			h.ServeHTTP(w, r)
-		}
-	}))
-}
 
 // allCommands returns the commands below cmd.
 func allCommands(cmd *cobra.Command) (all []*cobra.Command) {
@@ -41,8 +34,8 @@ func pathOf(cmd *cobra.Command) string { return strings.TrimPrefix(cmd.CommandPa
 // other is the URL for flags that need a second one.
 func remoteLines(t *testing.T, other string) map[*cobra.Command][]string {
 	t.Helper()
-	object, config := write(t, "object", `{"description":"x"}`), write(t, "config.yaml", "profiles: []")
-	cert, key := pair(t)
+	object, config := clitest.WriteFile(t, "object", `{"description":"x"}`), clitest.WriteFile(t, "config.yaml", "profiles: []")
+	cert, key := clitest.CertificateFiles(t)
 	certificate := "x --cert " + cert + " --private-key " + key
 	needs := map[string]string{
 		"api": "DELETE /x", "apply": "--file " + config, "diff": "--file " + config, "send": "--file " + object, "import": "--from " + other,
@@ -53,7 +46,7 @@ func remoteLines(t *testing.T, other string) map[*cobra.Command][]string {
 		"update": "x --file " + object, "update defaults": "--user-agent x", "delete": "x --yes",
 	}
 	lines := map[*cobra.Command][]string{}
-	for _, cmd := range allCommands(Root()) {
+	for _, cmd := range allCommands(cli.Root()) {
 		if cmd.Flag("url") == nil || cmd.PersistentFlags().Lookup("url") != nil { // the latter only holds commands
 			continue
 		}
@@ -69,16 +62,12 @@ func remoteLines(t *testing.T, other string) map[*cobra.Command][]string {
 	return lines
 }
 
-func keysFor(url string) Options {
-	return Options{Environ: []string{EnvURL + "=" + url, EnvAPIKey + "=" + toTestKey, envFromKey + "=" + fromTestKey, envNewSecret + "=a-long-secret"}}
-}
-
 // INV cli-key-to-nodes.
 func TestTree_keyGoesOnlyToNodes(t *testing.T) {
 	t.Parallel()
-	node := nodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	node := clitest.NodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		// An import asks its source whether the URLs are swapped.
-		if r.URL.Path != "/auth/1/session" || r.Header.Get("Authorization") != "App "+fromTestKey {
+		if r.URL.Path != "/auth/1/session" || r.Header.Get("Authorization") != "App "+clitest.SourceKey {
 			t.Errorf("the node got %s", r.URL)
 		}
 		w.WriteHeader(http.StatusUnauthorized)
@@ -96,8 +85,8 @@ func TestTree_keyGoesOnlyToNodes(t *testing.T) {
 		}))
 		t.Cleanup(hook.Close)
 		for cmd, line := range remoteLines(t, node.URL) {
-			got := at(t, t.TempDir(), keysFor(node.URL), slices.Concat(line, []string{"--url", hook.URL + path})...)
-			if got.code != ExitUsage || got.out != "" || strings.Count(got.err, "is not a belfry node") != 1 || !strings.Contains(got.err, meant[pathOf(cmd)]) {
+			got := clitest.RunIn(t, t.TempDir(), clitest.OptionsFor(node.URL), slices.Concat(line, []string{"--url", hook.URL + path})...)
+			if got.Code != cli.ExitUsage || got.Out != "" || strings.Count(got.Err, "is not a belfry node") != 1 || !strings.Contains(got.Err, meant[pathOf(cmd)]) {
 				t.Errorf("%s after %d: %+v", line, status, got)
 			}
 		}
@@ -113,16 +102,16 @@ func TestRemote_trustedURL(t *testing.T) {
 		}
 	}))
 	defer gateway.Close()
-	env := keysFor(gateway.URL).Environ
-	run(t, "", env, "cluster", "transfer").expect(t, ExitUsage, EnvTrustedURL)
-	env = append(env, EnvTrustedURL+"="+gateway.URL+"/")
-	run(t, "", env, "cluster", "transfer").expect(t, ExitOK, "")
-	run(t, "", env, "cluster", "transfer", "--url", gateway.URL+"/hook").expect(t, ExitUsage, "is not a belfry node")
+	env := clitest.OptionsFor(gateway.URL).Environ
+	clitest.Run(t, "", env, "cluster", "transfer").Expect(t, cli.ExitUsage, cmdutil.EnvTrustedURL)
+	env = append(env, cmdutil.EnvTrustedURL+"="+gateway.URL+"/")
+	clitest.Run(t, "", env, "cluster", "transfer").Expect(t, cli.ExitOK, "")
+	clitest.Run(t, "", env, "cluster", "transfer", "--url", gateway.URL+"/hook").Expect(t, cli.ExitUsage, "is not a belfry node")
 }
 
 // eachFlag calls check with every flag of every command, alone in a command of the same name.
 func eachFlag(check func(name string, f *pflag.Flag, rules func() string)) {
-	for _, cmd := range allCommands(Root()) {
+	for _, cmd := range allCommands(cli.Root()) {
 		cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
 			alone := &cobra.Command{Use: pathOf(cmd)}
 			alone.Flags().AddFlag(f)
@@ -151,7 +140,7 @@ func TestTree_repeatedFlags(t *testing.T) {
 			t.Errorf("%s has the value %s, with the message %q", name, f.Value, rules())
 		}
 	})
-	for _, cmd := range allCommands(Root()) {
+	for _, cmd := range allCommands(cli.Root()) {
 		if cmd.PersistentPreRunE != nil || cmd.PersistentPreRun != nil {
 			t.Errorf("%s replaces the hook that checks flags", pathOf(cmd))
 		}
@@ -183,7 +172,7 @@ func TestTree_durationsTakeDays(t *testing.T) {
 		}
 	})
 	// These flags are text until the command runs.
-	node := nodeServer(http.NotFoundHandler())
+	node := clitest.NodeServer(http.NotFoundHandler())
 	defer node.Close()
 	for cmd, line := range remoteLines(t, node.URL) {
 		cmd.Flags().VisitAll(func(f *pflag.Flag) {
@@ -193,7 +182,7 @@ func TestTree_durationsTakeDays(t *testing.T) {
 			if cmd.Name() == "start" || cmd.Name() == "resend" || cmd.Name() == "erase" { // the flag is their selection
 				line = strings.Fields(pathOf(cmd) + " --dry-run")
 			}
-			if got := at(t, "", keysFor(node.URL), slices.Concat(line, []string{"--" + f.Name, "2d"})...); !strings.Contains(got.err, "404") {
+			if got := clitest.RunIn(t, "", clitest.OptionsFor(node.URL), slices.Concat(line, []string{"--" + f.Name, "2d"})...); !strings.Contains(got.Err, "404") {
 				t.Errorf("%s --%s 2d did not reach the node: %+v", line, f.Name, got)
 			}
 		})
@@ -219,7 +208,7 @@ func TestTree_dashAsFile(t *testing.T) {
 
 func TestFlags_slips(t *testing.T) {
 	t.Parallel()
-	s, env := scripted(t, map[string]string{"GET /events/1/stats/usage": "day\n"})
+	s, env := clitest.Scripted(t, map[string]string{"GET /events/1/stats/usage": "day\n"})
 	for line, want := range map[string]string{
 		"erase --event-id a --event-id b --yes":                        "run the command once for each",
 		"erase --before -3d --yes":                                     "omit the minus sign",
@@ -229,17 +218,17 @@ func TestFlags_slips(t *testing.T) {
 		"update profile p --computed-header A=1 --computed-header A=2": "two values for A",
 		"backup save --out -":                                          "./-",
 	} {
-		run(t, "", env, strings.Fields(line)...).expect(t, ExitUsage, want)
+		clitest.Run(t, "", env, strings.Fields(line)...).Expect(t, cli.ExitUsage, want)
 	}
-	if s.changes.String() != "" {
-		t.Errorf("sent %s", s.changes.String())
+	if s.Changes.String() != "" {
+		t.Errorf("sent %s", s.Changes.String())
 	}
-	run(t, "", env, "update", "profile", "p", "--rate-limit", "1", "--rate-limit", "2").expect(t, ExitOK, "warning: --rate-limit was given more than once")
-	if !strings.Contains(s.changes.String(), `{"rateLimit":2}`) {
-		t.Errorf("sent %s", s.changes.String())
+	clitest.Run(t, "", env, "update", "profile", "p", "--rate-limit", "1", "--rate-limit", "2").Expect(t, cli.ExitOK, "warning: --rate-limit was given more than once")
+	if !strings.Contains(s.Changes.String(), `{"rateLimit":2}`) {
+		t.Errorf("sent %s", s.Changes.String())
 	}
-	run(t, "{}", env, "send", "--file", "-", "--no-notify").expect(t, ExitOK, "are ignored with --file")
-	if got := run(t, "", env, "usage", "--out", "-", "--utc", "--utc"); got != (outcome{out: "day\n"}) {
+	clitest.Run(t, "{}", env, "send", "--file", "-", "--no-notify").Expect(t, cli.ExitOK, "are ignored with --file")
+	if got := clitest.Run(t, "", env, "usage", "--out", "-", "--utc", "--utc"); got != (clitest.Result{Out: "day\n"}) {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -247,7 +236,7 @@ func TestFlags_slips(t *testing.T) {
 func TestTree_printsWarnings(t *testing.T) {
 	t.Parallel()
 	var changed atomic.Bool
-	node := nodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	node := clitest.NodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		// What follows a change fails, which ends the commands that would wait.
 		if changed.Load() || strings.HasSuffix(r.URL.Path, "/tail") {
 			w.WriteHeader(http.StatusForbidden)
@@ -266,17 +255,17 @@ func TestTree_printsWarnings(t *testing.T) {
 		if cmd.Flag("wait") != nil {
 			line = append(line, "--wait", "1ms")
 		}
-		got := at(t, t.TempDir(), keysFor(node.URL), line...)
+		got := clitest.RunIn(t, t.TempDir(), clitest.OptionsFor(node.URL), line...)
 		if !changed.Swap(false) {
 			continue
 		}
 		changes++
-		if strings.Count(got.err, "belfry: warning: look\n") != 1 {
+		if strings.Count(got.Err, "belfry: warning: look\n") != 1 {
 			t.Errorf("%s: %+v", line, got)
 		}
 	}
 	if changes < 30 {
 		t.Errorf("only %d commands made a change", changes)
 	}
-	at(t, "", keysFor(node.URL), "get", "profile", "p").expect(t, ExitOK, "warning: look")
+	clitest.RunIn(t, "", clitest.OptionsFor(node.URL), "get", "profile", "p").Expect(t, cli.ExitOK, "warning: look")
 }

@@ -1,0 +1,275 @@
+package events
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/cmd/internal/cli/internal/cmdutil"
+	"example.com/belfry/cmd/internal/cli/internal/objects"
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
+)
+
+// ReplayCommand returns the command "belfry replay".
+func ReplayCommand(o *cmdutil.Options) *cobra.Command {
+	cmd := cmdutil.Group(&cobra.Command{
+		Use: "replay", Short: "Deliver dead letters again",
+		Long: leadsToRecovery + "This starts, follows or cancels a replay, which runs in the cluster. \"belfry get replays\" lists them.",
+	})
+	for _, sub := range []func(*runner) *cobra.Command{startReplayCommand, followReplayCommand, cancelReplayCommand} {
+		x := newRunner(o)
+		c := sub(x)
+		x.r.RegisterWithAccount(c, model.ScopeAdminEvents)
+		cmd.AddCommand(c)
+	}
+	return cmd
+}
+
+func startReplayCommand(x *runner) *cobra.Command {
+	var (
+		all bool
+		run replayRun
+	)
+	cmd := &cobra.Command{
+		Use: "start [DELIVERY...]", Short: "Replay dead letters by ID or by filter",
+		Long: "Replay individual dead letters by delivery ID, or all that match the flags. With flags, the command\n" +
+			"shows progress until all of them are pending again.",
+		Example:           "  belfry replay start --profile shop --from 2h\n  belfry replay start --all --rate 10",
+		ValidArgsFunction: objects.CompleteIDs(x.o, x.r, "dead-letter"),
+	}
+	objects.RegisterOptions(x.o, x.r, cmd, objects.DeadLetterFilters())
+	cmd.Flags().BoolVar(&all, "all", false, "replay all dead letters of the account")
+	run.register(cmd)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		filter, err := objects.DecodeOptions[event.DeadFilter](cmd, objects.DeadLetterFilters())
+		if err != nil {
+			return err
+		}
+		filtered := filter != event.DeadFilter{}
+		given := 0
+		for _, way := range []bool{len(args) > 0, filtered, all} {
+			if way {
+				given++
+			}
+		}
+		if given != 1 {
+			return cmdutil.Usagef("specify exactly one of: delivery IDs, filters such as --profile, or --all")
+		}
+		if run.dry && len(args) > 0 {
+			return cmdutil.Usagef("--dry-run requires filters or --all")
+		}
+		if err := x.open(); err != nil {
+			return err
+		}
+		for _, id := range args {
+			if err := x.client.ReplayDeadLetter(cmd.Context(), id); err != nil {
+				return err
+			}
+			if err := x.r.PrintMessage(x.o, "delivery %s is pending again", cmdutil.Escape(id)); err != nil {
+				return err
+			}
+		}
+		if len(args) > 0 {
+			return nil
+		}
+		return x.startReplay(cmd.Context(), client.ReplayRequest{Filter: filter, All: all}, run)
+	}
+	return cmd
+}
+
+// replayRun has the flags of all commands that start a replay.
+type replayRun struct {
+	rate        int
+	detach, dry bool
+	warned      bool // of repeats, before the start
+}
+
+func (run *replayRun) register(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.IntVar(&run.rate, "rate", 0, fmt.Sprintf("deliveries per second (default %d)", event.DefaultReplayRate))
+	f.BoolVar(&run.detach, "detach", false, "return without waiting for the replay to finish")
+	f.BoolVar(&run.dry, "dry-run", false, "only count what would be sent")
+}
+
+func (x *runner) startReplay(ctx context.Context, req client.ReplayRequest, run replayRun) error {
+	if req.Rate = run.rate; run.dry {
+		n, err := x.client.CountReplay(ctx, req)
+		if err != nil {
+			return err
+		}
+		return x.showCount(&req.Filter, n)
+	}
+	job, err := x.client.StartReplay(ctx, req)
+	if err != nil {
+		return err
+	}
+	return x.started(ctx, &job, run)
+}
+
+// started follows a job that has just been started, or shows it.
+func (x *runner) started(ctx context.Context, job *event.ReplayJob, run replayRun) error {
+	run.warned = run.warned || x.warnOfRepeats(job.MayRepeat)
+	if run.detach {
+		return x.showReplay(job)
+	}
+	return x.follow(ctx, job.ID, run.warned)
+}
+
+func followReplayCommand(x *runner) *cobra.Command {
+	return &cobra.Command{
+		Use: "follow ID", Short: "Wait until a replay is done", Args: cmdutil.ExactArgs(1, "one ID"), ValidArgsFunction: objects.CompleteIDs(x.o, x.r, "replay"),
+		RunE: x.opened(func(cmd *cobra.Command, args []string) error { return x.follow(cmd.Context(), args[0], false) }),
+	}
+}
+
+func cancelReplayCommand(x *runner) *cobra.Command {
+	return &cobra.Command{
+		Use: "cancel ID", Short: "Cancel a replay", Long: "Cancel a replay. Deliveries that were already replayed are not affected.",
+		Args: cmdutil.ExactArgs(1, "one ID"), ValidArgsFunction: objects.CompleteIDs(x.o, x.r, "replay"),
+		RunE: x.opened(func(cmd *cobra.Command, args []string) error {
+			job, err := x.client.CancelReplay(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			return x.showReplay(&job)
+		}),
+	}
+}
+
+// follow waits for the end of a replay, and fails if that is not its success.
+func (x *runner) follow(ctx context.Context, id string, warned bool) error {
+	defer x.o.Progress("")
+	for told := ""; ; {
+		job, err := x.client.Replay(ctx, id)
+		warned = warned || x.warnOfRepeats(job.MayRepeat)
+		switch {
+		case ctx.Err() != nil:
+			return fmt.Errorf("the replay is still running: use \"belfry replay follow %s\" or \"belfry replay cancel %s\"", id, id)
+		case err != nil:
+			return err
+		case job.State != event.ReplayRunning:
+			x.o.Progress("")
+			return x.ended(&job)
+		}
+		if job.WaitReason != "" && job.WaitReason != told {
+			x.o.Progress("")
+			_ = x.o.Note("the replay is waiting: %s", cmdutil.Escape(job.WaitReason))
+			told = job.WaitReason
+		}
+		x.o.Progress("%d of %d %s replayed", job.Replayed, job.Total, replayed(&job.Filter))
+		_ = cmdutil.Sleep(ctx, cmdutil.PollInterval) // the next round checks ctx
+	}
+}
+
+// ended shows a job that is over, and fails unless it has sent all.
+func (x *runner) ended(job *event.ReplayJob) error {
+	switch missing := job.Coverage().Besides(job.Skipped); {
+	case job.State == event.ReplayCancelled:
+		return errors.New(strings.TrimSuffix(fmt.Sprintf("the replay was cancelled after %d of %d %s: %s", job.Replayed, job.Total, replayed(&job.Filter), cmdutil.Escape(job.Reason)), ": "))
+	case job.Incomplete && job.Gaps == nil:
+		return fmt.Errorf("%d deliveries are pending again, but a node was unreachable and its deliveries may be missing: run the command again when it is back", job.Replayed)
+	case job.Filter.Walks() && !job.Filter.Matching() && slices.ContainsFunc(missing.Gaps, func(g event.Gap) bool { return !g.Skips() }): // with the exit code of release 0.2
+		return fmt.Errorf("%d deliveries are pending again, but the result may be incomplete: %s", job.Replayed, lacking(&job.Filter, job.Skipped, missing))
+	}
+	return cmp.Or(x.showReplay(job), lackOf(&job.Filter, job.Skipped, job.Coverage()))
+}
+
+// lacking says what a job leaves out, and why; empty: nothing.
+func lacking(f *event.DeadFilter, skipped event.Skipped, c event.Coverage) string {
+	why := c.Besides(skipped).Why()
+	if n := skipped.Total(); n > 0 {
+		why = strings.TrimSuffix(fmt.Sprintf("%s skipped (%s); %s", amount(f, n), skipped.Why(), why), "; ")
+	}
+	if skipped.NotKept > 0 && !f.Walks() {
+		why += `; "belfry resend" also sends the dead letters that only the history has`
+	}
+	if skipped.Deleted > 0 && f.Status != event.StatusDelivered {
+		why += `; "belfry recover-events" sends the undelivered events that the current subscriptions match`
+	}
+	return why
+}
+
+// lackOf returns an error that wraps ErrIncomplete, or nil if the job leaves nothing out.
+func lackOf(f *event.DeadFilter, skipped event.Skipped, c event.Coverage) error {
+	if why := lacking(f, skipped, c); why != "" {
+		return fmt.Errorf("%w: %s", cmdutil.ErrIncomplete, why)
+	}
+	return nil
+}
+
+// warnOfRepeats warns if may, and reports that.
+func (x *runner) warnOfRepeats(may bool) bool {
+	if may {
+		_ = x.o.Note("warning: the history cannot tell whether some of these events were already sent, so receivers may get them twice")
+	}
+	return may
+}
+
+func (x *runner) showReplay(job *event.ReplayJob) error {
+	if x.r.Output != cmdutil.OutputTable {
+		return x.r.Print(x.o, job, nil)
+	}
+	are := "pending again"
+	if job.Filter.Matching() {
+		are = "queued"
+	}
+	if job.Filter.Recover {
+		are += byKind(job.Recovered)
+	}
+	if job.WaitReason != "" {
+		are += "; it is waiting: " + cmdutil.Escape(job.WaitReason)
+	}
+	return x.r.PrintMessage(x.o, "replay %s is %s: %d of %d %s are %s", job.ID, job.State, job.Replayed, job.Total, replayed(&job.Filter), are)
+}
+
+// showCount prints the count of a dry run. It returns ErrIncomplete if the job would leave something out.
+func (x *runner) showCount(f *event.DeadFilter, n event.ReplayCount) error {
+	lacks := lackOf(f, n.Skipped, n.Coverage)
+	x.warnOfRepeats(n.MayRepeat)
+	if x.r.Output != cmdutil.OutputTable {
+		return cmp.Or(x.r.Print(x.o, n, nil), lacks)
+	}
+	text := counted(f, n)
+	if n.Count == 0 {
+		text += x.r.HistoryNote(n.Coverage)
+	}
+	return cmp.Or(x.r.PrintMessage(x.o, "%s", text), lacks)
+}
+
+func counted(f *event.DeadFilter, n event.ReplayCount) string {
+	text := amount(f, n.Count) + " would be sent"
+	if n.More {
+		text = "at least " + text
+	}
+	if n.AlreadySent > 0 && f.CatchesUp() {
+		text += fmt.Sprintf("; the profile already has %d", n.AlreadySent)
+	}
+	return text
+}
+
+// amount is a number of what a job counts.
+func amount(f *event.DeadFilter, n int) string {
+	what := replayed(f)
+	if n == 1 {
+		what = strings.TrimSuffix(strings.Replace(what, "ies", "y", 1), "s")
+	}
+	return fmt.Sprint(n, " ", what)
+}
+
+// replayed names what a job counts.
+func replayed(f *event.DeadFilter) string {
+	switch {
+	case f.Matching():
+		return "events"
+	case f.Walks():
+		return "deliveries"
+	}
+	return "dead letters"
+}
