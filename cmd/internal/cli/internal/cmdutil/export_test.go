@@ -1,0 +1,4 @@
+package cmdutil
+
+// MaxCA is exported for the tests of whole commands.
+const MaxCA = maxCA

@@ -1,0 +1,7 @@
+package server
+
+// Private constants that the tests of whole commands use.
+const (
+	FastStop  = fastStop
+	MaxAnswer = maxAnswer
+)
