@@ -121,7 +121,8 @@ func serve(ctx context.Context, o *cmdutil.Options, l *config.Loader, loaded con
 	}
 }
 
-// checkFirstStart refuses a start that could never become ready.
+// checkFirstStart refuses a first start without --bootstrap, --join-token or --join. A node with an
+// empty data directory would otherwise wait forever for a cluster that does not know it.
 func checkFirstStart(cfg config.Config) error {
 	if cfg.Bootstrap || len(cfg.Join) > 0 || !cfg.JoinToken.IsZero() {
 		return nil
