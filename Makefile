@@ -34,36 +34,6 @@ NODES     = cmd/internal/node cmd/belfry
 TEST_JOBS = test-nodes test-go chaos-smoke
 TEST_LOGS := bin/.test-$(shell date +%Y%m%d-%H%M%S)
 
-# The long tests, as Test or Test/subtest. "make test" skips them and "make test-long" runs
-# them, with one pattern. All other targets and a plain "go test" ignore this list.
-# Further seeds and cases; at least one of each test stays in "make test".
-LONG  = TestSim_three/seed=(3|594529635) TestSim_books/seed=(3|5|17|19|26|32) TestNemesis/[2-4] TestResign/5_nodes.*
-LONG += TestGroup_Linearize_neverStale/(nothing|applies_late|hands_over) TestStore_model/seed[1-4] TestStore_reference/seed=[2-7]
-LONG += TestSpread_anyCuts/[1-3]
-# Simulations of many nodes, many runs or a long time.
-LONG += TestSim_five TestSim_cutOff TestSim_replay TestSim_schedule TestSim_historyOverBreakingConnections
-LONG += TestSim_noticesOfMassOutage TestSim_noticesEnd TestSim_noticesWhileDisabled TestSim_historyAfterQuickRestart
-LONG += TestFounder_sameSettings TestResign_notForSlowFollower TestCopies_lastMoments TestStore_fullLogsComeToRest TestStore_replacedInTurn
-LONG += TestSim_historyStories TestSim_unmatchedAfterLostDisk TestStore_fullDiskUnderFullLog
-LONG += TestSizeAdvice TestFounder_grown TestSpread_reportsOfAFormerLeader TestDeposed_getsNoWork TestDeposed_leaseRunsOut
-LONG += TestResign_allSlow TestRefusal_hopeless TestLog_greedyAccount TestLog_greedyAccountAge TestSlowLog
-# Clusters in real time whose nodes are lost one after another, and a node at its limits.
-LONG += TestNode_historyOutlivesItsNodes TestNode_statsOutlastNodes TestNode_catchUpFailover TestNode_limitReached
-LONG += TestRejoinUnless TestCluster_withoutQuorum TestCluster_rotatingRefreshToken TestCluster_sessionsEnd TestCluster_byTokens
-# Flows through whole nodes whose rules have quick tests in lower layers.
-LONG += TestFiles_hideBuiltIn TestAllAccounts_needsAdminEvents TestCluster_portalLinkCreatesAccount TestPortal_enableAndRecover
-LONG += TestCommands_catalogue TestCluster_search TestNode_erasure TestNode_renewsCertificates TestCluster_sharedProxy TestBackup_littleMemory
-# Sweeps over every byte of a file, every step of a recovery, every page of the portal, or many random inputs.
-LONG += TestOpen_bits/wal TestOpenStores_damaged TestOpen_damagedFileIsRefused TestRecover_interrupted TestRecover_histories TestRecover_fenceAheadOfConfig TestPortal_unbranded TestConsole_everyRole
-LONG += TestLog_model TestLists_asDecoded TestChannel_reference TestGroups_allAgree
-# Very large configurations, load, and many runs of the go command.
-LONG += TestApply_channelLargerThanARequest TestConfiguration_byAnyNode TestNode_crowdedPages TestPortal_mostTypes
-LONG += TestBench TestBench_fleet TestHunter_Hunt TestAll_compile TestSource_hclogPairs
-space        := $(subst ,, )
-LONG_PATTERN  = ^$(subst /,$$/^,$(subst $(space),$$|^,$(strip $(LONG))))$$
-# Naming the packages saves linking the tests of all others.
-LONG_PACKAGES = $(sort $(dir $(shell grep -rlw --include='*_test.go' $(foreach t,$(LONG),-e 'func $(firstword $(subst /, ,$(t)))') ./*/)))
-
 .PHONY: help build install dist image binaries bin/share run cluster test test-vet test-nodes test-go test-long test-full test-more interop browser kube screenshots race sim sim-books sim-days chaos chaos-smoke drills mutants soak figures fuzz bench bench-check cover lint generate
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  %-11s %s\n", $$1, $$2}' Makefile
@@ -91,12 +61,13 @@ test: ## the Go tests except the long ones, and the chaos smoke run; needs only 
 	@.ci/failures $(TEST_LOGS) $(TEST_JOBS)
 logged-%:
 	@mkdir -p $(TEST_LOGS); { $(MAKE) $* 2>&1 && touch $(TEST_LOGS)/$*.passed; } | tee $(TEST_LOGS)/$*.log
+# .ci/long finds the tests that are marked //test:long. Only these three targets heed the marks.
 test-nodes:
-	$(GO_TEST) -skip '$(LONG_PATTERN)' -p 1 $(NODES:%=./%)
+	long=$$(.ci/long pattern) && $(GO_TEST) -skip "$$long" -p 1 $(NODES:%=./%)
 test-go:
-	$(GO_TEST) -skip '$(LONG_PATTERN)' -p 3 $$(go list ./... | grep -v $(NODES:%=-e '/%$$'))
-test-long: ## the long simulations and sweeps that test leaves out: LONG in the Makefile (part of test-full)
-	$(GO_TEST) -run '$(LONG_PATTERN)' $(LONG_PACKAGES)
+	long=$$(.ci/long pattern) && $(GO_TEST) -skip "$$long" -p 3 $$(go list ./... | grep -v $(NODES:%=-e '/%$$'))
+test-long: ## the long simulations and sweeps that test leaves out, marked //test:long (part of test-full)
+	long=$$(.ci/long pattern) && $(GO_TEST) -run "$$long" $$(.ci/long packages)
 # Vet takes the time in which the long tests wait.
 test-vet:
 	GOGC=300 nice -n 19 go vet ./...

@@ -71,6 +71,8 @@ func TestFounder_othersDown(t *testing.T) {
 }
 
 // A founder whose cluster has grown goes on when a member of an earlier one calls.
+//
+//test:long
 func TestFounder_grown(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

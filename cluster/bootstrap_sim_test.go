@@ -134,6 +134,8 @@ func (a aliases) Dial(ctx context.Context, addr string) (net.Conn, error) {
 // All nodes have the same settings, and start in any order and at any time: there
 // is one cluster, and the first that is named has made it. When it loses its disk,
 // it joins the others.
+//
+//test:long
 func TestFounder_sameSettings(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {

@@ -54,6 +54,8 @@ func seeds(t *testing.T) []uint64 {
 //   - writes and reads were linearizable (INV cluster-read-fresh-answers);
 //   - a leader was never wrong about a lease (INV cluster-lease-from-question to cluster-lease-expiry-by-quorum, cluster-remove-after-lease);
 //   - the cluster is whole again soon after it was left alone.
+//
+//test:long [2-4]
 func TestNemesis(t *testing.T) {
 	t.Parallel()
 	for _, seed := range seeds(t) {

@@ -62,6 +62,8 @@ func (s *sim) read(at string, g *cluster.Group, l *ledger, a *acked, limit time.
 // TestGroup_Linearize_neverStale: INV cluster-read-fresh-answers, cluster-read-all-committed, whatever happens to a
 // leader, no node's read lacks what was acknowledged or read anywhere before it
 // began.
+//
+//test:long (nothing|applies_late|hands_over)
 func TestGroup_Linearize_neverStale(t *testing.T) {
 	t.Parallel()
 	for name, fault := range map[string]func(s *sim, leader string){

@@ -138,6 +138,8 @@ func intakeReturns(t *testing.T, s *sim, links badLinks) {
 }
 
 // TestResign: INV cluster-resign-without-links, intake is back within five seconds and stays.
+//
+//test:long 5_nodes.*
 func TestResign(t *testing.T) {
 	t.Parallel()
 	eachBadLinks(t, 3, intakeReturns)
@@ -159,6 +161,7 @@ func TestResign_oneGroup(t *testing.T) {
 	}
 }
 
+//test:long
 func TestResign_notForSlowFollower(t *testing.T) {
 	t.Parallel()
 	eachBadLinks(t, 3, func(t *testing.T, s *sim, links badLinks) {
@@ -192,6 +195,8 @@ func (s *sim) overload(d time.Duration) {
 
 // TestResign_allSlow: where no node does better, each tries once and then one stays. Both groups
 // are overloaded: the leader of an idle one is slow only now and then, and may try at any time.
+//
+//test:long
 func TestResign_allSlow(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -311,6 +316,8 @@ func TestDeposed_answerIsAwaited(t *testing.T) {
 
 // TestDeposed_getsNoWork: the next leader gives no work to a distant former leader when its first
 // reports arrive, takes none from the other nodes, and gives it work again when it is near.
+//
+//test:long
 func TestDeposed_getsNoWork(t *testing.T) {
 	t.Parallel()
 	for range 10 {
@@ -343,6 +350,8 @@ func TestDeposed_getsNoWork(t *testing.T) {
 
 // TestDeposed_leaseRunsOut: a distant former leader that must give up its work, and reports shortly
 // before its lease expires, gets no new one for the work to wait for. Later it has one again.
+//
+//test:long
 func TestDeposed_leaseRunsOut(t *testing.T) {
 	t.Parallel()
 	for oneWay := 210 * time.Millisecond; oneWay < 300*time.Millisecond; oneWay += 5 * time.Millisecond {

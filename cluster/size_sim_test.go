@@ -34,6 +34,8 @@ func (l *sharedLog) String() string {
 
 // What a number of voters costs is said once when it becomes so, whoever leads, and
 // not while a cluster is built.
+//
+//test:long
 func TestSizeAdvice(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -12,6 +12,8 @@ import (
 
 // TestSlowLog: INV cluster-transfer-when-slow, a leader whose disk hangs hands over, though the
 // others hear it; it takes part again when its disk does.
+//
+//test:long
 func TestSlowLog(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -248,6 +248,8 @@ func TestSpread_transfer(t *testing.T) {
 }
 
 // TestSpread_anyCuts: INV cluster-spread-or-stale holds whichever links are cut or slow.
+//
+//test:long [1-3]
 func TestSpread_anyCuts(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(4) {
@@ -310,6 +312,8 @@ func TestSpread_olderBuilds(t *testing.T) {
 
 // A slow leader's last reports reach its successor after the election. Changes wait for the
 // leases of its own term, and not once more for those reports.
+//
+//test:long
 func TestSpread_reportsOfAFormerLeader(t *testing.T) {
 	t.Parallel()
 	for oneWay := 300 * time.Millisecond; oneWay < 450*time.Millisecond; oneWay += 10 * time.Millisecond {

@@ -288,6 +288,8 @@ func TestRefusal_largeBatches(t *testing.T) {
 
 // A receiver that refuses everything for good is no bottleneck: once that is
 // clear, its events die in parallel.
+//
+//test:long
 func TestRefusal_hopeless(t *testing.T) {
 	bubble(t, func(w *world) {
 		w.sender.script(func(context.Context, int, *webhook.Request) webhook.Result {

@@ -247,6 +247,8 @@ func (g *generator) catalogueCommand(kind int) Command {
 }
 
 // TestChannel_reference runs a random stream through batches, restarts and snapshots.
+//
+//test:long
 func TestChannel_reference(t *testing.T) {
 	t.Parallel()
 	g, path := &generator{Rand: rand.New(rand.NewPCG(1, 2))}, filepath.Join(t.TempDir(), "state.db")

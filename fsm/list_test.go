@@ -128,6 +128,8 @@ func crowdOf(tb testing.TB, s *Store, n int, sub func(i int) model.Subscription)
 
 // INV fsm-filters-exact: every filter selects what a filter over decoded rows selects, in
 // the order of the log, newest first.
+//
+//test:long
 func TestLists_asDecoded(t *testing.T) {
 	t.Parallel()
 	s, n := newStore(t), 400

@@ -26,6 +26,8 @@ func smallLimits() limits {
 // every answer, the whole state and the digests must agree, through restarts,
 // replays, snapshots and batches of any size (INV fsm-apply-once, fsm-atomic-batch,
 // fsm-refusal-writes-nothing, fsm-equal-digest, fsm-admin-key-remains).
+//
+//test:long seed=[2-7]
 func TestStore_reference(t *testing.T) {
 	t.Parallel()
 	perSeed := 15_000

@@ -46,6 +46,8 @@ func packages(t *testing.T, tr Tree) map[string]listed {
 
 // TestAll_compile: a mutant that does not compile is no mutant. The packages that it
 // changes go through the type checker: the compiler would build all above them again.
+//
+//test:long
 func TestAll_compile(t *testing.T) {
 	t.Parallel()
 	tr := tree(t)

@@ -261,6 +261,8 @@ func TestTree_Overlay(t *testing.T) {
 
 // TestHunter_Hunt tells the killed from the survivors and both from what says
 // nothing.
+//
+//test:long
 func TestHunter_Hunt(t *testing.T) {
 	t.Parallel()
 	test := func(name, sign string) Killer {

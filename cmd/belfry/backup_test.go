@@ -12,6 +12,8 @@ import (
 
 // A node takes a backup by itself. Little address space is enough to verify it. A node that
 // lacks it says so, and its data directory is fine afterwards.
+//
+//test:long
 func TestBackup_littleMemory(t *testing.T) {
 	t.Parallel()
 	if runtime.GOOS != "linux" {

@@ -12,6 +12,8 @@ import (
 
 // TestBench: every delivery of three nodes and of the reference is counted, and
 // nothing is left behind.
+//
+//test:long
 func TestBench(t *testing.T) {
 	t.Parallel()
 	const key = "bench-test-key-0123456"
@@ -40,6 +42,8 @@ func TestBench(t *testing.T) {
 
 // TestBench_fleet: the nodes trust the hosts through the profiles, and all that is for healthy
 // hosts arrives, also from the reference.
+//
+//test:long
 func TestBench_fleet(t *testing.T) {
 	t.Parallel()
 	const key = "bench-test-key-0123456"

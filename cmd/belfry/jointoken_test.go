@@ -142,6 +142,8 @@ func (c *tokenCluster) subscribe(t *testing.T, hook *dispatchtest.Receiver) {
 
 // Three nodes with TLS in five commands; the first one is lost, makes no second
 // cluster, and comes back by a token.
+//
+//test:long
 func TestCluster_byTokens(t *testing.T) {
 	t.Parallel()
 	hook := dispatchtest.New(t, dispatchtest.Options{})

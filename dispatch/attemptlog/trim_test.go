@@ -34,6 +34,8 @@ func foundOf(t *testing.T, l *Log, n int) (have int) {
 
 // However much one account records, another one keeps what is within its share, and
 // above it about that much. INV attemptlog-fair-share, attemptlog-gaps-told.
+//
+//test:long
 func TestLog_greedyAccount(t *testing.T) {
 	t.Parallel()
 	const size, most = 2000, 1 << 20
@@ -100,6 +102,8 @@ func TestLog_merge(t *testing.T) {
 
 // What an account within its share has goes when it is too old, and not before,
 // whatever was copied meanwhile.
+//
+//test:long
 func TestLog_greedyAccountAge(t *testing.T) {
 	t.Parallel()
 	c := &clock{epoch}

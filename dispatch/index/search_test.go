@@ -101,6 +101,8 @@ func TestGroups_payloadIsReadOnlyIfItDecides(t *testing.T) {
 }
 
 // INV index-one-decision. What the console and the importer predict from the configuration holds too.
+//
+//test:long
 func TestGroups_allAgree(t *testing.T) {
 	t.Parallel()
 	losses, shadowed := 0, 0

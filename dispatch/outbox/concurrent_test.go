@@ -91,6 +91,7 @@ func TestStore_concurrentReaders(t *testing.T) {
 	}
 }
 
+//test:long
 func TestOpen_damagedFileIsRefused(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "o.db")

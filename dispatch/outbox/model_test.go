@@ -281,6 +281,8 @@ func openTest(t *testing.T, o Options) *Store {
 // TestStore_model runs random commands against the reference, over stores that
 // flush, restart, snapshot and restore at random. It checks the invariants of
 // DESIGN.md by equality with the reference and between replicas.
+//
+//test:long seed[1-4]
 func TestStore_model(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(5) {

@@ -14,7 +14,7 @@ import (
 var citedTest = regexp.MustCompile("`(Test[A-Za-z0-9_]+)`")
 
 // TestDocs_citedTestsExist: what docs name as the proof of a promise is there, and so are
-// the long tests that the Makefile lists.
+// the tests that the Makefile runs by name.
 func TestDocs_citedTestsExist(t *testing.T) {
 	t.Parallel()
 	root := rootDir(t)

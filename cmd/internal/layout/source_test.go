@@ -163,6 +163,8 @@ func TestSource_sizes(t *testing.T) {
 
 // Logging calls take keys and values in pairs. The check knows the types, so
 // that it looks at hclog only and at nothing that just has the same name.
+//
+//test:long
 func TestSource_hclogPairs(t *testing.T) {
 	t.Parallel()
 	exports := map[string]string{}

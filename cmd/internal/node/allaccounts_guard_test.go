@@ -6,6 +6,8 @@ import (
 )
 
 // Files, their export and the single routes all need admin:events, but repeating what is stored does not.
+//
+//test:long
 func TestAllAccounts_needsAdminEvents(t *testing.T) {
 	t.Parallel()
 	const file = `profiles: [{profileId: p, description: "Sends our\nemails", webhook: {notifyUrl: "http://127.0.0.1:9/ours"}}]

@@ -151,6 +151,7 @@ func hooks(n int, lastType, text string) string {
 	return doc
 }
 
+//test:long
 func TestApply_channelLargerThanARequest(t *testing.T) {
 	t.Parallel()
 	s := newShell(t)
@@ -182,6 +183,7 @@ subscriptions: [{channel: BIG, subscriptionId: s, events: [e32], profile: {profi
 	s.run("get channel OTHER", 0, "e07    archived, validated", "e33    validated")
 }
 
+//test:long
 func TestCommands_catalogue(t *testing.T) {
 	t.Parallel()
 	s := newShell(t)
@@ -262,6 +264,8 @@ subscriptions:
 }
 
 // One line hides the built-in channels but the notices, and is a setting that an export keeps.
+//
+//test:long
 func TestFiles_hideBuiltIn(t *testing.T) {
 	t.Parallel()
 	s := newShell(t)

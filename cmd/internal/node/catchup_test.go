@@ -130,6 +130,8 @@ func TestNode_catchUp(t *testing.T) {
 }
 
 // INV query-catch-up-once: the leader fails in the middle of a job, and another job follows.
+//
+//test:long
 func TestNode_catchUpFailover(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t, 3)

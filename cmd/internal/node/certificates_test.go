@@ -70,6 +70,8 @@ func nodeCertificate(days int) *x509.Certificate {
 
 // Both certificates are replaced while the node runs: files that others would
 // refuse change nothing, and the metric and the health page follow.
+//
+//test:long
 func TestNode_renewsCertificates(t *testing.T) {
 	t.Parallel()
 	files := pems{t, t.TempDir()}

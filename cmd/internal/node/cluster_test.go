@@ -172,6 +172,7 @@ func TestCluster_leaderLeaves_anotherTakesOver(t *testing.T) {
 	c.waitBalanced(c.nodes[old], "n1", "n2", "n3")
 }
 
+//test:long
 func TestCluster_withoutQuorum(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t, 3)

@@ -10,6 +10,8 @@ import (
 // TestConfiguration_byAnyNode: a follower applies a configuration of more than 3 MB; every node
 // has it then, and says that nothing differs. Of two that were compared with the same
 // state, one is applied.
+//
+//test:long
 func TestConfiguration_byAnyNode(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t, 3)

@@ -321,6 +321,8 @@ func walkPortal(t *testing.T, c *testCluster, link any) *walker {
 // INV console-links-open: every link and GET form that a role of the manual or a portal link is shown
 // opens, and its page lacks no part. INV console-portal-endpoints: in the portal, none leads to the
 // operator's screens or to the word "profile".
+//
+//test:long
 func TestConsole_everyRole(t *testing.T) { //nolint:tparallel // the roles share the accounts' limits of concurrent requests
 	t.Parallel()
 	c := troubledPlatform(t, "default", "acme")
@@ -362,6 +364,8 @@ func TestConsole_everyRole(t *testing.T) { //nolint:tparallel // the roles share
 }
 
 // INV console-portal-unbranded: on every page that a link leads to, with all scopes, after rejected forms and after signing out.
+//
+//test:long
 func TestPortal_unbranded(t *testing.T) {
 	t.Parallel()
 	w := walkPortal(t, troubledPlatform(t, "acme"), map[string]any{"scopes": model.PortalScopes()})

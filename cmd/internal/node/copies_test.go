@@ -10,6 +10,8 @@ import (
 )
 
 // Each node in turn is stopped and gets an empty disk. Both logs still have what they had.
+//
+//test:long
 func TestNode_historyOutlivesItsNodes(t *testing.T) {
 	t.Parallel()
 	c, hook := newTestCluster(t, 3), newHook(t)

@@ -76,6 +76,8 @@ func writeReleasedHistory(t *testing.T, path string) {
 // that a node knows, or it does not start and says which file it is and what to
 // do. INV fsm-file-intact, outbox-rows-checksummed,
 // attemptlog-damaged-file-unopened.
+//
+//test:long
 func TestOpenStores_damaged(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t, 1)

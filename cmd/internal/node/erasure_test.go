@@ -44,6 +44,7 @@ func (c *testCluster) awaitErasure(tn *testNode, path string, ok func(client.Era
 
 func erasureDone(x client.Erasure) bool { return x.State == client.ErasureDone }
 
+//test:long
 func TestNode_erasure(t *testing.T) {
 	t.Parallel()
 	const digits = "385987650432"

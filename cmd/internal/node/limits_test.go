@@ -11,6 +11,8 @@ import (
 )
 
 // A node that is out of slots says so, and stays ready.
+//
+//test:long
 func TestNode_limitReached(t *testing.T) {
 	t.Parallel()
 	h := newHook(t)

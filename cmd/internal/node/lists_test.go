@@ -205,6 +205,8 @@ const (
 
 // The console over the real API and the real state machine does not read lists
 // to their end.
+//
+//test:long
 func TestNode_crowdedPages(t *testing.T) { //nolint:paralleltest // it counts what the process allocates
 	n := 10_000
 	if testing.Short() { // the race detector is slow at filling the store

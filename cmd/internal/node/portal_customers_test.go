@@ -10,6 +10,8 @@ import (
 
 // Requests on all nodes at once for a link into a missing account all get one, and create the
 // account once. The quota of accounts holds.
+//
+//test:long
 func TestCluster_portalLinkCreatesAccount(t *testing.T) {
 	t.Parallel()
 	const links, body = "/accounts/1/accounts/shop/portal-links", `{"createAccount":true,"embedded":true}`

@@ -206,6 +206,8 @@ func TestPortal_endpoint(t *testing.T) {
 }
 
 // A customer whose endpoint was disabled by a 410 gets every event once, on both channels, and older ones by choice.
+//
+//test:long
 func TestPortal_enableAndRecover(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t, 1)
@@ -262,6 +264,8 @@ func TestPortal_enableAndRecover(t *testing.T) {
 }
 
 // All but one of the most event types, with the longest names and no groups, can be selected and stay selected.
+//
+//test:long
 func TestPortal_mostTypes(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t, 1)

@@ -73,6 +73,8 @@ func TestNode_egressProxyIncident(t *testing.T) {
 }
 
 // The idle tunnels of one node fill a proxy whose 403 looks like a rule's to a node that has none.
+//
+//test:long
 func TestCluster_sharedProxy(t *testing.T) {
 	t.Parallel()
 	const places = 4

@@ -13,6 +13,8 @@ import (
 
 // A removed node stays out while the file of --rejoin-unless exists, and joins with its
 // old directory when that is gone: also if it was removed while it was away.
+//
+//test:long
 func TestRejoinUnless(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "member")

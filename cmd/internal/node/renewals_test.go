@@ -80,6 +80,8 @@ func (a *rotating) check(t *testing.T) (requests int) {
 
 // INV node-refresh-token-one-request: three nodes deliver with tokens of one grant that
 // lives through the end of a node, and through partitions that move.
+//
+//test:long
 func TestCluster_rotatingRefreshToken(t *testing.T) {
 	t.Parallel()
 	auth := newRotating(t, 2)

@@ -47,6 +47,7 @@ func wantListed(c *testCluster, tn *testNode, query string, want ...string) {
 	}
 }
 
+//test:long
 func TestCluster_search(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t, 3)

@@ -34,6 +34,8 @@ func (c *testCluster) works(tn *testNode, token string) int {
 // A user who was disabled and is enabled again has lost their sessions on every
 // node. A sign-out on a node that is alone says that it is not confirmed, and the
 // others know it as soon as there is a quorum.
+//
+//test:long
 func TestCluster_sessionsEnd(t *testing.T) {
 	t.Parallel()
 	const ana = `{"username":"ana","password":"the-password-of-ana"`

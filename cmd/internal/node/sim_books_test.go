@@ -72,6 +72,8 @@ func newBooksPlan(seed uint64) booksPlan {
 
 // TestSim_books: history, usage, archive and erasure of whole nodes agree with what clients and
 // webhooks saw. The rules are those of chaos/books.
+//
+//test:long seed=(3|5|17|19|26|32)
 func TestSim_books(t *testing.T) {
 	t.Parallel()
 	for _, seed := range booksSeeds(t, 1, 3, 5, 17, 19, 26, 32) { // 17 keeps no unmatched events; 19 reuses ids; 26 loses a disk; 32 needs the copies of history

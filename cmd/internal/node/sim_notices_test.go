@@ -146,6 +146,8 @@ func (s *noticeSim) restart(after time.Duration, ids ...string) {
 
 // INV node-platform-loses-nothing: 2,000 endpoints fail and recover, each with one event. The quorum is lost
 // between the failures and the notices, and the leader is killed while it publishes.
+//
+//test:long
 func TestSim_noticesOfMassOutage(t *testing.T) {
 	t.Parallel()
 	accounts, each := 20, 100
@@ -196,6 +198,8 @@ func TestSim_noticesOfMassOutage(t *testing.T) {
 }
 
 // INV dispatch-notices-end, index-platform-apart and node-platform-no-event-data, with whole nodes.
+//
+//test:long
 func TestSim_noticesEnd(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -255,6 +259,8 @@ func TestSim_noticesEnd(t *testing.T) {
 }
 
 // Notices that come while the platform's own profile is disabled can be recovered, and by that profile alone.
+//
+//test:long
 func TestSim_noticesWhileDisabled(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -17,6 +17,8 @@ import (
 
 // INV recall-first-after-start: a node is killed before it has written its last records, and is back
 // before anybody has missed it.
+//
+//test:long
 func TestSim_historyAfterQuickRestart(t *testing.T) {
 	t.Parallel()
 	const profiles = 8 // so that each node delivers to some
@@ -85,6 +87,8 @@ func TestSim_historyAfterSnapshot(t *testing.T) {
 
 // INV query-all-recall, INV recall-first-after-start: a node loses its disk with the only record of an unmatched
 // event, and the leader restarts. So the third node alone remembers the event's count.
+//
+//test:long
 func TestSim_unmatchedAfterLostDisk(t *testing.T) {
 	t.Parallel()
 	for _, seed := range booksSeeds(t, 1, 6, 22) {

@@ -192,6 +192,8 @@ func (r *rotator) resume() {
 // goes on after a pause, until it has heard of them again. What it has not
 // heard of meanwhile is that others own its partitions, and that its credentials
 // are not in force any more.
+//
+//test:long
 func TestSim_cutOff(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, []uint64{1}, func(s *sim) {

@@ -114,11 +114,14 @@ func TestSim_faultFree(t *testing.T) {
 
 // TestSim_three and TestSim_five: whatever is done to the cluster, nothing that
 // was answered with a receipt is lost, and all else that chaos/check judges.
+//
+//test:long seed=(3|594529635)
 func TestSim_three(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, []uint64{1, 3, 594529635}, (*sim).nemesis) // the last: clocks leap one after the other
 }
 
+//test:long
 func TestSim_five(t *testing.T) {
 	t.Parallel()
 	simulate(t, 5, []uint64{1}, (*sim).nemesis)

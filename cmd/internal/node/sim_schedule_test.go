@@ -91,6 +91,8 @@ func newFault(rng *rand.Rand, name string, ids []string) simFault {
 
 // TestSim_schedule: a seed does the same things at the same times again, and
 // another seed does others; in many seeds everything is done.
+//
+//test:long
 func TestSim_schedule(t *testing.T) {
 	t.Parallel()
 	ids := simIDs(5)
@@ -118,6 +120,8 @@ func TestSim_schedule(t *testing.T) {
 
 // TestSim_replay: two runs of a seed do to the cluster what its schedule says,
 // in that order.
+//
+//test:long
 func TestSim_replay(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {

@@ -21,6 +21,8 @@ const (
 )
 
 // TestSim_historyStories is TestSim_books with faults that harm the history only in a certain order.
+//
+//test:long
 func TestSim_historyStories(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {

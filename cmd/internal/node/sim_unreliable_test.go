@@ -14,6 +14,8 @@ import (
 
 // INV query-reads-add-up: connections between running nodes break, so single calls fail while records are
 // on one node alone. An event that was just accepted is shown, or the answer is incomplete.
+//
+//test:long
 func TestSim_historyOverBreakingConnections(t *testing.T) {
 	t.Parallel()
 	const clients, rounds = 6, 100

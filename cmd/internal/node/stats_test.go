@@ -32,6 +32,7 @@ func (c *testCluster) startAcme(name, url string) {
 	}, "Belfry-Account", "acme")
 }
 
+//test:long
 func TestNode_statsOutlastNodes(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t, 3)

@@ -52,6 +52,8 @@ func look(ctx context.Context, dir string) (c Contents, err error) {
 
 // TestRecover_interrupted: INV datadir-recovery-restartable. It ends after each of its steps, and the next
 // one brings it to the same end.
+//
+//test:long
 func TestRecover_interrupted(t *testing.T) {
 	t.Parallel()
 	past := pastOfNode(t, raftstore.LogBolt)

@@ -165,6 +165,8 @@ func (h *pastNode) events() outbox.Command {
 
 // TestRecover_histories: whatever a node has done, and however far its files were
 // behind its logs when it was killed, the new cluster has the same content.
+//
+//test:long
 func TestRecover_histories(t *testing.T) {
 	t.Parallel()
 	var inFiles atomic.Int64 // histories with event ids that have left the database

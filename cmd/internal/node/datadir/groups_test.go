@@ -14,6 +14,8 @@ import (
 )
 
 // A node may have the fence of a change that its configuration lacks. INV datadir-groups-fenced.
+//
+//test:long
 func TestRecover_fenceAheadOfConfig(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "live")

@@ -350,6 +350,8 @@ func TestCopies_twoReplacedAtOnce(t *testing.T) {
 }
 
 // INV historycopy-unrecalled-is-lost: n1 comes back empty, and may have made records just before it was killed.
+//
+//test:long
 func TestCopies_lastMoments(t *testing.T) {
 	t.Parallel()
 	restartOthers := func(s *site) { s.node("n3").stop(); s.restart("n2"); s.restart("n3") }

@@ -97,6 +97,7 @@ func (s *realSite) check() {
 	}
 }
 
+//test:long
 func TestStore_replacedInTurn(t *testing.T) {
 	const maxBytes = 2 << 20
 	simulateStores(t, maxBytes, func(s *realSite) {
@@ -180,6 +181,7 @@ func TestStore_spoiledFiles(t *testing.T) { //nolint:tparallel // simulate does
 	}
 }
 
+//test:long
 func TestStore_fullLogsComeToRest(t *testing.T) {
 	simulateStores(t, 256<<10, func(s *realSite) {
 		t := s.t

@@ -133,6 +133,8 @@ func TestStore_thinnedIsCopiedAgain(t *testing.T) {
 }
 
 // A full log gets back all that its disk has dropped, beyond the share that it keeps spare.
+//
+//test:long
 func TestStore_fullDiskUnderFullLog(t *testing.T) {
 	simulateStores(t, 256<<10, func(s *realSite) {
 		s.withoutThird()
