@@ -2,6 +2,7 @@
 # a POSIX shell; lint installs its tools under .tools.
 GOLANGCI_LINT_VERSION = v2.15.0
 GOVULNCHECK_VERSION   = v1.9.0
+ACTIONLINT_VERSION    = v1.7.12
 
 VERSION  ?= $(shell deploy/package/version.sh)
 PORT     ?= 8600
@@ -126,13 +127,17 @@ cover: ## coverage of the tests, in cover/index.html
 generate: ## write the generated files again
 	go generate ./...
 	sed -E "s/^(version|appVersion): .*/\1: $$(cat cmd/belfry/VERSION)/" $(CHART) > $(CHART).new && mv $(CHART).new $(CHART)
-lint: $(TOOLS)/golangci-lint-$(GOLANGCI_LINT_VERSION) $(TOOLS)/govulncheck-$(GOVULNCHECK_VERSION) ## linters, vet for darwin, tidy go.mod, generated files, known vulnerabilities
+# actionlint would also run shellcheck and pyflakes where they are installed, and so differ between machines.
+lint: $(TOOLS)/golangci-lint-$(GOLANGCI_LINT_VERSION) $(TOOLS)/govulncheck-$(GOVULNCHECK_VERSION) $(TOOLS)/actionlint-$(ACTIONLINT_VERSION) ## linters, vet for darwin, tidy go.mod, generated files, workflows, known vulnerabilities
 	go mod tidy -diff && go -C deploy/tools mod tidy -diff && go -C deploy/tools vet -tags kube ./...
 	sha256sum $(GENERATED) > $(TOOLS)/generated && $(MAKE) generate && sha256sum --check --quiet $(TOOLS)/generated
 	$(TOOLS)/golangci-lint-$(GOLANGCI_LINT_VERSION) run ./...
 	GOOS=darwin GOARCH=arm64 go vet ./...
+	$(TOOLS)/actionlint-$(ACTIONLINT_VERSION) -shellcheck= -pyflakes= .github/workflows/*.yml
 	.ci/vulncheck $(TOOLS)/govulncheck-$(GOVULNCHECK_VERSION)
 $(TOOLS)/golangci-lint-%:
 	GOBIN=$(TOOLS) go install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$* && mv $(TOOLS)/golangci-lint $@
 $(TOOLS)/govulncheck-%:
 	GOBIN=$(TOOLS) go install golang.org/x/vuln/cmd/govulncheck@$* && mv $(TOOLS)/govulncheck $@
+$(TOOLS)/actionlint-%:
+	GOBIN=$(TOOLS) go install github.com/rhysd/actionlint/cmd/actionlint@$* && mv $(TOOLS)/actionlint $@

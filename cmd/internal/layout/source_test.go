@@ -277,7 +277,7 @@ func f(l hclog.Logger, err error, kv []any) {
 func TestTopLevel(t *testing.T) {
 	t.Parallel()
 	allowed := []string{
-		".ci", ".gitignore", ".golangci.yml", "BENCH.md", "CHANGELOG.md", "CONTRIBUTING.md", "LICENSE", "Makefile", "README.md", "go.mod", "go.sum",
+		".ci", ".github", ".gitignore", ".golangci.yml", "BENCH.md", "CHANGELOG.md", "CONTRIBUTING.md", "LICENSE", "Makefile", "README.md", "SECURITY.md", "go.mod", "go.sum",
 		"api", "chaos", "cluster", "cmd", "config", "deploy", "dispatch", "docs", "fsm",
 	}
 	ignored := []string{".git", ".tools", "bin", "chaos-out", "cover", "data", "dist"} // as in .gitignore

@@ -1,0 +1,49 @@
+# The suites that .ci/run omits. docs/testing.md says which do not run here, and why.
+name: Nightly
+
+on:
+  schedule:
+    - cron: "23 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  make:
+    strategy:
+      fail-fast: false
+      matrix:
+        target: [sim, sim-books, sim-days, fuzz, race, soak]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v7
+        with:
+          go-version-file: go.mod
+      - run: make ${{ matrix.target }}
+
+  # Network namespaces, power failures and full volumes need root.
+  make-as-root:
+    strategy:
+      fail-fast: false
+      matrix:
+        # A shared runner can stall at any time, so the chaos runs judge no times.
+        target: [chaos CHAOS=-untimed, drills, mutants]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          # The upgrade drills build the releases from their commits, and skip without them.
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-go@v7
+        with:
+          go-version-file: go.mod
+          # Root has caches of its own.
+          cache: false
+      - run: sudo env "PATH=$PATH" make ${{ matrix.target }}
