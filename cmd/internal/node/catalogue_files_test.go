@@ -28,7 +28,6 @@ type shell struct {
 func newShell(t *testing.T) shell {
 	t.Helper()
 	c := newTestCluster(t, 1)
-	c.eventually("all features are in use", func() bool { return c.nodes[0].levelInForce() == model.FeatureLevel })
 	return shell{t, "http://" + c.nodes[0].APIAddr(), testKey, t.TempDir()}
 }
 

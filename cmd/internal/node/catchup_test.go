@@ -23,9 +23,6 @@ func catchUpOf(subscriptionID string, rate int) map[string]any {
 // postMixed posts n events in one request, with ids that fall. Every third is from the sender "known".
 func postMixed(c *testCluster, at *testNode, n int) (numbers []int) {
 	c.tb.Helper()
-	for _, tn := range c.nodes {
-		c.eventually("the feature level is raised", func() bool { return tn.outboxes.Store(0).Level() >= model.LevelThree })
-	}
 	c.must(at, http.MethodPost, "/subscriptions/1/subscription/SMS", map[string]any{
 		"subscriptionId": "old", "events": []string{}, "resources": []string{"known"}, "profile": map[string]any{"profileId": "old", "webhook": map[string]any{"notifyUrl": newHook(c.tb).URL}},
 	})

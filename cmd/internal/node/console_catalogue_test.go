@@ -7,14 +7,12 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"example.com/belfry/api/client"
-	"example.com/belfry/fsm/model"
 )
 
 // An operator declares a channel and defaults and subscribes, all with the console's forms.
 func TestNode_consoleCatalogue(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t, 1)
-	c.eventually("all features are in use", func() bool { return c.nodes[0].levelInForce() == model.FeatureLevel })
 	base, u := "http://"+c.nodes[0].APIAddr(), newFormUser(t)
 	submit := func(path string, typed url.Values) { u.submit(base+"/console"+path, typed) }
 	submit("/sign-in", url.Values{"key": {testKey}})

@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"example.com/belfry/dispatch/dispatchtest"
-	"example.com/belfry/fsm/model"
 )
 
 func (u consoleUser) signsInAs(account, name string, scopes ...string) {
@@ -72,7 +71,6 @@ func TestBrowser_customerVerifies(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t, 1)
 	u := onCall(t, c, c.nodes[0])
-	c.eventually("the level is raised", func() bool { return u.node.outboxes.Store(0).Level() >= model.LevelThree })
 	const long = "delivery-reports-of-the-european-customers-of-the-shop-in-production-"
 	for _, region := range []string{"north", "south"} {
 		u.postsIn("default", "/subscriptions/1/subscription/SMS", map[string]any{

@@ -15,6 +15,7 @@ import (
 
 	"example.com/belfry/api/console/browsertest"
 	"example.com/belfry/dispatch/dispatchtest"
+	"example.com/belfry/dispatch/event"
 )
 
 // onCall opens the sign-in page of a node.
@@ -168,11 +169,10 @@ func TestBrowser_operator(t *testing.T) {
 	figures()
 	u.See("3 nodes are up.")
 	u.keepsPictures(t, "operator-1-well")
+	// A node answers for this window from its copies of the others' figures.
 	c.eventually("the last node has the figures of the others", func() bool {
-		has := func(n *testNode) bool {
-			return last.stats.Versions()[n.stats.RunID()] == n.stats.Versions()[n.stats.RunID()]
-		}
-		return has(first) && has(second)
+		st := decode[event.Stats](t, c.must(last, http.MethodGet, "/events/1/stats?window=30d", nil))
+		return len(st.Unreachable) == 0 && st.Total.Delivered >= profiles*reports
 	})
 
 	c.stop(first)

@@ -22,7 +22,7 @@ func TestNode_console(t *testing.T) {
 		"/consolex":        {http.StatusNotFound, "there is no such path"},
 		"/docs":            {http.StatusOK, "openSession"},
 	} {
-		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+c.nodes[0].apiAddr+path, http.NoBody)
+		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+c.nodes[0].APIAddr()+path, http.NoBody)
 		if err != nil {
 			t.Fatal(err)
 		}

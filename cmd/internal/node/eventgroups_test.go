@@ -11,7 +11,6 @@ import (
 
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/dispatch/dispatchtest"
-	"example.com/belfry/fsm/model"
 )
 
 // TestEventGroups: an account with dead letters in two of three groups is shown as one by the
@@ -39,7 +38,6 @@ func TestEventGroups(t *testing.T) {
 	subscribe(c, n, "SMS", "dlr", h.URL, "DELIVERY")
 	c.must(n, http.MethodPut, "/subscriptions/1/profiles/dlr-hook", `{"retry":{"policy":"standard","maxAttempts":1}}`)
 	post("ACCEPTED", "old")
-	c.eventually("the level allows groups", func() bool { return n.levelInForce() >= model.LevelTwo })
 	c.must(n, http.MethodPut, groupsPath, `{"count":3}`)
 	shows(groupsPath, `"changing":false`, 3)
 	if a := c.do(n, http.MethodPut, groupsPath, `{"count":2}`); a.status != http.StatusConflict || !strings.Contains(string(a.body), "count: cannot be lowered") {

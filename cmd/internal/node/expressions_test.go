@@ -85,15 +85,13 @@ func TestNode_expressionsTakeTurns(t *testing.T) {
 	c, h := newTestCluster(t, 1), newHook(t)
 	n := c.nodes[0]
 	subscribe(c, n, "SMS", "dlr", h.URL, "DELIVERY")
-	c.eventually("the feature level", func() bool { return n.levelInForce() >= model.LevelThree })
-	seconds := func() float64 {
-		families, _ := n.reg.Gather()
-		for _, f := range families {
-			if f.GetName() == "belfry_expression_seconds_total" {
-				return f.GetMetric()[0].GetCounter().GetValue()
+	seconds := func() string {
+		for line := range strings.Lines(string(c.must(n, http.MethodGet, "/metrics", nil).body)) {
+			if strings.HasPrefix(line, "belfry_expression_seconds_total") {
+				return line
 			}
 		}
-		return 0
+		return ""
 	}
 	report := object{"channel": "SMS", "event": "DELIVERY", "payload": json.RawMessage(`{"sim":89490200001234567891,"to":"385"}`)}
 	filtered := func(source string) object {

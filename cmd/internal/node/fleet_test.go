@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"example.com/belfry/api"
+	"example.com/belfry/cmd/internal/node/datadir"
 )
 
 // A real cluster says how it is from any node, and all states have one digest.
@@ -48,7 +49,7 @@ func TestCluster_healthAndDigests(t *testing.T) {
 			}
 		}
 	}
-	if diff := cmp.Diff(map[string]int{groupConfig: 1, groupEvents: 1}, leads); diff != "" {
+	if diff := cmp.Diff(map[string]int{datadir.GroupConfig: 1, datadir.GroupEvents: 1}, leads); diff != "" {
 		t.Errorf("leaders (-want +got):\n%s", diff)
 	}
 

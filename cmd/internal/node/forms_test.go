@@ -17,7 +17,6 @@ func TestForms_styleOfTheScheme(t *testing.T) {
 	const profile = "/subscriptions/1/profiles/p"
 	c, hook := newTestCluster(t, 1), newHook(t)
 	n := c.nodes[0]
-	c.eventually("the level is raised", func() bool { return n.levelInForce() >= model.LevelFour })
 	apply := func(more string) int {
 		file := fmt.Sprintf(`{"defaults":{"signing":{"scheme":"twilio"}},"profiles":[{"profileId":"p","webhook":{"notifyUrl":%q,"contentType":%q}%s}],
 			"subscriptions":[{"channel":"SMS","subscriptionId":"s","events":[],"profile":{"profileId":"p"}}]}`, hook.URL, model.ContentTypeForm, more)
@@ -57,7 +56,6 @@ func TestForms_planWarnsOfTheStyle(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t, 1)
 	n := c.nodes[0]
-	c.eventually("the level is raised", func() bool { return n.levelInForce() >= model.LevelFour })
 	for _, step := range []struct{ query, fields, want string }{
 		{"?dryRun=true", `"signing":{"scheme":"github"},"formStyle":"JSON"`, ""},
 		{"?dryRun=true", `"signing":{"scheme":"stripe"}`, ""},

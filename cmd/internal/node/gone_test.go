@@ -18,12 +18,11 @@ func TestNode_gone_keepsEvents(t *testing.T) {
 	n, h := c.nodes[0], newHook(t)
 	get := func(path string) []byte { return c.must(n, http.MethodGet, path, nil).body }
 	subscribe(c, n, "SMS", "dlr", h.URL, "DELIVERY")
-	c.eventually("the event group has feature level 3", func() bool { return n.outboxes.Store(0).Level() >= 3 })
 	h.Script(dispatchtest.Answer{Status: http.StatusGone})
 	c.must(n, http.MethodPost, "/events/1/events", smsReport("m-1"))
 	h.Next(t)
 	c.eventually("the profile is disabled", func() bool {
-		return strings.Contains(string(get(profile)), `"disabledBy":"system"`) && n.outboxes.Store(0).Stats().DeadLetters == 1
+		return strings.Contains(string(get(profile)), `"disabledBy":"system"`) && c.backlog(n).DeadLetters == 1
 	})
 	read := string(get(profile))
 	var whole map[string]any

@@ -15,6 +15,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"example.com/belfry/api/client"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/fsm/model"
@@ -260,6 +261,12 @@ func (c *testCluster) must(tn *testNode, method, path string, body any) answer {
 		c.tb.Fatalf("%s %s: %s", method, path, a)
 	}
 	return a
+}
+
+// backlog returns the state of the first event group as node tn has it.
+func (c *testCluster) backlog(tn *testNode) client.EventGroup {
+	c.tb.Helper()
+	return decode[client.EventGroups](c.tb, c.must(tn, http.MethodGet, "/cluster/1/event-groups", nil)).Groups[0]
 }
 
 // newHook is a webhook on a real socket.

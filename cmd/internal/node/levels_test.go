@@ -10,18 +10,16 @@ import (
 )
 
 // TestLevels: a cluster whose members all run this build is raised to its
-// feature level, in both raft groups.
+// feature level, in both raft groups, before it is ready. The other tests rely on that.
 func TestLevels(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t, 3)
-	c.eventually("every node has the level in both groups", func() bool {
-		for _, n := range c.nodes {
-			if n.levelInForce() != model.FeatureLevel || n.outboxes.Store(0).Level() != model.FeatureLevel {
-				return false
-			}
+	for _, n := range c.nodes {
+		config, events := n.levelInForce(), n.outboxes.Store(0).Level()
+		if config != model.FeatureLevel || events != model.FeatureLevel {
+			t.Errorf("%s is ready with the levels %d and %d, want %d", n.cfg.NodeID, config, events, model.FeatureLevel)
 		}
-		return true
-	})
+	}
 }
 
 // A new cluster is at its level before the first key is made, which gets every

@@ -76,9 +76,13 @@ func newCrowdedPages(tb testing.TB, n int) *crowdedPages {
 	figures.Index, figures.Config = table, store
 	questions := query.New(figures)
 	queries := tenant.Queries{Config: fsm.Shared{Store: store}, Service: questions}
+	finder := struct {
+		*fsm.Store
+		tenant.Queries
+	}{store, queries}
 	srv, err := api.New(api.Options{
 		Reader: store, Writer: struct{ api.ConfigWriter }{}, Cluster: quorum{}, Events: tenant.Events{Queries: queries}, Archive: questions, Watcher: questions, Destinations: questions, TokenKey: []byte(strings.Repeat("k", 32)),
-		Erasures: noErasures{}, Finder: finder{store, queries}, EventHealth: tenant.Health{Queries: queries, Recorder: figures.Stats},
+		Erasures: noErasures{}, Finder: finder, EventHealth: tenant.Health{Queries: queries, Recorder: figures.Stats},
 	})
 	if err != nil {
 		tb.Fatal(err)

@@ -9,7 +9,6 @@ import (
 
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/fsm/model"
 )
 
 // Own events keep their order, their webhook-ids and their bodies, whatever becomes of their type.
@@ -19,9 +18,6 @@ func TestNode_ownEvents(t *testing.T) {
 	c := newTestCluster(t, 3)
 	n1, n2, n3 := c.nodes[0], c.nodes[1], c.nodes[2]
 	c.waitBalanced(n1, "n1", "n2", "n3")
-	for _, at := range c.nodes {
-		c.eventually("the feature level is raised", func() bool { return at.outboxes.Store(0).Level() >= model.LevelThree })
-	}
 	send := func(at *testNode, method, path, format string, args ...any) answer {
 		t.Helper()
 		return c.must(at, method, path, json.RawMessage(fmt.Sprintf(format, args...)))
@@ -94,7 +90,7 @@ func TestNode_ownEvents(t *testing.T) {
 	rejecting.Always(dispatchtest.Answer{Status: http.StatusOK})
 	send(n1, http.MethodPut, "/subscriptions/1/profiles/rejecting", `{"paused":false}`)
 	c.eventually("nothing is pending", func() bool {
-		return n1.outboxes.Store(0).Pending()+n2.outboxes.Store(0).Pending()+n3.outboxes.Store(0).Pending() == 0
+		return c.backlog(n1).Pending+c.backlog(n2).Pending+c.backlog(n3).Pending == 0
 	})
 	for rejecting.Unread() > 0 {
 		rejecting.Next(t)

@@ -14,7 +14,6 @@ func TestPullProfile_rules(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t, 1)
 	n := c.nodes[0]
-	c.eventually("the feature level is raised", func() bool { return n.writer.AllowsLevelTwo() == nil })
 	const list, one, files = "/subscriptions/1/profiles", "/subscriptions/1/profiles/p", "/accounts/1/configuration"
 	for _, step := range []struct{ method, path, body, want string }{
 		{"POST", list, `{"profileId":"p","delivery":"pull"}`, "must be PUSH or PULL"},
@@ -47,7 +46,6 @@ func TestPull_onEveryNode(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t, 3)
 	first := c.nodes[0]
-	c.eventually("the feature level is raised", func() bool { return first.writer.AllowsLevelTwo() == nil })
 	for id, temporary := range map[string]bool{"polled": true, "abandoned": true, "lasting": false} {
 		c.must(first, "POST", "/subscriptions/1/subscription/SMS", map[string]any{
 			"subscriptionId": id, "events": []string{"DELIVERY"}, "profile": map[string]any{"profileId": id, "delivery": "PULL", "temporary": temporary},

@@ -10,7 +10,6 @@ import (
 
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/dispatch/outbox"
-	"example.com/belfry/fsm/model"
 )
 
 // TestRecover_eventIDs: event ids that are in files of their own are known to the
@@ -19,7 +18,6 @@ func TestRecover_eventIDs(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t, 1)
 	n := c.nodes[0]
-	c.eventually("the level allows files", func() bool { return n.outboxes.Store(0).Level() >= model.LevelTwo })
 	url, release, bodies := heldHook(t)
 	close(release)
 	subscribe(c, n, "SMS", "dlr", url, "DELIVERY")
@@ -27,7 +25,7 @@ func TestRecover_eventIDs(t *testing.T) {
 		c.must(n, http.MethodPost, "/events/1/events", smsReport(id))
 		awaitMessages(t, bodies, id)
 	}
-	c.eventually("all is delivered", func() bool { return n.outboxes.Store(0).Stats().Pending == 0 })
+	c.eventually("all is delivered", func() bool { return c.backlog(n).Pending == 0 })
 	c.stop(n)
 	path := filepath.Join(n.cfg.DataDir, datadir.OutboxFile)
 	intoFiles(c, path)

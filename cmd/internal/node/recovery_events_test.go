@@ -12,7 +12,6 @@ import (
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/fsm/model"
 )
 
 // A customer's endpoint fails in three ways, and asks for an hour's rest. Its recovery since the first
@@ -48,7 +47,6 @@ func TestNode_recoverEvents(t *testing.T) {
 	defer hook.Close()
 	c := newTestCluster(t, 1)
 	n := c.nodes[0]
-	c.eventually("the feature level is raised", func() bool { return n.outboxes.Store(0).Level() >= model.LevelFour })
 	subscribe := func(channel, id string, p map[string]any) {
 		c.must(n, http.MethodPost, "/subscriptions/1/subscription/"+channel, map[string]any{"subscriptionId": id, "events": []string{}, "profile": p})
 	}
@@ -85,7 +83,7 @@ func TestNode_recoverEvents(t *testing.T) {
 		if job := caughtUp(c, n, c.must(n, http.MethodPost, recovery, since)); job.State != event.ReplayDone || job.Recovered != want || job.Total != want.Total() {
 			t.Errorf("job %+v, want %+v", job, want)
 		}
-		c.eventually("all are delivered", func() bool { return n.outboxes.Store(0).Pending() == 0 })
+		c.eventually("all are delivered", func() bool { return c.backlog(n).Pending == 0 })
 	}
 	mu.Lock()
 	defer mu.Unlock()

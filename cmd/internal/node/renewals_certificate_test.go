@@ -32,7 +32,6 @@ func TestCluster_tokenPerCertificate(t *testing.T) {
 	c := newTestCluster(t, 2, func(cfg *config.Config) { cfg.EgressAllow = []string{"127.0.0.0/8"} })
 	first := c.nodes[0]
 	c.waitBalanced(first, "n1", "n2")
-	c.eventually("the feature level", func() bool { return min(first.levelInForce(), c.nodes[1].levelInForce()) >= model.LevelThree })
 	block := func(kind string, der []byte) []byte { return pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}) }
 	names := []string{"a", "b"}
 	for _, name := range names {

@@ -7,7 +7,6 @@ import (
 
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/fsm/model"
 )
 
 // Every node resends what one of them has attempted, by the id of the delivery alone.
@@ -15,9 +14,6 @@ func TestNode_resend(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t, 3)
 	c.waitBalanced(c.nodes[0], "n1", "n2", "n3")
-	for _, at := range c.nodes {
-		c.eventually("the feature level is raised", func() bool { return at.outboxes.Store(0).Level() >= model.LevelTwo })
-	}
 	h := refused(t)
 	c.must(c.nodes[0], http.MethodPost, "/subscriptions/1/subscription/EMAIL", map[string]any{
 		"subscriptionId": "opens", "events": []string{"OPEN"},
@@ -31,7 +27,7 @@ func TestNode_resend(t *testing.T) {
 		t.Helper()
 		c.eventually("the attempt is on record", func() bool {
 			d := decode[event.Record](t, c.must(at, http.MethodGet, "/events/1/events/e", nil)).Deliveries[0]
-			return d.Status == from && len(d.Attempts) == attempts && (body == nil || at.outboxes.Store(0).Pending() == 0)
+			return d.Status == from && len(d.Attempts) == attempts && (body == nil || c.backlog(at).Pending == 0)
 		})
 		c.must(at, http.MethodPost, path, body)
 		attempts++

@@ -100,7 +100,6 @@ func newTripWorld(t *testing.T) *tripWorld {
 	t.Helper()
 	w := &tripWorld{c: newTestCluster(t, 1), posted: map[string]map[string]any{}}
 	w.url = "http://" + w.c.nodes[0].APIAddr()
-	w.c.eventually("all features are in use", func() bool { return w.c.nodes[0].levelInForce() == model.FeatureLevel })
 	cert := dispatchtest.NewCA(t).Client(t, tripCertificate)
 	key, err := x509.MarshalPKCS8PrivateKey(cert.PrivateKey)
 	if err != nil {

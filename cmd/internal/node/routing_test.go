@@ -9,15 +9,11 @@ import (
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/dispatchtest"
-	"example.com/belfry/fsm/model"
 )
 
 // routeBest gives the default account the routing BEST.
 func routeBest(c *testCluster) {
 	c.tb.Helper()
-	for _, n := range c.nodes {
-		c.eventually("the feature level is raised", func() bool { return n.outboxes.Store(0).Level() >= model.LevelFour })
-	}
 	c.must(c.nodes[0], http.MethodPut, "/accounts/1/accounts/default", `{"routing":"BEST"}`)
 }
 
@@ -57,7 +53,7 @@ func TestNode_routing(t *testing.T) {
 		}
 	}
 	c.must(n, http.MethodPut, "/subscriptions/1/profiles/shop", `{"paused":false}`)
-	c.eventually("only the listener's events are pending", func() bool { own, _ := n.outboxes.Backlog(model.DefaultAccount); return own == 2 })
+	c.eventually("only the listener's events are pending", func() bool { return c.backlog(n).Pending == 2 })
 	for id, want := range map[string][]int{"all": {0, 3}, "shop": {1}, "help": {2}, "audit": {0, 1, 2, 3}} {
 		if got := numbersAt(t, hooks[id], "i"); !slices.Equal(got, want) {
 			t.Errorf("%s got %v, want %v", id, got, want)

@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/fsm/model"
 )
 
 // consoleOf signs in at a node with a key, and reads its pages as a browser shows them.
@@ -42,9 +41,6 @@ func TestCluster_sentBodies(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t, 2)
 	first := c.nodes[0]
-	c.eventually("the level is raised", func() bool {
-		return first.outboxes.Store(0).Level() >= model.LevelThree && c.nodes[1].outboxes.Store(0).Level() >= model.LevelThree
-	})
 	pages := []func(string) string{consoleOf(t, first, testKey), consoleOf(t, c.nodes[1], testKey)}
 	for name, tt := range map[string]struct{ event, contentType, transform string }{
 		"batch":     {"DELIVERY", "application/json", ""},
@@ -96,7 +92,6 @@ func TestNode_searchCloudEvents(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t, 1)
 	tn := c.nodes[0]
-	c.eventually("the level is raised", func() bool { return tn.outboxes.Store(0).Level() >= model.LevelThree })
 	subscribe(c, tn, "SMS", "dlr", newHook(t).URL, "DELIVERY")
 	for i, source := range []string{"urn:shop", "urn:" + strings.Repeat("s", event.MaxIDLength)} {
 		for _, name := range []string{"DELIVERY", "CLICK"} {
@@ -104,7 +99,7 @@ func TestNode_searchCloudEvents(t *testing.T) {
 			body := fmt.Sprintf(`{"specversion":"1.0","type":"SMS.%s","source":%q,"id":%q,"data":{}}`, name, source, id)
 			posted := decode[struct{ Events []event.Receipt }](t, c.do(tn, http.MethodPost, "/events/1/events", body, "Content-Type", "application/cloudevents+json")).Events[0]
 			wantListed(c, tn, "search="+id, posted.EventID)
-			c.eventually("nothing is pending", func() bool { own, _ := tn.outboxes.Backlog("default"); return own == 0 })
+			c.eventually("nothing is pending", func() bool { return c.backlog(tn).Pending == 0 })
 			wantListed(c, tn, "search="+id, posted.EventID)
 		}
 	}

@@ -16,11 +16,10 @@ import (
 
 const acmeDefaults = `{"signing":{"scheme":"stripe","header":"Acme-Signature"},"retry":{"policy":"standard"},"userAgent":"Acme/1.0","headerPrefix":"Acme-"}`
 
-// nodeAtLevelThree starts a cluster of one node.
-func nodeAtLevelThree(t *testing.T) (*testCluster, *testNode) {
+// oneNode starts a cluster of one node.
+func oneNode(t *testing.T) (*testCluster, *testNode) {
 	t.Helper()
 	c := newTestCluster(t, 1)
-	c.eventually("the level is raised", func() bool { return c.nodes[0].levelInForce() >= model.LevelThree })
 	return c, c.nodes[0]
 }
 
@@ -33,7 +32,7 @@ func TestDefaults_roundTrips(t *testing.T) {
 		profile                           = `{"profileId":%q,"webhook":{"notifyUrl":"http://127.0.0.1:9/"}%s}`
 	)
 	type plan struct{ Changes []client.ConfigurationChange }
-	c, n := nodeAtLevelThree(t)
+	c, n := oneNode(t)
 	file := []string{fmt.Sprintf(profile, "before", ""), fmt.Sprintf(profile, "taken", ""), fmt.Sprintf(profile, "own", `,"signing":{"scheme":"github"},"headerPrefix":"NONE"`)}
 	apply := func(objects []string) plan {
 		return decode[plan](t, c.must(n, http.MethodPut, configuration, `{"profiles":[`+strings.Join(objects, ",")+`]}`))
@@ -66,7 +65,7 @@ func TestDefaults_roundTrips(t *testing.T) {
 		t.Errorf("an export or the same file changes %+v", changes)
 	}
 	c.must(n, http.MethodPut, profiles+"/taken", `{"signing":null,"retry":null,"userAgent":null,"headerPrefix":null}`)
-	elsewhere, m := nodeAtLevelThree(t)
+	elsewhere, m := oneNode(t)
 	elsewhere.must(m, http.MethodPut, defaults, other)
 	elsewhere.must(m, http.MethodPut, configuration, client.Configuration{Profiles: exported})
 	for _, in := range []*testCluster{c, elsewhere} {
@@ -79,7 +78,7 @@ func TestDefaults_roundTrips(t *testing.T) {
 // Deliveries with and without a profile, and token requests, have the platform's names.
 func TestDefaults_requests(t *testing.T) {
 	t.Parallel()
-	c, n := nodeAtLevelThree(t)
+	c, n := oneNode(t)
 	hook, issuer := newHook(t), newHook(t)
 	issuer.Always(dispatchtest.Answer{Status: http.StatusOK, Body: []byte(`{"access_token":"an-access-token","token_type":"Bearer"}`)})
 	post := func(id, more string) dispatchtest.Arrival {

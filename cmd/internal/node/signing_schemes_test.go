@@ -35,7 +35,6 @@ type signer struct {
 func newSigner(t *testing.T) signer {
 	t.Helper()
 	c := newTestCluster(t, 1)
-	c.eventually("all features are in use", func() bool { return c.nodes[0].levelInForce() == model.FeatureLevel })
 	return signer{c, t, c.nodes[0], newHook(t)}
 }
 

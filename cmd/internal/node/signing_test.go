@@ -17,10 +17,9 @@ const (
 	ofAccount = "/accounts/1/accounts/default/signing-secret"
 )
 
-// signingSecret asks a node for a signing secret, once the cluster can record that.
+// signingSecret asks a node for a signing secret.
 func (c *testCluster) signingSecret(n *testNode, path string) model.Secret {
 	c.tb.Helper()
-	c.eventually("every node knows of signing secrets", func() bool { return n.levelInForce() >= model.LevelTwo })
 	var out struct{ SecretKey string }
 	if err := json.Unmarshal(c.must(n, http.MethodGet, path, nil).body, &out); err != nil || !strings.HasPrefix(out.SecretKey, model.SigningPrefix) {
 		c.tb.Fatalf("%s: %d characters, %v", path, len(out.SecretKey), err)
