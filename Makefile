@@ -17,7 +17,7 @@ ARCHS    ?= amd64 arm64
 # Packages whose concurrency the race detector looks at in "make test-full".
 RACE     ?= ./cluster/... ./dispatch/... ./fsm/... ./api/... ./config/... ./cmd/internal/node/internal/... ./cmd/internal/demo/... ./cmd/internal/cli/...
 # It also looks at whole nodes, afterwards: they run in real time and need two cores to themselves.
-RACE_ALONE = ./cmd/internal/node
+RACE_ALONE = ./cmd/internal/node ./cmd/internal/node/e2e
 # Without raft itself: its log lines race with changes of members (hashicorp/raft issue 681).
 RACEFLAGS = -race -gcflags=github.com/hashicorp/raft=-race=false
 TOOLS     = $(CURDIR)/.tools
@@ -30,7 +30,7 @@ GO_TEST   = GOGC=300 go test -vet=off -shuffle=on -timeout 10m
 CHART     = deploy/kubernetes/Chart.yaml
 GENERATED = docs/configuration.md $(CHART)
 # Packages whose tests run whole nodes in real time.
-NODES     = cmd/internal/node cmd/belfry
+NODES     = cmd/internal/node cmd/internal/node/e2e cmd/belfry
 # The jobs of "make test", and the folder for their logs.
 TEST_JOBS = test-nodes test-go chaos-smoke
 TEST_LOGS := bin/.test-$(shell date +%Y%m%d-%H%M%S)
@@ -76,20 +76,20 @@ test-full: test test-more ## test, then the long tests, vet, the race detector, 
 test-more:
 	$(MAKE) --no-print-directory -j2 test-long test-vet
 	CGO_ENABLED=1 go test $(RACEFLAGS) -short -timeout 20m $(RACE)
-	CGO_ENABLED=1 go test $(RACEFLAGS) -short -timeout 20m $(RACE_ALONE)
+	CGO_ENABLED=1 go test $(RACEFLAGS) -short -timeout 20m -p 1 $(RACE_ALONE)
 	go -C deploy/tools test -count=1 -timeout 10m ./...
 	$(MAKE) interop
 	$(MAKE) browser
 interop: ## webhooks and the API against a real nginx, webhooks against Apache, HAProxy, Node.js, Python, OpenSSL, an OAuth server and libraries that verify signatures, installed under .tools, clients generated from the API document, CloudEvents SDKs, syslog-ng as a forwarder, the history archive with MinIO and DuckDB, the commands of the manual and of /docs, and the Debian package (part of test-full)
-	go test -tags interop -run Interop -count=1 -timeout 20m ./dispatch/webhook ./cmd/internal/backup ./cmd/internal/bucket ./cmd/internal/node ./cmd/belfry
+	go test -tags interop -run Interop -count=1 -timeout 20m ./dispatch/webhook ./cmd/internal/backup ./cmd/internal/bucket ./cmd/internal/node/e2e ./cmd/belfry
 # One package after the other: four tabs keep two cores busy.
 browser: ## the console in a headless Chromium, installed from Debian when missing (part of test-full)
-	go test -tags browser -run Browser -p 1 -parallel 4 -count=1 -timeout 25m ./api/console/... ./cmd/internal/node ./cmd/belfry
+	go test -tags browser -run Browser -p 1 -parallel 4 -count=1 -timeout 25m ./api/console/... ./cmd/internal/node/e2e ./cmd/belfry
 kube: ## the Helm chart with Helm 3 and 4 against a real kube-apiserver, installed under .tools with micromamba
 	go -C deploy/tools test -tags kube -run Kube -count=1 -timeout 40m ./chart
 screenshots: ## the manual's pictures in docs/screenshots, from a node that has delivered events for 25 minutes (TRAFFIC=5s for a trial)
 	.ci/browser > /dev/null
-	go test -tags browser -run TestScreenshots -count=1 -timeout 60m ./cmd/internal/node -args -screenshots "$(CURDIR)/docs/screenshots" -traffic $(or $(TRAFFIC),25m)
+	go test -tags browser -run TestScreenshots -count=1 -timeout 60m ./cmd/internal/node/e2e -args -screenshots "$(CURDIR)/docs/screenshots" -traffic $(or $(TRAFFIC),25m)
 race: ## the whole test suite under the race detector
 	CGO_ENABLED=1 go test $(RACEFLAGS) -shuffle=on -timeout 30m ./...
 sim: ## clusters in virtual time: SEEDS=20 further seeds, or as many as SIM_HOURS=N hours of virtual time take

@@ -1,4 +1,4 @@
-package node
+package node_test
 
 import (
 	"bytes"
@@ -15,6 +15,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/belfry/cmd/internal/node/internal/nodetest"
 	"example.com/belfry/dispatch/dispatchtest"
 )
 
@@ -47,19 +48,19 @@ func leaks(b []byte) []string {
 // metrics. The one place they may appear is a reveal that was asked for.
 func TestSecrets_neverLeak(t *testing.T) {
 	t.Parallel()
-	c := newTestCluster(t, 1)
-	n1 := c.nodes[0]
-	h := newHook(t)
+	c := nodetest.NewCluster(t, 1)
+	n1 := c.Nodes[0]
+	h := nodetest.NewHook(t)
 	check := func(what string, b []byte) {
 		t.Helper()
 		if found := leaks(b); len(found) > 0 {
 			t.Errorf("%s shows a secret (%s)", what, strings.Join(found, ", "))
 		}
 	}
-	do := func(method, path string, body any) answer {
+	do := func(method, path string, body any) nodetest.Response {
 		t.Helper()
-		a := c.do(n1, method, path, body)
-		check(method+" "+path, append(a.body, []byte(strings.Join(headerValues(a.header), "\n"))...))
+		a := c.Do(n1, method, path, body)
+		check(method+" "+path, append(a.Body, []byte(strings.Join(headerValues(a.Header), "\n"))...))
 		return a
 	}
 
@@ -78,7 +79,7 @@ func TestSecrets_neverLeak(t *testing.T) {
 	}
 	for kind, cred := range credentials {
 		id := strings.ToLower(kind)
-		if a := do(http.MethodPost, "/subscriptions/1/security", map[string]any{"authId": id, "type": kind, "credentials": cred}); a.status != http.StatusCreated {
+		if a := do(http.MethodPost, "/subscriptions/1/security", map[string]any{"authId": id, "type": kind, "credentials": cred}); a.Status != http.StatusCreated {
 			t.Fatalf("create %s: %s", kind, a)
 		}
 		do(http.MethodGet, "/subscriptions/1/security/"+id, nil)
@@ -102,7 +103,7 @@ func TestSecrets_neverLeak(t *testing.T) {
 	if a := do(http.MethodPost, "/subscriptions/1/certificates", map[string]any{
 		"certificateId": "cert", "certificateContent": base64.StdEncoding.EncodeToString(certPEM),
 		"passphrase": base64.StdEncoding.EncodeToString([]byte(canary + "-unneeded")),
-	}); a.status != http.StatusCreated {
+	}); a.Status != http.StatusCreated {
 		t.Fatalf("upload certificate: %s", a)
 	}
 	do(http.MethodPost, "/subscriptions/1/certificates", map[string]any{
@@ -112,11 +113,11 @@ func TestSecrets_neverLeak(t *testing.T) {
 	do(http.MethodPost, "/auth/1/session", map[string]any{"username": "ana", "password": canary + "-wrong-password"})
 	do(http.MethodGet, "/subscriptions/1/profiles?password="+canary, nil)
 	for _, auth := range []string{"App " + canary + "-key", "Basic " + base64.StdEncoding.EncodeToString([]byte("ana:"+canary)), "Bearer " + canary, "IBSSO " + canary} {
-		a := c.do(n1, http.MethodGet, "/subscriptions/1/profiles", nil, "Authorization", auth)
-		if a.status != http.StatusUnauthorized {
+		a := c.Do(n1, http.MethodGet, "/subscriptions/1/profiles", nil, "Authorization", auth)
+		if a.Status != http.StatusUnauthorized {
 			t.Errorf("a made-up credential is answered %s", a)
 		}
-		check("the answer to a wrong credential", a.body)
+		check("the answer to a wrong credential", a.Body)
 	}
 	// Deliveries with each of them: taken, refused, and with a failing token
 	// endpoint.
@@ -124,13 +125,13 @@ func TestSecrets_neverLeak(t *testing.T) {
 		h.Script(dispatchtest.Answer{Status: 500})
 	}
 	for _, id := range []string{"m-1", "m-2"} {
-		do(http.MethodPost, "/events/1/events", smsReport(id))
+		do(http.MethodPost, "/events/1/events", nodetest.SMSReport(id))
 		for range 3 { // before the next event, which could share a request
 			h.Next(t)
 		}
 	}
-	c.eventually("attempts are on record", func() bool {
-		return strings.Count(string(do(http.MethodGet, "/events/1/events/m-1", nil).body), `"attempt":1`) >= 3
+	c.Eventually("attempts are on record", func() bool {
+		return strings.Count(string(do(http.MethodGet, "/events/1/events/m-1", nil).Body), `"attempt":1`) >= 3
 	})
 
 	do(http.MethodGet, "/metrics", nil)
@@ -138,11 +139,11 @@ func TestSecrets_neverLeak(t *testing.T) {
 	do(http.MethodGet, "/cluster/1/nodes", nil)
 
 	// It was there all the time: the reveal shows it.
-	a := c.do(n1, http.MethodGet, "/subscriptions/1/security/basic?reveal=true", nil)
+	a := c.Do(n1, http.MethodGet, "/subscriptions/1/security/basic?reveal=true", nil)
 	var shown struct {
 		Credentials struct{ Password string }
 	}
-	if err := json.Unmarshal(a.body, &shown); err != nil || shown.Credentials.Password != canary+"-basic" {
+	if err := json.Unmarshal(a.Body, &shown); err != nil || shown.Credentials.Password != canary+"-basic" {
 		t.Errorf("reveal: %s", a)
 	}
 
@@ -150,7 +151,7 @@ func TestSecrets_neverLeak(t *testing.T) {
 	profile := func(id, value string) map[string]any {
 		return map[string]any{"profileId": id, "webhook": map[string]any{"notifyUrl": h.URL}, "headers": map[string]string{"X-Api-Key": canary + value}}
 	}
-	for _, a := range []answer{
+	for _, a := range []nodetest.Response{
 		do(http.MethodPost, "/subscriptions/1/profiles", profile("keyed", "-1")),
 		do(http.MethodPost, "/subscriptions/1/subscription/MMS", map[string]any{"subscriptionId": "keyed", "events": []string{}, "profile": profile("inline", "-2")}),
 		do(http.MethodPut, "/subscriptions/1/profiles/keyed", profile("keyed", "-3")),
@@ -158,23 +159,23 @@ func TestSecrets_neverLeak(t *testing.T) {
 		do(http.MethodPut, "/subscriptions/1/profiles/keyed", map[string]any{"paused": true}),
 		do(http.MethodGet, "/accounts/1/accounts/default/audit", nil),
 	} {
-		if a.status >= http.StatusMultipleChoices {
+		if a.Status >= http.StatusMultipleChoices {
 			t.Errorf("a profile with a secret header: %s", a)
 		}
 	}
 	for _, path := range []string{"/subscriptions/1/profiles", "/subscriptions/1/profiles/keyed"} {
-		if a := c.do(n1, http.MethodGet, path, nil); !bytes.Contains(a.body, []byte(`"headers":{"X-Api-Key":"`+canary+`-4"}`)) {
+		if a := c.Do(n1, http.MethodGet, path, nil); !bytes.Contains(a.Body, []byte(`"headers":{"X-Api-Key":"`+canary+`-4"}`)) {
 			t.Errorf("%s: %s", path, a)
 		}
 	}
 
-	if err := n1.snapshot(); err != nil {
+	if err := n1.Snapshot(); err != nil {
 		t.Fatal(err)
 	}
-	c.stop(n1)
-	check("the log", []byte(c.log.String()))
+	c.Stop(n1)
+	check("the log", []byte(c.Log.String()))
 	files := 0
-	err = filepath.WalkDir(c.root, func(path string, d fs.DirEntry, err error) error {
+	err = filepath.WalkDir(c.Root, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err
 		}
@@ -183,7 +184,7 @@ func TestSecrets_neverLeak(t *testing.T) {
 			return err
 		}
 		files++
-		check("the file "+strings.TrimPrefix(path, c.root), b)
+		check("the file "+strings.TrimPrefix(path, c.Root), b)
 		return nil
 	})
 	if err != nil || files < 4 {

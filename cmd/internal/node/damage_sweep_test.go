@@ -1,4 +1,4 @@
-package node
+package node_test
 
 import (
 	"bytes"
@@ -12,8 +12,10 @@ import (
 	"testing"
 	"time"
 
+	"example.com/belfry/cmd/internal/node"
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/cmd/internal/node/internal/keyring"
+	"example.com/belfry/cmd/internal/node/internal/nodetest"
 	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/boltfile"
 	"example.com/belfry/dispatch/dispatchtest"
@@ -27,9 +29,9 @@ type whatIsStored struct {
 }
 
 // openAll opens the stores of a data directory as a start does.
-func openAll(t *testing.T, tn *testNode) (is whatIsStored, err error) {
+func openAll(t *testing.T, tn *nodetest.Node) (is whatIsStored, err error) {
 	t.Helper()
-	nd, err := New(Options{Config: tn.cfg, FounderWait: time.Millisecond})
+	nd, err := node.New(node.Options{Config: tn.Config, FounderWait: time.Millisecond})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -40,18 +42,18 @@ func openAll(t *testing.T, tn *testNode) (is whatIsStored, err error) {
 			t.Errorf("close: %v", cerr)
 		}
 	}()
-	keys, err := keyring.ReadFile(tn.cfg)
+	keys, err := keyring.ReadFile(tn.Config)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := datadir.Opened(tn.cfg.DataDir, func() error { return nd.openStores(keys) }); err != nil {
+	if err := datadir.Opened(tn.Config.DataDir, func() error { return nd.OpenStores(keys) }); err != nil {
 		return is, err
 	}
-	is.configIndex, is.outboxIndex = nd.store.AppliedIndex(), nd.outboxes.Store(0).AppliedIndex()
-	if is.config, err = nd.store.Digest(); err != nil {
+	is.configIndex, is.outboxIndex = nd.Store().AppliedIndex(), nd.Outboxes().Store(0).AppliedIndex()
+	if is.config, err = nd.Store().Digest(); err != nil {
 		t.Errorf("digest of the config: %v", err)
 	}
-	if is.outbox, err = nd.outboxes.Store(0).Digest(); err != nil {
+	if is.outbox, err = nd.Outboxes().Store(0).Digest(); err != nil {
 		t.Errorf("digest of the outbox: %v", err)
 	}
 	return is, nil
@@ -80,23 +82,23 @@ func writeReleasedHistory(t *testing.T, path string) {
 //test:long
 func TestOpenStores_damaged(t *testing.T) {
 	t.Parallel()
-	c := newTestCluster(t, 1)
-	tn := c.nodes[0]
+	c := nodetest.NewCluster(t, 1)
+	tn := c.Nodes[0]
 	url := "http://" + dispatchtest.ReserveAddress(t)
 	for i := range 3 {
-		subscribe(c, tn, "SMS", fmt.Sprint("s", i), fmt.Sprint(url, "/", i), "DELIVERY")
+		c.Subscribe(tn, "SMS", fmt.Sprint("s", i), fmt.Sprint(url, "/", i), "DELIVERY")
 	}
 	for i := range 20 {
-		c.must(tn, http.MethodPost, "/events/1/events", smsReport(fmt.Sprint("e", i)))
+		c.Must(tn, http.MethodPost, "/events/1/events", nodetest.SMSReport(fmt.Sprint("e", i)))
 	}
-	c.stop(tn)
+	c.Stop(tn)
 	want, err := openAll(t, tn)
 	if err != nil {
 		t.Fatal(err)
 	}
 	rng := rand.New(rand.NewPCG(9, 9))
 	for _, name := range []string{"config.db", "outbox.db", "attempts.db", "raft/config/raft.db", "raft/events-0/raft.db", "raft/events-0/wal/wal-meta.db"} {
-		path := filepath.Join(tn.cfg.DataDir, filepath.FromSlash(name))
+		path := filepath.Join(tn.Config.DataDir, filepath.FromSlash(name))
 		if name == "attempts.db" {
 			writeReleasedHistory(t, path)
 		}
@@ -123,7 +125,7 @@ func TestOpenStores_damaged(t *testing.T) {
 			switch {
 			case err != nil:
 				refused++
-				if !strings.Contains(err.Error(), tn.cfg.DataDir) || !strings.Contains(err.Error(), "move the data directory aside") {
+				if !strings.Contains(err.Error(), tn.Config.DataDir) || !strings.Contains(err.Error(), "move the data directory aside") {
 					t.Errorf("%s: the error does not say what to do: %v", what, err)
 				}
 			// With one of its two meta pages bbolt shows the transaction before, and

@@ -1,4 +1,4 @@
-package node
+package node_test
 
 import (
 	"encoding/json"
@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/cmd/internal/node/internal/nodetest"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/event"
@@ -23,7 +24,7 @@ import (
 func BenchmarkErasure(b *testing.B) {
 	for _, history := range []int{10_000, 1_000_000} {
 		b.Run(fmt.Sprint(history), func(b *testing.B) {
-			c := newTestCluster(b, 1, func(cfg *config.Config) { cfg.AccountEventRate = 10_000_000 })
+			c := nodetest.NewCluster(b, 1, func(cfg *config.Config) { cfg.AccountEventRate = 10_000_000 })
 			all := history + history*3/10
 			fillForErasure(c, history, all)
 			spread := func(n, offset int) map[string]any {
@@ -57,36 +58,36 @@ func benchReport(i int) []byte {
 }
 
 // fillForErasure records the first events as delivered, and posts the others for a paused profile.
-func fillForErasure(c *testCluster, history, all int) {
-	c.tb.Helper()
+func fillForErasure(c *nodetest.Cluster, history, all int) {
+	c.TB.Helper()
 	const batch = 1000
-	n := c.nodes[0]
+	n := c.Nodes[0]
 	for i := range history {
 		now, id := time.Now(), uuid.NewString()
-		n.attempts.Record(&event.Event{Account: model.DefaultAccount, ID: fmt.Sprint("e", i), Channel: "SMS", Name: "DELIVERY", ReceivedAt: now, Payload: benchReport(i)}, attemptlog.Entry{
+		n.Attempts().Record(&event.Event{Account: model.DefaultAccount, ID: fmt.Sprint("e", i), Channel: "SMS", Name: "DELIVERY", ReceivedAt: now, Payload: benchReport(i)}, attemptlog.Entry{
 			DeliveryID: id, ProfileID: "p", Status: event.StatusDelivered, AcceptedAt: now,
 			Attempt: &event.Attempt{Attempt: 1, At: now, StatusCode: http.StatusOK, Outcome: "ok", Response: `{"ok":true}`, NodeID: "n1", WebhookID: id},
 		})
 		if i%batch == batch-1 {
-			if err := n.attempts.Flush(); err != nil {
-				c.tb.Fatal(err)
+			if err := n.Attempts().Flush(); err != nil {
+				c.TB.Fatal(err)
 			}
 		}
 	}
-	c.must(n, http.MethodPost, "/subscriptions/1/subscription/SMS", map[string]any{
+	c.Must(n, http.MethodPost, "/subscriptions/1/subscription/SMS", map[string]any{
 		"subscriptionId": "s", "events": []string{"DELIVERY"},
-		"profile": map[string]any{"profileId": "p", "paused": true, "webhook": map[string]any{"notifyUrl": newHook(c.tb).URL}},
+		"profile": map[string]any{"profileId": "p", "paused": true, "webhook": map[string]any{"notifyUrl": nodetest.NewHook(c.TB).URL}},
 	})
 	for from := history; from < all; from += batch {
 		events := make([]map[string]any, batch)
 		for i := range events {
 			events[i] = map[string]any{"eventId": fmt.Sprint("e", from+i), "channel": "SMS", "event": "DELIVERY", "payload": json.RawMessage(benchReport(from + i))}
 		}
-		c.must(n, http.MethodPost, "/events/1/events", events)
+		c.Must(n, http.MethodPost, "/events/1/events", events)
 	}
 }
 
-func measureErasure(b *testing.B, c *testCluster, request map[string]any, atLeast int) {
+func measureErasure(b *testing.B, c *nodetest.Cluster, request map[string]any, atLeast int) {
 	b.Helper()
 	const blockBytes = 512
 	written := func() int64 {
@@ -96,11 +97,11 @@ func measureErasure(b *testing.B, c *testCluster, request map[string]any, atLeas
 		}
 		return u.Oublock * blockBytes
 	}
-	n, cpu, bytes := c.nodes[0], processor(), written()
+	n, cpu, bytes := c.Nodes[0], nodetest.CPUTime(), written()
 	b.ResetTimer()
 	var x client.Erasure
-	for path := c.must(n, http.MethodPost, erasuresPath, request).header.Get("Location"); !erasureDone(x); time.Sleep(100 * time.Millisecond) {
-		if x = decode[client.Erasure](b, c.must(n, http.MethodGet, path, nil)); len(x.Problems) > 0 {
+	for path := c.Must(n, http.MethodPost, erasuresPath, request).Header.Get("Location"); !erasureDone(x); time.Sleep(100 * time.Millisecond) {
+		if x = nodetest.Decode[client.Erasure](b, c.Must(n, http.MethodGet, path, nil)); len(x.Problems) > 0 {
 			b.Fatalf("%+v", x)
 		}
 	}
@@ -109,7 +110,7 @@ func measureErasure(b *testing.B, c *testCluster, request map[string]any, atLeas
 	}
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(b.Elapsed().Seconds(), "s")
-	b.ReportMetric((processor() - cpu).Seconds(), "cpu-s")
+	b.ReportMetric((nodetest.CPUTime() - cpu).Seconds(), "cpu-s")
 	b.ReportMetric(float64(written()-bytes)/(1<<20), "MiB-written")
 	b.ReportMetric(float64(x.Events), "events")
 }

@@ -1,4 +1,4 @@
-package node
+package node_test
 
 import (
 	"context"
@@ -15,29 +15,20 @@ import (
 	"testing"
 	"time"
 
+	"example.com/belfry/cmd/internal/node/internal/nodetest"
 	"example.com/belfry/fsm/seal"
 )
 
 // crash takes a node away without a goodbye: its peer port and raft groups end
 // first, so it can neither hand over nor settle. What is left is closed so
 // that the process and its files are free; its errors are expected.
-func (c *testCluster) crash(tn *testNode) {
-	c.tb.Helper()
-	tn.stopped = true
-	_ = tn.cluster.Close()
+func crash(c *nodetest.Cluster, tn *nodetest.Node) {
+	c.TB.Helper()
+	tn.Stopped = true
+	_ = tn.Cluster().Close()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	_ = tn.Stop(ctx)
-}
-
-// snapshot has every group take a snapshot now.
-func (n *Node) snapshot() error {
-	for _, g := range []string{groupConfig, groupEvents} {
-		if err := n.cluster.Group(g).Snapshot(); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 type peerTLSFiles struct{ masterKey, ca, cert, key string }

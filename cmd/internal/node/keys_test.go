@@ -1,4 +1,4 @@
-package node
+package node_test
 
 import (
 	"context"
@@ -14,9 +14,11 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/belfry/api"
+	"example.com/belfry/cmd/internal/node"
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/cmd/internal/node/internal/job"
 	"example.com/belfry/cmd/internal/node/internal/keyring"
+	"example.com/belfry/cmd/internal/node/internal/nodetest"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/fsm"
@@ -49,12 +51,12 @@ func withKeys(path string) func(*config.Config) {
 	return func(cfg *config.Config) { cfg.MasterKeyFile = path }
 }
 
-// refused starts a node that must end by itself, and returns why it did.
-func (c *testCluster) refused(cfg config.Config) error {
-	c.tb.Helper()
-	nd, err := New(Options{Config: cfg, Logger: hclog.New(&hclog.LoggerOptions{Name: cfg.NodeID, Output: c.log, Level: hclog.Debug}), Version: "test"})
+// startRefused starts a node that must end by itself, and returns why it did.
+func startRefused(c *nodetest.Cluster, cfg config.Config) error {
+	c.TB.Helper()
+	nd, err := node.New(node.Options{Config: cfg, Logger: hclog.New(&hclog.LoggerOptions{Name: cfg.NodeID, Output: c.Log, Level: hclog.Debug}), Version: "test"})
 	if err != nil {
-		c.tb.Fatal(err)
+		c.TB.Fatal(err)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
@@ -64,31 +66,31 @@ func (c *testCluster) refused(cfg config.Config) error {
 	select {
 	case err = <-nd.Done():
 	case <-ctx.Done():
-		c.tb.Errorf("%s runs", cfg.NodeID)
+		c.TB.Errorf("%s runs", cfg.NodeID)
 	}
-	if nd.keys.Ready(ctx) == nil {
-		c.tb.Errorf("%s could have been ready", cfg.NodeID)
+	if nd.Keys().Ready(ctx) == nil {
+		c.TB.Errorf("%s could have been ready", cfg.NodeID)
 	}
 	if err := nd.Stop(ctx); err != nil {
-		c.tb.Errorf("stop %s: %v", cfg.NodeID, err)
+		c.TB.Errorf("stop %s: %v", cfg.NodeID, err)
 	}
 	return err
 }
 
-func (c *testCluster) wantMisfit(err error, file string) {
-	c.tb.Helper()
+func wantMisfit(c *nodetest.Cluster, err error, file string) {
+	c.TB.Helper()
 	for _, want := range []string{"--master-key-file " + file, "belongs to another cluster", "give this node the master key file that the cluster uses"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
-			c.tb.Errorf("got %v, want %q", err, want)
+			c.TB.Errorf("got %v, want %q", err, want)
 		}
 	}
 }
 
-func (c *testCluster) members(tn *testNode) int {
-	c.tb.Helper()
+func membersOf(c *nodetest.Cluster, tn *nodetest.Node) int {
+	c.TB.Helper()
 	var out struct{ Nodes []struct{} }
-	if err := json.Unmarshal(c.must(tn, http.MethodGet, "/cluster/1/nodes", nil).body, &out); err != nil {
-		c.tb.Fatal(err)
+	if err := json.Unmarshal(c.Must(tn, http.MethodGet, "/cluster/1/nodes", nil).Body, &out); err != nil {
+		c.TB.Fatal(err)
 	}
 	return len(out.Nodes)
 }
@@ -98,17 +100,17 @@ func (c *testCluster) members(tn *testNode) int {
 func TestKeys_wrongFileAtJoin(t *testing.T) {
 	t.Parallel()
 	right, wrong := keyFile(t), keyFile(t)
-	c := newTestCluster(t, 1, withKeys(right))
-	cfg := c.nodes[0].cfg
-	cfg.NodeID, cfg.DataDir, cfg.APIAddr, cfg.PeerAddr = "n2", filepath.Join(c.root, "n2"), "127.0.0.1:0", "127.0.0.1:0"
-	cfg.Bootstrap, cfg.Join, cfg.MasterKeyFile = false, []string{c.nodes[0].PeerAddr()}, wrong
-	c.wantMisfit(c.refused(cfg), wrong)
-	if n := c.members(c.nodes[0]); n != 1 {
+	c := nodetest.NewCluster(t, 1, withKeys(right))
+	cfg := c.Nodes[0].Config
+	cfg.NodeID, cfg.DataDir, cfg.APIAddr, cfg.PeerAddr = "n2", filepath.Join(c.Root, "n2"), "127.0.0.1:0", "127.0.0.1:0"
+	cfg.Bootstrap, cfg.Join, cfg.MasterKeyFile = false, []string{c.Nodes[0].PeerAddr()}, wrong
+	wantMisfit(c, startRefused(c, cfg), wrong)
+	if n := membersOf(c, c.Nodes[0]); n != 1 {
 		t.Errorf("the cluster has %d members", n)
 	}
 	cfg.MasterKeyFile = right
-	c.nodes = append(c.nodes, c.start(cfg))
-	c.waitVoters(2)
+	c.Nodes = append(c.Nodes, c.Start(cfg))
+	c.WaitVoters(2)
 }
 
 // A member of the released build cannot be asked. The node finds out when it has
@@ -116,13 +118,13 @@ func TestKeys_wrongFileAtJoin(t *testing.T) {
 func TestKeys_wrongFileAtJoinOfOlderMembers(t *testing.T) {
 	t.Parallel()
 	right, wrong := keyFile(t), keyFile(t)
-	c := newTestCluster(t, 1, withKeys(right))
-	c.nodes[0].cluster.Handle(keyring.MethodSample, nil)
-	cfg := c.nodes[0].cfg
-	cfg.NodeID, cfg.DataDir, cfg.APIAddr, cfg.PeerAddr = "n2", filepath.Join(c.root, "n2"), "127.0.0.1:0", "127.0.0.1:0"
-	cfg.Bootstrap, cfg.Join, cfg.MasterKeyFile = false, []string{c.nodes[0].PeerAddr()}, wrong
-	c.wantMisfit(c.refused(cfg), wrong)
-	c.eventually("the node has left", func() bool { return c.members(c.nodes[0]) == 1 })
+	c := nodetest.NewCluster(t, 1, withKeys(right))
+	c.Nodes[0].Cluster().Handle(keyring.MethodSample, nil)
+	cfg := c.Nodes[0].Config
+	cfg.NodeID, cfg.DataDir, cfg.APIAddr, cfg.PeerAddr = "n2", filepath.Join(c.Root, "n2"), "127.0.0.1:0", "127.0.0.1:0"
+	cfg.Bootstrap, cfg.Join, cfg.MasterKeyFile = false, []string{c.Nodes[0].PeerAddr()}, wrong
+	wantMisfit(c, startRefused(c, cfg), wrong)
+	c.Eventually("the node has left", func() bool { return membersOf(c, c.Nodes[0]) == 1 })
 }
 
 // A member whose file was replaced by another cluster's does not start, nor one
@@ -130,20 +132,20 @@ func TestKeys_wrongFileAtJoinOfOlderMembers(t *testing.T) {
 func TestKeys_wrongFileAtStart(t *testing.T) {
 	t.Parallel()
 	right, wrong := keyFile(t), keyFile(t)
-	c := newTestCluster(t, 1, withKeys(right))
+	c := nodetest.NewCluster(t, 1, withKeys(right))
 	file := filepath.Join(t.TempDir(), "one.backup")
-	if err := os.WriteFile(file, c.must(c.nodes[0], http.MethodGet, "/cluster/1/backup", nil).body, 0o600); err != nil {
+	if err := os.WriteFile(file, c.Must(c.Nodes[0], http.MethodGet, "/cluster/1/backup", nil).Body, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c.stop(c.nodes[0])
-	cfg := c.nodes[0].cfg
+	c.Stop(c.Nodes[0])
+	cfg := c.Nodes[0].Config
 	cfg.MasterKeyFile = wrong
-	c.wantMisfit(c.refused(cfg), wrong)
+	wantMisfit(c, startRefused(c, cfg), wrong)
 	cfg.MasterKeyFile = right
-	c.nodes[0] = c.start(cfg)
-	c.waitVoters(1)
+	c.Nodes[0] = c.Start(cfg)
+	c.WaitVoters(1)
 
-	cfg.NodeID, cfg.DataDir, cfg.APIAddr, cfg.PeerAddr = "m1", filepath.Join(c.root, "m1"), "127.0.0.1:0", dispatchtest.ReserveAddress(t)
+	cfg.NodeID, cfg.DataDir, cfg.APIAddr, cfg.PeerAddr = "m1", filepath.Join(c.Root, "m1"), "127.0.0.1:0", dispatchtest.ReserveAddress(t)
 	o := datadir.RestoreOptions{Backup: file, NodeID: cfg.NodeID, DataDir: cfg.DataDir, PeerAddress: cfg.PeerAddr, MasterKeyFile: wrong}
 	if _, err := datadir.Restore(o); err == nil || !strings.Contains(err.Error(), "--master-key-file "+wrong+" does not match the backup") {
 		t.Errorf("restored with %v", err)
@@ -155,21 +157,21 @@ func TestKeys_wrongFileAtStart(t *testing.T) {
 		t.Fatal(err)
 	}
 	cfg.MasterKeyFile = wrong
-	c.wantMisfit(c.refused(cfg), wrong)
+	wantMisfit(c, startRefused(c, cfg), wrong)
 	cfg.MasterKeyFile = ""
-	if err := c.refused(cfg); err == nil || !strings.Contains(err.Error(), "put the master key file of the old cluster there") {
+	if err := startRefused(c, cfg); err == nil || !strings.Contains(err.Error(), "put the master key file of the old cluster there") {
 		t.Errorf("without a file in --dev: %v", err)
 	}
 	cfg.MasterKeyFile = right
-	c.nodes = append(c.nodes, c.start(cfg))
-	c.eventually("the restored node is ready", func() bool { return c.do(c.nodes[1], http.MethodGet, "/readyz", nil).status == 200 })
+	c.Nodes = append(c.Nodes, c.Start(cfg))
+	c.Eventually("the restored node is ready", func() bool { return c.Do(c.Nodes[1], http.MethodGet, "/readyz", nil).Status == 200 })
 }
 
-func (c *testCluster) keyStatus(tn *testNode) api.MasterKeyStatus {
-	c.tb.Helper()
+func keyStatus(c *nodetest.Cluster, tn *nodetest.Node) api.MasterKeyStatus {
+	c.TB.Helper()
 	var st api.MasterKeyStatus
-	if err := json.Unmarshal(c.must(tn, http.MethodGet, "/cluster/1/master-keys", nil).body, &st); err != nil {
-		c.tb.Fatal(err)
+	if err := json.Unmarshal(c.Must(tn, http.MethodGet, "/cluster/1/master-keys", nil).Body, &st); err != nil {
+		c.TB.Fatal(err)
 	}
 	return st
 }
@@ -180,22 +182,22 @@ func TestKeys_rotation(t *testing.T) {
 	t.Parallel()
 	first := keyFile(t)
 	files := []string{first}
-	c := newTestCluster(t, 2, func(cfg *config.Config) {
+	c := nodetest.NewCluster(t, 2, func(cfg *config.Config) {
 		cfg.MasterKeyFile = filepath.Join(t.TempDir(), "keys")
 		copyFile(t, first, cfg.MasterKeyFile)
 		files = append(files, cfg.MasterKeyFile)
 	})
 	files = files[1:]
-	h := newHook(t)
-	subscribe(c, c.nodes[0], "SMS", "dlr", h.URL, "DELIVERY")
+	h := nodetest.NewHook(t)
+	c.Subscribe(c.Nodes[0], "SMS", "dlr", h.URL, "DELIVERY")
 	for i := range 3 {
-		c.must(c.nodes[0], http.MethodPost, "/accounts/1/accounts", map[string]any{"accountId": fmt.Sprint("a", i)})
+		c.Must(c.Nodes[0], http.MethodPost, "/accounts/1/accounts", map[string]any{"accountId": fmt.Sprint("a", i)})
 	}
 	bearer := func() string {
 		t.Helper()
-		id, _ := api.HashKey(testKey)
-		resp, err := testClient.Post("http://"+c.nodes[0].APIAddr()+"/auth/1/oauth2/token", "application/x-www-form-urlencoded",
-			strings.NewReader("grant_type=client_credentials&client_id="+id+"&client_secret="+testKey))
+		id, _ := api.HashKey(nodetest.AdminKey)
+		resp, err := nodetest.HTTPClient.Post("http://"+c.Nodes[0].APIAddr()+"/auth/1/oauth2/token", "application/x-www-form-urlencoded",
+			strings.NewReader("grant_type=client_credentials&client_id="+id+"&client_secret="+nodetest.AdminKey))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -211,44 +213,49 @@ func TestKeys_rotation(t *testing.T) {
 	before := bearer()
 	works := func(token string) {
 		t.Helper()
-		for _, tn := range c.nodes {
-			if a, _ := c.served(tn, http.MethodGet, "/cluster/1/nodes", nil, "Authorization", token); a.status != 200 {
-				t.Errorf("%s answers a token with %s", tn.cfg.NodeID, a)
+		for _, tn := range c.Nodes {
+			if a, _ := c.Served(tn, http.MethodGet, "/cluster/1/nodes", nil, "Authorization", token); a.Status != 200 {
+				t.Errorf("%s answers a token with %s", tn.Config.NodeID, a)
 			}
 		}
 	}
-	rotate := func() answer {
-		a, _ := c.served(c.nodes[1], http.MethodPost, "/cluster/1/master-keys/rotate", nil)
+	rotate := func() nodetest.Response {
+		a, _ := c.Served(c.Nodes[1], http.MethodPost, "/cluster/1/master-keys/rotate", nil)
 		return a
 	}
 
-	c.eventually("the cluster is at the newest feature level", func() bool {
-		level, err := c.nodes[1].store.FeatureLevel()
+	c.Eventually("the cluster is at the newest feature level", func() bool {
+		level, err := c.Nodes[1].Store().FeatureLevel()
 		return err == nil && level >= model.LevelTwo
 	})
-	signing := c.signingSecret(c.nodes[0], ofProfile)
-	c.must(c.nodes[0], http.MethodPost, ofAccount+"/rotate", fields{"secretKey": suppliedSecret})
-	c.must(c.nodes[1], http.MethodPost, "/cluster/1/master-keys/rotate", nil) // there is no other key
-	if st := c.keyStatus(c.nodes[0]); st.InUse != 1 || len(st.Nodes) != 2 || st.Accounts[0] != (api.MasterKeyUse{Number: 1, Accounts: 4}) {
+	const (
+		ofProfile      = "/events/1/profiles/dlr-hook/signing-secret"
+		ofAccount      = "/accounts/1/accounts/default/signing-secret"
+		suppliedSecret = "whsec_canaryAAAAAAAAAAAAAAAAAAAAAAAAAA"
+	)
+	signing := c.SigningSecret(c.Nodes[0], ofProfile)
+	c.Must(c.Nodes[0], http.MethodPost, ofAccount+"/rotate", fields{"secretKey": suppliedSecret})
+	c.Must(c.Nodes[1], http.MethodPost, "/cluster/1/master-keys/rotate", nil) // there is no other key
+	if st := keyStatus(c, c.Nodes[0]); st.InUse != 1 || len(st.Nodes) != 2 || st.Accounts[0] != (api.MasterKeyUse{Number: 1, Accounts: 4}) {
 		t.Fatalf("before: %+v", st)
 	}
 	if _, err := seal.AddKey(files[0]); err != nil {
 		t.Fatal(err)
 	}
-	if a := rotate(); a.status != http.StatusConflict || !strings.Contains(string(a.body), "node n2 lacks master key 2: give it the master key file of node n1") {
+	if a := rotate(); a.Status != http.StatusConflict || !strings.Contains(string(a.Body), "node n2 lacks master key 2: give it the master key file of node n1") {
 		t.Errorf("with one file changed: %s", a)
 	}
 	if _, err := seal.AddKey(files[1]); err != nil { // another key of the same number
 		t.Fatal(err)
 	}
-	if a := rotate(); a.status != http.StatusConflict || !strings.Contains(string(a.body), "nodes n1 and n2 have different keys with the number 2") {
+	if a := rotate(); a.Status != http.StatusConflict || !strings.Contains(string(a.Body), "nodes n1 and n2 have different keys with the number 2") {
 		t.Errorf("with two new keys: %s", a)
 	}
 	copyFile(t, files[0], files[1])
-	c.must(c.nodes[1], http.MethodPost, "/cluster/1/master-keys/rotate", nil)
-	c.must(c.nodes[0], http.MethodPost, "/cluster/1/master-keys/rotate", nil) // once more: nothing to do
-	c.eventually("all accounts are wrapped again", func() bool {
-		st := c.keyStatus(c.nodes[0])
+	c.Must(c.Nodes[1], http.MethodPost, "/cluster/1/master-keys/rotate", nil)
+	c.Must(c.Nodes[0], http.MethodPost, "/cluster/1/master-keys/rotate", nil) // once more: nothing to do
+	c.Eventually("all accounts are wrapped again", func() bool {
+		st := keyStatus(c, c.Nodes[0])
 		return st.InUse == 2 && len(st.Accounts) == 1 && st.Accounts[0] == api.MasterKeyUse{Number: 2, Accounts: 4}
 	})
 	works(before)
@@ -268,18 +275,18 @@ func TestKeys_rotation(t *testing.T) {
 		if err := os.WriteFile(f, []byte(strings.Join(kept, "\n")), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		c.restart(i)
+		c.Restart(i)
 	}
-	c.waitVoters(2)
+	c.WaitVoters(2)
 	works(before)
 	works(bearer())
-	if st := c.keyStatus(c.nodes[0]); len(st.Nodes[0].Keys) != 1 || len(st.Nodes[1].Keys) != 1 {
+	if st := keyStatus(c, c.Nodes[0]); len(st.Nodes[0].Keys) != 1 || len(st.Nodes[1].Keys) != 1 {
 		t.Errorf("after: %+v", st)
 	}
-	if c.signingSecret(c.nodes[1], ofProfile) != signing || c.signingSecret(c.nodes[1], ofAccount).Reveal() != suppliedSecret {
+	if c.SigningSecret(c.Nodes[1], ofProfile) != signing || c.SigningSecret(c.Nodes[1], ofAccount).Reveal() != suppliedSecret {
 		t.Error("a derived or a supplied signing secret has changed")
 	}
-	c.must(c.nodes[0], http.MethodPost, "/events/1/events", smsReport("m-1"))
+	c.Must(c.Nodes[0], http.MethodPost, "/events/1/events", nodetest.SMSReport("m-1"))
 	if got := h.Next(t); !strings.Contains(string(got.Body), "m-1") {
 		t.Errorf("arrived %s", got.Body)
 	}
@@ -289,21 +296,21 @@ func TestKeys_rotation(t *testing.T) {
 func TestKeys_takenOutTooEarly(t *testing.T) {
 	t.Parallel()
 	file := keyFile(t)
-	c := newTestCluster(t, 1, withKeys(file))
+	c := nodetest.NewCluster(t, 1, withKeys(file))
 	if err := os.Remove(file); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := seal.CreateRing(file); err != nil {
 		t.Fatal(err)
 	}
-	st := c.keyStatus(c.nodes[0])
+	st := keyStatus(c, c.Nodes[0])
 	if p := st.Nodes[0].Problem; !strings.Contains(p, "belongs to another cluster") {
 		t.Errorf("the problem is %q", p)
 	}
-	if err := c.nodes[0].Reload(t.Context()); err == nil || !strings.Contains(err.Error(), "belongs to another cluster") {
+	if err := c.Nodes[0].Reload(t.Context()); err == nil || !strings.Contains(err.Error(), "belongs to another cluster") {
 		t.Errorf("reloaded with %v", err)
 	}
-	c.must(c.nodes[0], http.MethodPost, "/accounts/1/accounts", map[string]any{"accountId": "a"})
+	c.Must(c.Nodes[0], http.MethodPost, "/accounts/1/accounts", map[string]any{"accountId": "a"})
 }
 
 // damagedKey gives new accounts a data key that opens with no key of the ring.
@@ -317,7 +324,7 @@ func (d damagedKey) NewDataKey(string) (model.Sealed, error) { return d.key, nil
 // One account whose data key is damaged does not keep a node from serving others.
 func TestKeys_damagedAccount(t *testing.T) {
 	t.Parallel()
-	c := newTestCluster(t, 1)
+	c := nodetest.NewCluster(t, 1)
 	other, err := seal.NewRing()
 	if err != nil {
 		t.Fatal(err)
@@ -326,13 +333,13 @@ func TestKeys_damagedAccount(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	group := c.nodes[0].cluster.Group(groupConfig)
-	w := fsm.NewWriter(fsm.WriterOptions{Proposer: group, Sealer: damagedKey{c.nodes[0].keys.Sealer(), k}, Store: c.nodes[0].store, Now: time.Now, CatchUp: group.Linearize})
+	group := c.Nodes[0].Cluster().Group(datadir.GroupConfig)
+	w := fsm.NewWriter(fsm.WriterOptions{Proposer: group, Sealer: damagedKey{c.Nodes[0].Keys().Sealer(), k}, Store: c.Nodes[0].Store(), Now: time.Now, CatchUp: group.Linearize})
 	if _, err := w.CreateAccount(t.Context(), job.System, model.Account{ID: "bad"}); err != nil {
 		t.Fatal(err)
 	}
-	c.restart(0)
-	if st := c.keyStatus(c.nodes[0]); len(st.Damaged) != 1 || st.Damaged[0] != "bad" {
+	c.Restart(0)
+	if st := keyStatus(c, c.Nodes[0]); len(st.Damaged) != 1 || st.Damaged[0] != "bad" {
 		t.Errorf("damaged are %q", st.Damaged)
 	}
 }

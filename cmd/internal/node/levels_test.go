@@ -1,4 +1,4 @@
-package node
+package node_test
 
 import (
 	"testing"
@@ -6,6 +6,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"example.com/belfry/api"
+	"example.com/belfry/cmd/internal/node/internal/nodetest"
 	"example.com/belfry/fsm/model"
 )
 
@@ -13,11 +14,11 @@ import (
 // feature level, in both raft groups, before it is ready. The other tests rely on that.
 func TestLevels(t *testing.T) {
 	t.Parallel()
-	c := newTestCluster(t, 3)
-	for _, n := range c.nodes {
-		config, events := n.levelInForce(), n.outboxes.Store(0).Level()
+	c := nodetest.NewCluster(t, 3)
+	for _, n := range c.Nodes {
+		config, events := n.LevelInForce(), n.Outboxes().Store(0).Level()
 		if config != model.FeatureLevel || events != model.FeatureLevel {
-			t.Errorf("%s is ready with the levels %d and %d, want %d", n.cfg.NodeID, config, events, model.FeatureLevel)
+			t.Errorf("%s is ready with the levels %d and %d, want %d", n.Config.NodeID, config, events, model.FeatureLevel)
 		}
 	}
 }
@@ -26,9 +27,9 @@ func TestLevels(t *testing.T) {
 // scope.
 func TestBootstrap_firstKeyHasEveryScope(t *testing.T) {
 	t.Parallel()
-	c := newTestCluster(t, 1)
-	id, _ := api.HashKey(testKey)
-	k, err := c.nodes[0].store.Key(id)
+	c := nodetest.NewCluster(t, 1)
+	id, _ := api.HashKey(nodetest.AdminKey)
+	k, err := c.Nodes[0].Store().Key(id)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-package node
+package node_test
 
 import (
 	"crypto/hmac"
@@ -15,61 +15,25 @@ import (
 	"testing"
 	"time"
 
+	"example.com/belfry/cmd/internal/node"
 	"example.com/belfry/cmd/internal/node/internal/consistency"
+	"example.com/belfry/cmd/internal/node/internal/nodetest"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/event"
 )
 
-// subscribe makes a subscription with an inline profile and HMAC setting.
-func subscribe(c *testCluster, tn *testNode, channel, id, url string, events ...string) {
-	c.tb.Helper()
-	c.must(tn, http.MethodPost, "/subscriptions/1/subscription/"+channel, map[string]any{
-		"subscriptionId": id, "events": append([]string{}, events...),
-		"profile": map[string]any{
-			"profileId": id + "-hook", "webhook": map[string]any{"notifyUrl": url},
-			"security": map[string]any{
-				"authId": id + "-auth", "type": "HMAC",
-				"credentials": map[string]any{"secretKey": "s3cr3t-" + id, "algorithm": "HMAC_SHA_256"},
-			},
-		},
-	})
-	// A node matches by the config it has: now each has this.
-	for _, other := range c.nodes {
-		if !other.stopped {
-			c.must(other, http.MethodGet, "/subscriptions/1/subscription/"+channel+"/"+id, nil)
-		}
-	}
-}
-
-func smsReport(id string) map[string]any {
-	return map[string]any{"eventId": id, "channel": "SMS", "event": "DELIVERY", "payload": map[string]any{"messageId": id}}
-}
-
-// messageIDs returns the ids of the reports in the body of a webhook request.
-func messageIDs(tb testing.TB, body []byte) (ids []string) {
-	tb.Helper()
-	var batch struct{ Results []struct{ MessageID string } }
-	if err := json.Unmarshal(body, &batch); err != nil || len(batch.Results) == 0 {
-		tb.Fatalf("%q: %v", body, err)
-	}
-	for _, r := range batch.Results {
-		ids = append(ids, r.MessageID)
-	}
-	return ids
-}
-
 // TestNode_endToEnd is the story of the README: a delivery report travels from
 // a REST call through a subscription to a webhook, signed.
 func TestNode_endToEnd(t *testing.T) {
 	t.Parallel()
-	c := newTestCluster(t, 1)
-	n1 := c.nodes[0]
-	h := newHook(t)
-	subscribe(c, n1, "SMS", "dlr", h.URL+"/in", "DELIVERY")
+	c := nodetest.NewCluster(t, 1)
+	n1 := c.Nodes[0]
+	h := nodetest.NewHook(t)
+	c.Subscribe(n1, "SMS", "dlr", h.URL+"/in", "DELIVERY")
 
-	a := c.must(n1, http.MethodPost, "/events/1/events", smsReport("m-1"))
-	if a.status != http.StatusAccepted || string(a.body) != `{"events":[{"eventId":"m-1","status":"ACCEPTED","deliveries":1}]}` {
+	a := c.Must(n1, http.MethodPost, "/events/1/events", nodetest.SMSReport("m-1"))
+	if a.Status != http.StatusAccepted || string(a.Body) != `{"events":[{"eventId":"m-1","status":"ACCEPTED","deliveries":1}]}` {
 		t.Fatalf("publish: %s", a)
 	}
 	got := h.Next(t)
@@ -90,10 +54,10 @@ func TestNode_endToEnd(t *testing.T) {
 	}
 
 	var rec event.Record
-	c.eventually("the delivery is settled", func() bool {
-		a := c.must(n1, http.MethodGet, "/events/1/events/m-1", nil)
+	c.Eventually("the delivery is settled", func() bool {
+		a := c.Must(n1, http.MethodGet, "/events/1/events/m-1", nil)
 		rec = event.Record{}
-		if err := json.Unmarshal(a.body, &rec); err != nil {
+		if err := json.Unmarshal(a.Body, &rec); err != nil {
 			t.Fatal(err)
 		}
 		return len(rec.Deliveries) == 1 && rec.Deliveries[0].Status == event.StatusDelivered && len(rec.Deliveries[0].Attempts) == 1
@@ -107,32 +71,32 @@ func TestNode_endToEnd(t *testing.T) {
 	}
 
 	// The same id again is the same event; with another content it is not.
-	a = c.must(n1, http.MethodPost, "/events/1/events", smsReport("m-1"))
-	if string(a.body) != `{"events":[{"eventId":"m-1","status":"DUPLICATE","deliveries":1}]}` {
+	a = c.Must(n1, http.MethodPost, "/events/1/events", nodetest.SMSReport("m-1"))
+	if string(a.Body) != `{"events":[{"eventId":"m-1","status":"DUPLICATE","deliveries":1}]}` {
 		t.Errorf("repeated publish: %s", a)
 	}
-	other := smsReport("m-1")
+	other := nodetest.SMSReport("m-1")
 	other["payload"] = map[string]any{"messageId": "other"}
-	if a := c.do(n1, http.MethodPost, "/events/1/events", other); a.status != http.StatusConflict {
+	if a := c.Do(n1, http.MethodPost, "/events/1/events", other); a.Status != http.StatusConflict {
 		t.Errorf("the same id with another content: %s, want 409", a)
 	}
 
 	// The override skips subscriptions; notify false delivers nothing.
-	over := smsReport("m-2")
+	over := nodetest.SMSReport("m-2")
 	over["webhook"] = map[string]any{"url": h.URL + "/override"}
-	c.must(n1, http.MethodPost, "/events/1/events", over)
+	c.Must(n1, http.MethodPost, "/events/1/events", over)
 	if got := h.Next(t); got.Path != "/override" || got.Header.Get("Webhook-Id") == "" {
 		t.Errorf("override arrived at %s with %v", got.Path, got.Header)
 	}
-	silent := smsReport("m-3")
+	silent := nodetest.SMSReport("m-3")
 	silent["webhook"] = map[string]any{"notify": false}
-	if a := c.must(n1, http.MethodPost, "/events/1/events", silent); !strings.Contains(string(a.body), `"deliveries":0`) {
+	if a := c.Must(n1, http.MethodPost, "/events/1/events", silent); !strings.Contains(string(a.Body), `"deliveries":0`) {
 		t.Errorf("notify false: %s", a)
 	}
 
 	// A flat family goes out as it is.
-	subscribe(c, n1, "VOICE_VIDEO", "calls", h.URL+"/calls")
-	c.must(n1, http.MethodPost, "/events/1/events", map[string]any{
+	c.Subscribe(n1, "VOICE_VIDEO", "calls", h.URL+"/calls")
+	c.Must(n1, http.MethodPost, "/events/1/events", map[string]any{
 		"channel": "VOICE_VIDEO", "event": "CALL_RECEIVED", "payload": map[string]any{"type": "CALL_RECEIVED", "callId": "c-1"},
 	})
 	if got := h.Next(t); got.Path != "/calls" || !strings.HasPrefix(string(got.Body), `{"`) || strings.Contains(string(got.Body), "results") {
@@ -147,17 +111,17 @@ func TestNode_endToEnd(t *testing.T) {
 // A delivery that waits for its retry survives the restart of its node.
 func TestNode_restart_keepsConfigAndObligations(t *testing.T) {
 	t.Parallel()
-	c := newTestCluster(t, 1)
-	h := newHook(t)
-	subscribe(c, c.nodes[0], "SMS", "dlr", h.URL, "DELIVERY")
-	c.must(c.nodes[0], http.MethodPut, "/subscriptions/1/profiles/dlr-hook",
+	c := nodetest.NewCluster(t, 1)
+	h := nodetest.NewHook(t)
+	c.Subscribe(c.Nodes[0], "SMS", "dlr", h.URL, "DELIVERY")
+	c.Must(c.Nodes[0], http.MethodPut, "/subscriptions/1/profiles/dlr-hook",
 		map[string]any{"retry": map[string]any{"policy": "custom", "schedule": []int{1, 1, 1, 1, 1, 1, 1, 1}}})
 	h.Script(dispatchtest.Answer{Status: 503})
 	h.Script(dispatchtest.Answer{Status: 503})
-	c.must(c.nodes[0], http.MethodPost, "/events/1/events", smsReport("m-1"))
+	c.Must(c.Nodes[0], http.MethodPost, "/events/1/events", nodetest.SMSReport("m-1"))
 	first := h.Next(t)
-	c.restart(0)
-	if a := c.must(c.nodes[0], http.MethodGet, "/subscriptions/1/subscription/SMS/dlr", nil); !strings.Contains(string(a.body), `"profileId":"dlr-hook"`) {
+	c.Restart(0)
+	if a := c.Must(c.Nodes[0], http.MethodGet, "/subscriptions/1/subscription/SMS/dlr", nil); !strings.Contains(string(a.Body), `"profileId":"dlr-hook"`) {
 		t.Errorf("after the restart: %s", a)
 	}
 	for {
@@ -165,13 +129,13 @@ func TestNode_restart_keepsConfigAndObligations(t *testing.T) {
 		if again.Header.Get("Webhook-Id") != first.Header.Get("Webhook-Id") {
 			t.Fatalf("webhook-id %q was sent again as %q", first.Header.Get("Webhook-Id"), again.Header.Get("Webhook-Id"))
 		}
-		a := c.must(c.nodes[0], http.MethodGet, "/events/1/events/m-1", nil)
-		if len(h.Arrivals()) > 2 && !strings.Contains(string(a.body), `"status":"PENDING"`) {
+		a := c.Must(c.Nodes[0], http.MethodGet, "/events/1/events/m-1", nil)
+		if len(h.Arrivals()) > 2 && !strings.Contains(string(a.Body), `"status":"PENDING"`) {
 			break
 		}
 	}
-	c.eventually("the delivery is settled", func() bool {
-		return strings.Contains(string(c.must(c.nodes[0], http.MethodGet, "/events/1/events/m-1", nil).body), `"status":"DELIVERED"`)
+	c.Eventually("the delivery is settled", func() bool {
+		return strings.Contains(string(c.Must(c.Nodes[0], http.MethodGet, "/events/1/events/m-1", nil).Body), `"status":"DELIVERED"`)
 	})
 }
 
@@ -179,29 +143,29 @@ func TestNode_restart_keepsConfigAndObligations(t *testing.T) {
 // is not ready before.
 func TestNode_readyWithItsFirstKey(t *testing.T) {
 	t.Parallel()
-	if err := new(Node).bootstrapped(t.Context()); !errors.Is(err, consistency.ErrNoAccount) {
+	if err := new(node.Node).Bootstrapped(t.Context()); !errors.Is(err, consistency.ErrNoAccount) {
 		t.Errorf("a node that has not begun: %v", err)
 	}
-	c := newTestCluster(t, 1)
-	a := c.do(c.nodes[0], http.MethodGet, "/readyz?verbose", nil)
-	if a.status != http.StatusOK || !strings.Contains(string(a.body), "[+]first account ok") {
-		t.Errorf("a node that has: %d %s", a.status, a.body)
+	c := nodetest.NewCluster(t, 1)
+	a := c.Do(c.Nodes[0], http.MethodGet, "/readyz?verbose", nil)
+	if a.Status != http.StatusOK || !strings.Contains(string(a.Body), "[+]first account ok") {
+		t.Errorf("a node that has: %d %s", a.Status, a.Body)
 	}
 }
 
 // Scripts go on as soon as the first key is printed. The groups elect their leaders in any order.
 func TestStart_founderIsReady(t *testing.T) {
 	t.Parallel()
-	c := newTestCluster(t, 0)
+	c := nodetest.NewCluster(t, 0)
 	for range 4 {
 		cfg := config.Default()
 		cfg.NodeID, cfg.DataDir, cfg.Dev, cfg.Bootstrap, cfg.ShutdownDelay = "n1", t.TempDir(), true, true, 0
 		cfg.APIAddr, cfg.PeerAddr = "127.0.0.1:0", "127.0.0.1:0"
-		n := c.start(cfg)
-		if err := n.cluster.Ready(t.Context()); err != nil {
+		n := c.Start(cfg)
+		if err := n.Cluster().Ready(t.Context()); err != nil {
 			t.Errorf("the node has started, but %v", err)
 		}
-		c.stop(n)
+		c.Stop(n)
 	}
 }
 
@@ -209,14 +173,14 @@ func TestStart_founderIsReady(t *testing.T) {
 // again, also of those that nothing of the node opens.
 func TestStart_rewritesEnds(t *testing.T) {
 	t.Parallel()
-	c := newTestCluster(t, 1)
-	c.stop(c.nodes[0])
+	c := nodetest.NewCluster(t, 1)
+	c.Stop(c.Nodes[0])
 	old := time.Now().Add(-time.Hour)
-	path := filepath.Join(c.nodes[0].cfg.DataDir, "other.db")
+	path := filepath.Join(c.Nodes[0].Config.DataDir, "other.db")
 	if err := errors.Join(os.WriteFile(path, []byte("left in memory"), 0o600), os.Chtimes(path, old, old)); err != nil {
 		t.Fatal(err)
 	}
-	c.nodes[0] = c.start(c.nodes[0].cfg)
+	c.Nodes[0] = c.Start(c.Nodes[0].Config)
 	info, err := os.Stat(path)
 	if err != nil {
 		t.Fatal(err)

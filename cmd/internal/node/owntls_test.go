@@ -1,4 +1,4 @@
-package node
+package node_test
 
 import (
 	"context"
@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"example.com/belfry/cluster/authority"
+	"example.com/belfry/cmd/internal/node"
+	"example.com/belfry/cmd/internal/node/internal/nodetest"
 	"example.com/belfry/cmd/internal/node/internal/nodetls"
 	"example.com/belfry/config"
 	"example.com/belfry/fsm/datafile"
@@ -23,8 +25,8 @@ import (
 
 func ownTLSOnly(c *config.Config) { c.Dev, c.AutoTLS, c.APITLS = false, true, "cert" }
 
-// age gives the node a certificate that was issued so long ago.
-func (n *testNode) age(t *testing.T, d time.Duration) {
+// ageCertificate gives the node a certificate that was issued so long ago.
+func ageCertificate(t *testing.T, n *nodetest.Node, d time.Duration) {
 	t.Helper()
 	check := func(err error) {
 		t.Helper()
@@ -32,27 +34,27 @@ func (n *testNode) age(t *testing.T, d time.Duration) {
 			t.Fatal(err)
 		}
 	}
-	stored, err := n.store.Authority()
+	stored, err := n.Store().Authority()
 	check(err)
-	caKey, err := n.keys.Sealer().Open(model.DefaultAccount, model.EntityAuthority, stored.ID, model.FieldPrivateKey, stored.Key)
+	caKey, err := n.Keys().Sealer().Open(model.DefaultAccount, model.EntityAuthority, stored.ID, model.FieldPrivateKey, stored.Key)
 	check(err)
 	ca, err := authority.Open(stored.Certificate, caKey)
 	check(err)
 	key, err := authority.NewKey()
 	check(err)
-	request, err := authority.Request(n.Node.cfg.NodeID, []string{"localhost", "127.0.0.1", "::1"}, key)
+	request, err := authority.Request(n.Settings().NodeID, []string{"localhost", "127.0.0.1", "::1"}, key)
 	check(err)
 	cert, err := ca.Issue(request, time.Now().Add(-d))
 	check(err)
 	der, err := x509.MarshalPKCS8PrivateKey(key)
 	check(err)
 	text := pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})
-	check(datafile.Write(n.Node.cfg.OwnCertificate(), append(text, certPEM(&x509.Certificate{Raw: cert}, ca.Certificate)...)))
+	check(datafile.Write(n.Settings().OwnCertificate(), append(text, nodetest.CertPEM(&x509.Certificate{Raw: cert}, ca.Certificate)...)))
 }
 
-func (n *testNode) certificateEnd(t *testing.T) time.Time {
+func certificateEnd(t *testing.T, n *nodetest.Node) time.Time {
 	t.Helper()
-	c, err := nodetls.PeerTLS(n.Node.cfg).Read()
+	c, err := nodetls.PeerTLS(*n.Settings()).Read()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,35 +65,35 @@ func (n *testNode) certificateEnd(t *testing.T) time.Time {
 // has ended while it was off.
 func TestOwnTLS_renews(t *testing.T) {
 	t.Parallel()
-	c := newTestCluster(t, 1, ownTLSOnly)
-	n := c.nodes[0]
+	c := nodetest.NewCluster(t, 1, ownTLSOnly)
+	n := c.Nodes[0]
 	fresh := time.Now().Add(authority.NodeLifetime - time.Minute)
-	n.age(t, authority.RenewAfter-2*time.Hour)
-	n.renewer().Renew(t.Context())
-	if end := n.certificateEnd(t); !end.Before(fresh) || strings.Contains(c.log.String(), "cannot renew") {
+	ageCertificate(t, n, authority.RenewAfter-2*time.Hour)
+	n.Renewer().Renew(t.Context())
+	if end := certificateEnd(t, n); !end.Before(fresh) || strings.Contains(c.Log.String(), "cannot renew") {
 		t.Errorf("renewed too early, or failed: it ends %s", end)
 	}
-	n.age(t, authority.RenewAfter)
-	n.renewer().Renew(t.Context())
-	if end := n.certificateEnd(t); end.Before(fresh) {
+	ageCertificate(t, n, authority.RenewAfter)
+	n.Renewer().Renew(t.Context())
+	if end := certificateEnd(t, n); end.Before(fresh) {
 		t.Errorf("the certificate was not renewed, it ends %s", end)
 	}
-	if h := n.certificates.Health(); len(h) != 2 || h[0].Problem != "" || h[0].NotAfter.Before(fresh) {
+	if h := n.Certificates().Health(); len(h) != 2 || h[0].Problem != "" || h[0].NotAfter.Before(fresh) {
 		t.Errorf("the node works with %+v", h)
 	}
-	n.age(t, authority.NodeLifetime+time.Hour)
-	c.restart(0)
-	if end := c.nodes[0].certificateEnd(t); end.Before(fresh) {
+	ageCertificate(t, n, authority.NodeLifetime+time.Hour)
+	c.Restart(0)
+	if end := certificateEnd(t, c.Nodes[0]); end.Before(fresh) {
 		t.Errorf("a certificate that had ended was not renewed, it ends %s", end)
 	}
-	if err := os.Truncate(n.cfg.OwnCertificate(), 0); err != nil {
+	if err := os.Truncate(n.Config.OwnCertificate(), 0); err != nil {
 		t.Fatal(err)
 	}
-	c.restart(0)
-	if end := c.nodes[0].certificateEnd(t); end.Before(fresh) {
+	c.Restart(0)
+	if end := certificateEnd(t, c.Nodes[0]); end.Before(fresh) {
 		t.Errorf("a damaged certificate was replaced with one that ends %s", end)
 	}
-	if _, err := os.Stat(filepath.Join(n.cfg.OwnTLSDir(), "ca.key")); err == nil {
+	if _, err := os.Stat(filepath.Join(n.Config.OwnTLSDir(), "ca.key")); err == nil {
 		t.Error("the key of the authority is still in a file")
 	}
 }
@@ -101,8 +103,8 @@ func TestOwnTLS_renewsForAPI(t *testing.T) {
 	t.Parallel()
 	cfg := config.Default()
 	cfg.NodeID, cfg.DataDir, cfg.APIAddr, cfg.PeerAddr, cfg.ShutdownDelay = "n1", t.TempDir(), "127.0.0.1:0", "127.0.0.1:0", 0
-	cfg.Bootstrap, cfg.AutoTLS, cfg.APITLS, cfg.AdminKey = true, true, "auto", model.NewSecret(testKey)
-	nd, err := New(Options{Config: cfg, FounderWait: time.Millisecond})
+	cfg.Bootstrap, cfg.AutoTLS, cfg.APITLS, cfg.AdminKey = true, true, "auto", model.NewSecret(nodetest.AdminKey)
+	nd, err := node.New(node.Options{Config: cfg, FounderWait: time.Millisecond})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -130,8 +132,8 @@ func TestOwnTLS_renewsForAPI(t *testing.T) {
 		return c.ConnectionState().PeerCertificates[0]
 	}
 	first := shown()
-	(&testNode{Node: nd}).age(t, authority.RenewAfter)
-	nd.renewer().Renew(t.Context())
+	ageCertificate(t, &nodetest.Node{Node: nd}, authority.RenewAfter)
+	nd.Renewer().Renew(t.Context())
 	if now := shown(); now.Equal(first) || now.NotAfter.Before(first.NotAfter) {
 		t.Errorf("the API shows a certificate until %s, and showed one until %s", now.NotAfter, first.NotAfter)
 	}
@@ -140,10 +142,10 @@ func TestOwnTLS_renewsForAPI(t *testing.T) {
 // Who has not got the answer asks again with the same key; nobody else can.
 func TestAdmit(t *testing.T) {
 	t.Parallel()
-	c := newTestCluster(t, 1, ownTLSOnly)
-	n := c.nodes[0]
+	c := nodetest.NewCluster(t, 1, ownTLSOnly)
+	n := c.Nodes[0]
 	var made struct{ Token string }
-	if a := c.do(n, http.MethodPost, "/cluster/1/join-tokens", nil); a.status != http.StatusCreated || json.Unmarshal(a.body, &made) != nil {
+	if a := c.Do(n, http.MethodPost, "/cluster/1/join-tokens", nil); a.Status != http.StatusCreated || json.Unmarshal(a.Body, &made) != nil {
 		t.Fatal(a)
 	}
 	token, err := authority.ParseToken(model.NewSecret(made.Token))
@@ -167,21 +169,21 @@ func TestAdmit(t *testing.T) {
 		return b
 	}
 	for name, q := range map[string][]byte{"another secret": question("0123456789abcdef"), "no question": []byte("x"), "no secret": question("")} {
-		if a, err := n.admit(t.Context(), q); err == nil {
+		if a, err := n.Admit(t.Context(), q); err == nil {
 			t.Errorf("%s: %s", name, a)
 		}
 	}
-	if known, err := n.store.JoinTokens(); err != nil || len(known) != 1 || known[0].UsedBy != "" {
+	if known, err := n.Store().JoinTokens(); err != nil || len(known) != 1 || known[0].UsedBy != "" {
 		t.Errorf("callers without a token have changed something (INV node-token-first): %+v, %v", known, err)
 	}
 	first := question(token.Secret().Reveal())
 	for range 2 {
 		var e struct{ Members []string }
-		if a, err := n.admit(t.Context(), first); err != nil || json.Unmarshal(a, &e) != nil || !slices.Equal(e.Members, []string{n.PeerAddr()}) {
+		if a, err := n.Admit(t.Context(), first); err != nil || json.Unmarshal(a, &e) != nil || !slices.Equal(e.Members, []string{n.PeerAddr()}) {
 			t.Errorf("%+v, %v", e, err)
 		}
 	}
-	if _, err := n.admit(t.Context(), question(token.Secret().Reveal())); model.CodeOf(err) != model.CodeConflict {
+	if _, err := n.Admit(t.Context(), question(token.Secret().Reveal())); model.CodeOf(err) != model.CodeConflict {
 		t.Errorf("a second node with the token: %v", err)
 	}
 }
@@ -189,8 +191,8 @@ func TestAdmit(t *testing.T) {
 // Nobody could use a token of a cluster without an authority.
 func TestJoinTokens_otherCertificates(t *testing.T) {
 	t.Parallel()
-	c := newTestCluster(t, 1)
-	if a := c.do(c.nodes[0], http.MethodPost, "/cluster/1/join-tokens", nil); a.status != http.StatusConflict || !strings.Contains(string(a.body), "join tokens require --auto-tls") {
+	c := nodetest.NewCluster(t, 1)
+	if a := c.Do(c.Nodes[0], http.MethodPost, "/cluster/1/join-tokens", nil); a.Status != http.StatusConflict || !strings.Contains(string(a.Body), "join tokens require --auto-tls") {
 		t.Error(a)
 	}
 }
@@ -205,7 +207,7 @@ func TestPrepareOwnTLS_refuses(t *testing.T) {
 		cfg := config.Default()
 		cfg.NodeID, cfg.DataDir, cfg.AutoTLS, cfg.APIAddr, cfg.PeerAddr = "n2", t.TempDir(), true, "127.0.0.1:0", "127.0.0.1:0"
 		change(&cfg)
-		n, err := New(Options{Config: cfg})
+		n, err := node.New(node.Options{Config: cfg})
 		if err != nil {
 			t.Fatal(err)
 		}

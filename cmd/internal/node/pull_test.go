@@ -1,4 +1,4 @@
-package node
+package node_test
 
 import (
 	"encoding/json"
@@ -6,14 +6,15 @@ import (
 	"testing"
 	"time"
 
+	"example.com/belfry/cmd/internal/node/internal/nodetest"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
 
 func TestPullProfile_rules(t *testing.T) {
 	t.Parallel()
-	c := newTestCluster(t, 1)
-	n := c.nodes[0]
+	c := nodetest.NewCluster(t, 1)
+	n := c.Nodes[0]
 	const list, one, files = "/subscriptions/1/profiles", "/subscriptions/1/profiles/p", "/accounts/1/configuration"
 	for _, step := range []struct{ method, path, body, want string }{
 		{"POST", list, `{"profileId":"p","delivery":"pull"}`, "must be PUSH or PULL"},
@@ -36,7 +37,7 @@ func TestPullProfile_rules(t *testing.T) {
 		if step.body != "" {
 			body = json.RawMessage(step.body)
 		}
-		if got := c.do(n, step.method, step.path, body).String(); !strings.Contains(got, step.want) {
+		if got := c.Do(n, step.method, step.path, body).String(); !strings.Contains(got, step.want) {
 			t.Errorf("%+v: %s", step, got)
 		}
 	}
@@ -44,36 +45,36 @@ func TestPullProfile_rules(t *testing.T) {
 
 func TestPull_onEveryNode(t *testing.T) {
 	t.Parallel()
-	c := newTestCluster(t, 3)
-	first := c.nodes[0]
+	c := nodetest.NewCluster(t, 3)
+	first := c.Nodes[0]
 	for id, temporary := range map[string]bool{"polled": true, "abandoned": true, "lasting": false} {
-		c.must(first, "POST", "/subscriptions/1/subscription/SMS", map[string]any{
+		c.Must(first, "POST", "/subscriptions/1/subscription/SMS", map[string]any{
 			"subscriptionId": id, "events": []string{"DELIVERY"}, "profile": map[string]any{"profileId": id, "delivery": "PULL", "temporary": temporary},
 		})
 	}
-	for i, n := range c.nodes {
-		id := "for-" + n.cfg.NodeID
-		c.must(first, "POST", "/events/1/events", map[string]any{"eventId": id, "channel": "SMS", "event": "DELIVERY", "payload": map[string]int{"n": i}})
+	for i, n := range c.Nodes {
+		id := "for-" + n.Config.NodeID
+		c.Must(first, "POST", "/events/1/events", map[string]any{"eventId": id, "channel": "SMS", "event": "DELIVERY", "payload": map[string]int{"n": i}})
 		var page event.PollPage
-		got := c.must(c.nodes[1+i%2], "GET", "/events/1/profiles/polled/poll?wait=0", nil)
-		if json.Unmarshal(got.body, &page) != nil || len(page.Events) != 1 || page.Events[0].ID != id {
+		got := c.Must(c.Nodes[1+i%2], "GET", "/events/1/profiles/polled/poll?wait=0", nil)
+		if json.Unmarshal(got.Body, &page) != nil || len(page.Events) != 1 || page.Events[0].ID != id {
 			t.Fatalf("polled %s", got)
 		}
-		c.must(n, "POST", "/events/1/profiles/polled/confirm", map[string]string{"cursor": page.Cursor})
-		if got := c.must(n, "GET", "/events/1/events/"+id, nil).String(); strings.Count(got, `"DELIVERED"`) != 1 {
+		c.Must(n, "POST", "/events/1/profiles/polled/confirm", map[string]string{"cursor": page.Cursor})
+		if got := c.Must(n, "GET", "/events/1/events/"+id, nil).String(); strings.Count(got, `"DELIVERED"`) != 1 {
 			t.Errorf("the history is %s", got)
 		}
-		c.must(n, "POST", "/events/1/deliveries/"+page.Events[0].DeliveryID+"/resend", nil)
-		c.must(n, "POST", "/events/1/profiles/polled/confirm", map[string]string{"cursor": page.Cursor})
-		got = c.must(c.nodes[1], "GET", "/events/1/profiles/polled/poll?wait=0&after="+page.Cursor, nil)
-		if json.Unmarshal(got.body, &page) != nil || len(page.Events) != 1 || page.Events[0].ID != id {
+		c.Must(n, "POST", "/events/1/deliveries/"+page.Events[0].DeliveryID+"/resend", nil)
+		c.Must(n, "POST", "/events/1/profiles/polled/confirm", map[string]string{"cursor": page.Cursor})
+		got = c.Must(c.Nodes[1], "GET", "/events/1/profiles/polled/poll?wait=0&after="+page.Cursor, nil)
+		if json.Unmarshal(got.Body, &page) != nil || len(page.Events) != 1 || page.Events[0].ID != id {
 			t.Fatalf("after a resend and the old confirmation: %s", got)
 		}
-		c.must(n, "POST", "/events/1/profiles/polled/confirm", map[string]string{"cursor": page.Cursor})
+		c.Must(n, "POST", "/events/1/profiles/polled/confirm", map[string]string{"cursor": page.Cursor})
 	}
 
 	// Only other nodes have seen polls.
-	used, err := first.temporaries.DeleteIdle(t.Context(), nil)
+	used, err := first.Temporaries().DeleteIdle(t.Context(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -84,15 +85,15 @@ func TestPull_onEveryNode(t *testing.T) {
 		for key, at := range used {
 			used[key] = at.Add(-step.passed)
 		}
-		c.eventually("a look ends without an error", func() bool { // the duty too looks again after one
-			used, err = first.temporaries.DeleteIdle(t.Context(), used)
+		c.Eventually("a look ends without an error", func() bool { // the duty too looks again after one
+			used, err = first.Temporaries().DeleteIdle(t.Context(), used)
 			return err == nil
 		})
-		if got := c.must(first, "GET", "/subscriptions/1/profiles", nil).String(); strings.Count(got, `"profileId"`) != step.left {
+		if got := c.Must(first, "GET", "/subscriptions/1/profiles", nil).String(); strings.Count(got, `"profileId"`) != step.left {
 			t.Errorf("%+v: %s", step, got)
 		}
 	}
-	if got, _ := c.served(first, "GET", "/subscriptions/1/subscription/SMS/abandoned", nil); got.status != 404 {
+	if got, _ := c.Served(first, "GET", "/subscriptions/1/subscription/SMS/abandoned", nil); got.Status != 404 {
 		t.Errorf("the subscription of the abandoned profile: %s", got)
 	}
 }

@@ -1,4 +1,4 @@
-package node
+package node_test
 
 import (
 	"errors"
@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"example.com/belfry/cluster"
+	"example.com/belfry/cmd/internal/node/internal/nodetest"
 	"example.com/belfry/config"
 )
 
@@ -18,29 +19,29 @@ import (
 func TestRejoinUnless(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "member")
-	c := newTestCluster(t, 3, func(cfg *config.Config) {
+	c := nodetest.NewCluster(t, 3, func(cfg *config.Config) {
 		if cfg.NodeID == "n3" {
 			cfg.RejoinUnless = file
 		}
 	})
-	subscribe(c, c.nodes[0], "SMS", "dlr", "http://127.0.0.1:9/", "DELIVERY")
+	c.Subscribe(c.Nodes[0], "SMS", "dlr", "http://127.0.0.1:9/", "DELIVERY")
 	member := func() bool { _, err := os.Stat(file); return err == nil }
 	remove := func() {
-		c.eventually("the node is removed", func() bool {
-			a := c.do(c.nodes[0], http.MethodDelete, "/cluster/1/nodes/n3", nil)
-			return a.status/100 == 2 || a.status == http.StatusNotFound
+		c.Eventually("the node is removed", func() bool {
+			a := c.Do(c.Nodes[0], http.MethodDelete, "/cluster/1/nodes/n3", nil)
+			return a.Status/100 == 2 || a.Status == http.StatusNotFound
 		})
 	}
 	ends := func() {
-		c.eventually("the removed node ends", func() bool {
+		c.Eventually("the removed node ends", func() bool {
 			select {
-			case err := <-c.nodes[2].Done():
+			case err := <-c.Nodes[2].Done():
 				return errors.Is(err, cluster.ErrRemoved)
 			default:
 				return false
 			}
 		})
-		c.stop(c.nodes[2])
+		c.Stop(c.Nodes[2])
 	}
 	newPlace := func() {
 		if err := os.Remove(file); err != nil {
@@ -48,24 +49,24 @@ func TestRejoinUnless(t *testing.T) {
 		}
 	}
 	back := func() {
-		c.restart(2)
-		c.waitVoters(3)
-		c.must(c.nodes[2], http.MethodGet, "/subscriptions/1/subscription/SMS/dlr", nil)
-		c.eventually("the file exists", member)
+		c.Restart(2)
+		c.WaitVoters(3)
+		c.Must(c.Nodes[2], http.MethodGet, "/subscriptions/1/subscription/SMS/dlr", nil)
+		c.Eventually("the file exists", member)
 	}
-	c.eventually("the file exists", member)
+	c.Eventually("the file exists", member)
 	remove()
 	ends()
-	if err := c.refused(c.nodes[2].cfg); !errors.Is(err, cluster.ErrRemoved) {
+	if err := startRefused(c, c.Nodes[2].Config); !errors.Is(err, cluster.ErrRemoved) {
 		t.Fatalf("a start in the same place: %v", err)
 	}
 	newPlace()
 	back()
 
-	c.stop(c.nodes[2])
+	c.Stop(c.Nodes[2])
 	remove()
 	newPlace()
-	c.nodes[2] = c.start(c.nodes[2].cfg)
+	c.Nodes[2] = c.Start(c.Nodes[2].Config)
 	ends()
 	back()
 }

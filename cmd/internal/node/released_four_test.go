@@ -1,4 +1,4 @@
-package node
+package node_test
 
 import (
 	"net/http"
@@ -14,8 +14,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"example.com/belfry/cmd/internal/backup"
+	"example.com/belfry/cmd/internal/node"
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/cmd/internal/node/internal/autobackup"
+	"example.com/belfry/cmd/internal/node/internal/nodetest"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/event"
@@ -63,7 +65,7 @@ func TestReleased_fourthState(t *testing.T) {
 
 func TestReleased_fourthSchedule(t *testing.T) {
 	t.Parallel()
-	path := filepath.Join(releasedNode(t, fourthFolder), backupFile)
+	path := filepath.Join(releasedNode(t, fourthFolder), node.BackupFile)
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(fourthBackupTime())) // in synctest's time: a backup from the future would not count
 		schedule := autobackup.New(autobackup.Options{Path: path, To: "backups", Events: true, Interval: 24 * time.Hour, Registerer: prometheus.NewRegistry()})
@@ -84,14 +86,14 @@ func TestReleased_fourthNode(t *testing.T) {
 			if from == "backup" {
 				restoreFourth(t, &cfg)
 			}
-			c := &testCluster{tb: t, log: &syncBuffer{}, root: cfg.DataDir}
-			n := c.start(cfg)
-			defer c.stop(n)
-			c.awaitLevel(n)
+			c := &nodetest.Cluster{TB: t, Log: &nodetest.SyncBuffer{}, Root: cfg.DataDir}
+			n := c.Start(cfg)
+			defer c.Stop(n)
+			awaitLevel(c, n)
 			resume := func(account, profile string) *dispatchtest.Receiver {
-				hook := newHook(t)
+				hook := nodetest.NewHook(t)
 				change := fields{"paused": false, "webhook": fields{"notifyUrl": hook.URL}}
-				if a, _ := c.served(n, http.MethodPut, "/subscriptions/1/profiles/"+profile, change, "Belfry-Account", account); a.status != http.StatusOK {
+				if a, _ := c.Served(n, http.MethodPut, "/subscriptions/1/profiles/"+profile, change, "Belfry-Account", account); a.Status != http.StatusOK {
 					t.Fatalf("resume %s: %s", profile, a)
 				}
 				return hook
@@ -100,7 +102,7 @@ func TestReleased_fourthNode(t *testing.T) {
 			expect := func(hook *dispatchtest.Receiver, patterns ...string) {
 				for _, pattern := range patterns {
 					want := regexp.MustCompile(pattern)
-					c.eventually(pattern+" arrives", func() bool {
+					c.Eventually(pattern+" arrives", func() bool {
 						return slices.ContainsFunc(hook.Arrivals(), func(a dispatchtest.Arrival) bool {
 							return want.MatchString(a.Header.Get("Belfry-Event") + " " + string(a.Body))
 						})
@@ -115,8 +117,8 @@ func TestReleased_fourthNode(t *testing.T) {
 			if time.Since(fourthBackupTime()) < cfg.DeadLetterAge-time.Hour {
 				expect(shop, "failed-1", "failed-2")
 			}
-			c.eventually("the recovery is done", func() bool {
-				return strings.Contains(string(c.do(n, http.MethodGet, "/events/1/replays/"+fourthRecovery+"?accountId=acme", nil).body), `"state":"DONE"`)
+			c.Eventually("the recovery is done", func() bool {
+				return strings.Contains(string(c.Do(n, http.MethodGet, "/events/1/replays/"+fourthRecovery+"?accountId=acme", nil).Body), `"state":"DONE"`)
 			})
 			expect(notices, `destination.recovered .*"accountId":"acme"`)
 
@@ -124,8 +126,8 @@ func TestReleased_fourthNode(t *testing.T) {
 			for profile, texts := range map[string][]string{"stop": {"stop now"}, "dotted": {"Stop.all", "STOP🛑"}, "rest": {"hello"}} {
 				hook := resume("acme", profile)
 				for _, text := range texts {
-					a := c.must(n, http.MethodPost, "/events/1/events", fields{"accountId": "acme", "channel": "SMS", "event": "INBOUND_MESSAGE", "payload": fields{"text": text}})
-					if !strings.Contains(string(a.body), `"deliveries":1`) {
+					a := c.Must(n, http.MethodPost, "/events/1/events", fields{"accountId": "acme", "channel": "SMS", "event": "INBOUND_MESSAGE", "payload": fields{"text": text}})
+					if !strings.Contains(string(a.Body), `"deliveries":1`) {
 						t.Errorf("%s: %s, want one delivery", text, a)
 					}
 				}

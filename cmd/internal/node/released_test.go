@@ -1,4 +1,4 @@
-package node
+package node_test
 
 import (
 	"archive/tar"
@@ -17,7 +17,9 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"example.com/belfry/cmd/internal/node"
 	"example.com/belfry/cmd/internal/node/datadir"
+	"example.com/belfry/cmd/internal/node/internal/nodetest"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/event"
@@ -115,27 +117,27 @@ func TestReleased_node(t *testing.T) {
 	cfg := config.Default()
 	cfg.NodeID, cfg.DataDir, cfg.Dev, cfg.Bootstrap = "n1", dir, true, true
 	cfg.APIAddr, cfg.PeerAddr = dispatchtest.ReserveAddress(t), dispatchtest.ReserveAddress(t)
-	c := &testCluster{tb: t, log: &syncBuffer{}}
+	c := &nodetest.Cluster{TB: t, Log: &nodetest.SyncBuffer{}}
 	// The history must not expire, even when it is older than the setting can be.
 	written := time.Date(2026, time.December, 18, 0, 0, 0, 0, time.UTC)
-	n := c.start(cfg, func(n *Node) { n.cfg.AttemptLogAge += time.Since(written) })
-	defer c.stop(n)
+	n := c.Start(cfg, func(n *node.Node) { n.Settings().AttemptLogAge += time.Since(written) })
+	defer c.Stop(n)
 	admin := []string{"Authorization", "App " + releasedKey}
-	c.eventually("the node is ready", func() bool { return c.do(n, http.MethodGet, "/readyz", nil).status == http.StatusOK })
+	c.Eventually("the node is ready", func() bool { return c.Do(n, http.MethodGet, "/readyz", nil).Status == http.StatusOK })
 
 	var page struct {
 		Results []struct{ SubscriptionID string }
 	}
-	a := c.do(n, http.MethodGet, "/subscriptions/1/subscription/SMS", nil, admin...)
-	if err := json.Unmarshal(a.body, &page); err != nil || len(page.Results) != 3 {
+	a := c.Do(n, http.MethodGet, "/subscriptions/1/subscription/SMS", nil, admin...)
+	if err := json.Unmarshal(a.Body, &page); err != nil || len(page.Results) != 3 {
 		t.Fatalf("subscriptions: %s", a)
 	}
-	if a := c.do(n, http.MethodGet, "/subscriptions/1/security/signing?reveal=true", nil, admin...); !strings.Contains(string(a.body), "my secret") {
+	if a := c.Do(n, http.MethodGet, "/subscriptions/1/security/signing?reveal=true", nil, admin...); !strings.Contains(string(a.Body), "my secret") {
 		t.Errorf("the secret: %s", a)
 	}
 	var rec event.Record
-	a = c.do(n, http.MethodGet, "/events/1/events/down-2", nil, admin...)
-	if err := json.Unmarshal(a.body, &rec); err != nil || len(rec.Deliveries) != 1 || len(rec.Deliveries[0].Attempts) == 0 {
+	a = c.Do(n, http.MethodGet, "/events/1/events/down-2", nil, admin...)
+	if err := json.Unmarshal(a.Body, &rec); err != nil || len(rec.Deliveries) != 1 || len(rec.Deliveries[0].Attempts) == 0 {
 		t.Fatalf("a pending event: %s", a)
 	}
 	if first := rec.Deliveries[0].Attempts[0]; !first.At.Truncate(24 * time.Hour).Equal(written) {

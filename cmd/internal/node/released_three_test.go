@@ -1,4 +1,4 @@
-package node
+package node_test
 
 import (
 	"context"
@@ -16,6 +16,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/belfry/cmd/internal/node/datadir"
+	"example.com/belfry/cmd/internal/node/internal/nodetest"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/dispatchtest"
@@ -25,6 +26,9 @@ import (
 	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/model"
 )
+
+// fields is a JSON object.
+type fields = map[string]any
 
 // What commit 59fca5ec wrote: a --dev node n1 with the declared channels INSTAGRAM and BILLING,
 // and a declared RCS PROVIDER_UPDATE. It delivered by-n1, and has copies of by-n2 and erased-1
@@ -81,10 +85,10 @@ func releasedSettings(t *testing.T, folder string) config.Config {
 	return cfg
 }
 
-func (c *testCluster) awaitLevel(n *testNode) {
-	c.tb.Helper()
-	c.eventually("the node is ready at the level of this build", func() bool {
-		return c.do(n, http.MethodGet, "/readyz", nil).status == http.StatusOK && n.outboxes.Store(0).Level() == model.FeatureLevel
+func awaitLevel(c *nodetest.Cluster, n *nodetest.Node) {
+	c.TB.Helper()
+	c.Eventually("the node is ready at the level of this build", func() bool {
+		return c.Do(n, http.MethodGet, "/readyz", nil).Status == http.StatusOK && n.Outboxes().Store(0).Level() == model.FeatureLevel
 	})
 }
 
@@ -164,19 +168,19 @@ func TestReleased_thirdNode(t *testing.T) {
 					t.Fatalf("restored %+v, %v", got, err)
 				}
 			}
-			c := &testCluster{tb: t, log: &syncBuffer{}, root: cfg.DataDir}
-			if len(c.holding(thirdNumber)) == 0 {
+			c := &nodetest.Cluster{TB: t, Log: &nodetest.SyncBuffer{}, Root: cfg.DataDir}
+			if len(filesHolding(c, thirdNumber)) == 0 {
 				t.Fatal("the release has left nothing to erase")
 			}
-			n := c.start(cfg)
-			defer c.stop(n)
-			c.awaitLevel(n)
+			n := c.Start(cfg)
+			defer c.Stop(n)
+			awaitLevel(c, n)
 			if from == "directory" {
-				x := c.awaitErasure(n, thirdErasure, erasureDone)
-				if files := c.holding(thirdNumber); x.Events == 0 || len(files) > 0 || n.outboxes.Store(0).Pending() != 7 {
-					t.Errorf("after %+v, %d deliveries are pending and %v have the number", x, n.outboxes.Store(0).Pending(), files)
+				x := awaitErasure(c, n, thirdErasure, erasureDone)
+				if files := filesHolding(c, thirdNumber); x.Events == 0 || len(files) > 0 || n.Outboxes().Store(0).Pending() != 7 {
+					t.Errorf("after %+v, %d deliveries are pending and %v have the number", x, n.Outboxes().Store(0).Pending(), files)
 				}
-				if a := c.do(n, http.MethodGet, "/events/1/events/erased-1", nil); a.status != http.StatusNotFound && !strings.Contains(string(a.body), `"erased":true`) {
+				if a := c.Do(n, http.MethodGet, "/events/1/events/erased-1", nil); a.Status != http.StatusNotFound && !strings.Contains(string(a.Body), `"erased":true`) {
 					t.Errorf("the copied event is neither erased nor expired: %s", a)
 				}
 			}
@@ -198,7 +202,7 @@ func TestReleased_thirdNode(t *testing.T) {
 				{http.MethodPost, "/subscriptions/1/subscription/INSTAGRAM", `{"subscriptionId":"new","events":["story.l*"],"profile":{"profileId":"erased"}}`, 201, ""},
 				{http.MethodPost, "/events/1/events", `{"event":"story.liked","applicationId":"stories","payload":{}}`, 202, `"deliveries":2`},
 			} {
-				if a, _ := c.served(n, step.method, step.path, step.body); a.status != step.status || !strings.Contains(string(a.body), step.want) {
+				if a, _ := c.Served(n, step.method, step.path, step.body); a.Status != step.status || !strings.Contains(string(a.Body), step.want) {
 					t.Errorf("%s %s: %s, want %d with %s", step.method, step.path, a, step.status, step.want)
 				}
 			}
@@ -208,7 +212,7 @@ func TestReleased_thirdNode(t *testing.T) {
 
 // sendsAsThird resumes the paused profiles, and expects the requests that the release sent when
 // they were resumed. New events of declared types keep their form too.
-func sendsAsThird(t *testing.T, c *testCluster, n *testNode) {
+func sendsAsThird(t *testing.T, c *nodetest.Cluster, n *nodetest.Node) {
 	t.Helper()
 	var requests []struct {
 		Profile, Accepts, Body string
@@ -220,8 +224,8 @@ func sendsAsThird(t *testing.T, c *testCluster, n *testNode) {
 		t.Fatalf("%d requests, %v", len(requests), err)
 	}
 	for _, want := range requests {
-		hook := newHook(t)
-		c.must(n, http.MethodPut, "/subscriptions/1/profiles/"+want.Profile, fields{"paused": false, "webhook": fields{"notifyUrl": hook.URL, "contentType": want.Accepts}})
+		hook := nodetest.NewHook(t)
+		c.Must(n, http.MethodPut, "/subscriptions/1/profiles/"+want.Profile, fields{"paused": false, "webhook": fields{"notifyUrl": hook.URL, "contentType": want.Accepts}})
 		got := hook.Next(t)
 		if string(got.Body) != want.Body {
 			t.Errorf("%s: the pending request is %s, want %s", want.Profile, got.Body, want.Body)
@@ -234,7 +238,7 @@ func sendsAsThird(t *testing.T, c *testCluster, n *testNode) {
 		if !want.Declared {
 			continue
 		}
-		c.must(n, http.MethodPost, "/events/1/events", fields{
+		c.Must(n, http.MethodPost, "/events/1/events", fields{
 			"channel": want.Headers["Belfry-Channel"], "event": want.Headers["Belfry-Event"], "applicationId": want.Profile, "payload": fields{"messageId": want.Profile},
 		})
 		if got := hook.Next(t); string(got.Body) != want.Body {

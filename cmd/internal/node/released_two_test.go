@@ -1,4 +1,4 @@
-package node
+package node_test
 
 import (
 	"encoding/hex"
@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"example.com/belfry/cmd/internal/node/datadir"
+	"example.com/belfry/cmd/internal/node/internal/nodetest"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/outbox"
@@ -78,11 +79,11 @@ func TestReleased_secondNode(t *testing.T) {
 					t.Fatalf("restored %+v, %v", got, err)
 				}
 			}
-			c := &testCluster{tb: t, log: &syncBuffer{}}
-			n := c.start(cfg)
-			defer c.stop(n)
-			c.eventually("the node is ready at the level of this build", func() bool {
-				return c.do(n, http.MethodGet, "/readyz", nil).status == http.StatusOK && n.levelInForce() == model.FeatureLevel
+			c := &nodetest.Cluster{TB: t, Log: &nodetest.SyncBuffer{}}
+			n := c.Start(cfg)
+			defer c.Stop(n)
+			c.Eventually("the node is ready at the level of this build", func() bool {
+				return c.Do(n, http.MethodGet, "/readyz", nil).Status == http.StatusOK && n.LevelInForce() == model.FeatureLevel
 			})
 			post := func(price int) string {
 				return fmt.Sprintf(`{"channel":"SMS","event":"DELIVERY","applicationId":"pulled","payload":{"messageId":"new","price":%d}}`, price)
@@ -100,8 +101,8 @@ func TestReleased_secondNode(t *testing.T) {
 				{http.MethodGet, "/events/1/profiles/pulled/poll?after=" + secondCursor, nil, `{"id":"new","cents":700}`},
 				{http.MethodPost, "/events/1/profiles/pulled/confirm", `{"cursor":"` + secondCursor + `"}`, ""},
 			} {
-				a := c.do(n, step.method, step.path, step.body, "Authorization", "App "+releasedKey)
-				if a.status/100 != 2 || !strings.Contains(string(a.body), step.want) || strings.Contains(string(a.body), "pulled-2") {
+				a := c.Do(n, step.method, step.path, step.body, "Authorization", "App "+releasedKey)
+				if a.Status/100 != 2 || !strings.Contains(string(a.Body), step.want) || strings.Contains(string(a.Body), "pulled-2") {
 					t.Errorf("%s %s: %s, want %s", step.method, step.path, a, step.want)
 				}
 			}

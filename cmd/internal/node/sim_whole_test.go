@@ -25,6 +25,9 @@ import (
 	"example.com/belfry/fsm/seal"
 )
 
+// testKey is the admin key of the simulated clusters.
+const testKey = "test-admin-key-0123456789abcdef"
+
 const (
 	// simUsers is the host of all clients and webhooks. Addresses exist only in memory, and are
 	// numbers so that no node asks a name server.
