@@ -188,12 +188,14 @@ func TestAuthorization_address(t *testing.T) {
 	req.Header.Set("Authorization", "App "+apitest.KeyElse)
 	req.Header.Set("X-Forwarded-For", "203.0.113.7")
 	res := httptest.NewRecorder()
-	if h.ServeHTTP(res, req); res.Code != 401 {
+	h.ServeHTTP(res, req)
+	if res.Code != 401 {
 		t.Errorf("X-Forwarded-For is believed: %d", res.Code)
 	}
 	req.Header.Add("Authorization", "App "+apitest.KeyManage)
 	res = httptest.NewRecorder()
-	if h.ServeHTTP(res, req); res.Code != 401 {
+	h.ServeHTTP(res, req)
+	if res.Code != 401 {
 		t.Errorf("two Authorization headers: %d", res.Code)
 	}
 }

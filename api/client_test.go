@@ -27,7 +27,8 @@ type tried map[string]bool
 // ok notes a call and wants no error.
 func (m tried) ok(t *testing.T, name string, err error) {
 	t.Helper()
-	if m[name] = true; err != nil {
+	m[name] = true
+	if err != nil {
 		t.Errorf("%s: %v", name, err)
 	}
 }
@@ -311,11 +312,13 @@ func clientNode(t *testing.T, c *client.Client, m tried) {
 	}
 	answerOf[[]client.Partition](t, m, "Partitions")(c.Partitions(ctx))
 	var backup bytes.Buffer
-	if m.ok(t, "Backup", c.Backup(ctx, true, &backup)); backup.String() != "a backup" {
+	m.ok(t, "Backup", c.Backup(ctx, true, &backup))
+	if backup.String() != "a backup" {
 		t.Errorf("Backup: %q", backup.String())
 	}
 	backup.Reset()
-	if m.ok(t, "BackupEvents", c.BackupEvents(ctx, true, &backup)); backup.String() != "with events" {
+	m.ok(t, "BackupEvents", c.BackupEvents(ctx, true, &backup))
+	if backup.String() != "with events" {
 		t.Errorf("BackupEvents: %q", backup.String())
 	}
 	m.ok(t, "DrainNode", c.DrainNode(ctx, "n2"))

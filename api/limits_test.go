@@ -25,7 +25,8 @@ func TestLimits_mostBatchEvents(t *testing.T) {
 	t.Parallel()
 	for set, want := range map[int]int{0: event.MaxBatchEvents, 1: 1, event.MaxBatchEvents: event.MaxBatchEvents, event.MaxBatchEvents + 1: event.MaxBatchEvents} {
 		l := Limits{BatchEvents: set}
-		if l.fill(); l.BatchEvents != want {
+		l.fill()
+		if l.BatchEvents != want {
 			t.Errorf("%d counts as %d, want %d", set, l.BatchEvents, want)
 		}
 	}

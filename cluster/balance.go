@@ -52,7 +52,8 @@ func (n *Node) surplus() (g *Group, to raft.Server) {
 		if !ok {
 			return nil, to
 		}
-		if led[leader]++; leader == n.o.NodeID {
+		led[leader]++
+		if leader == n.o.NodeID {
 			g = x
 		}
 	}

@@ -96,7 +96,8 @@ func (n *Node) openGroup(spec GroupSpec, founders []model.Founder) (g *Group, er
 		n: n, log: log, self: n.self, acks: newAcks(), changed: make(chan struct{}), config: make(chan struct{}, 1), dialled: map[raft.ServerID]raft.ServerAddress{},
 		machine: newMachine(spec.FSM, spec.DurableFSM), metrics: n.metrics.group(spec.Name), stamp: spec.Stamp,
 	}
-	if g.first = g; len(n.groups) > 0 {
+	g.first = g
+	if len(n.groups) > 0 {
 		g.first = n.groups[0]
 	} else {
 		n.discovery.group = g

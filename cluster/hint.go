@@ -142,7 +142,8 @@ func (h *hints) next(f *hinted, done hint) (x hint, wait time.Duration, ok bool)
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if f.wanted <= f.knows && h.g != h.g.first {
-		if wait = hintSpacing - time.Since(f.since); f.knows >= h.urgent {
+		wait = hintSpacing - time.Since(f.since)
+		if f.knows >= h.urgent {
 			wait += lazyHintSpacing - hintSpacing
 		}
 	}

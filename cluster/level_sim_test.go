@@ -21,7 +21,8 @@ func TestCommonLevel(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				s := newSim(t, 3, changed(func(o *cluster.Options) {
-					if o.Level = 2; o.NodeID == "n3" {
+					o.Level = 2
+					if o.NodeID == "n3" {
 						o.Level = c.others
 					}
 				}))

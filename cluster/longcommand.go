@@ -72,7 +72,8 @@ func (n *Node) slowestStored(nodeID string) (index uint64) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for id, p := range n.heard {
-		if next := max(p.report.Commands, p.report.Finished) + 1; id != nodeID && time.Since(p.fresh) <= n.freshFor() {
+		next := max(p.report.Commands, p.report.Finished) + 1
+		if id != nodeID && time.Since(p.fresh) <= n.freshFor() {
 			index = min(cmp.Or(index, next), next)
 		}
 	}

@@ -127,7 +127,8 @@ func TestSpread_unevenCommand(t *testing.T) {
 					for _, id := range s.others(fast) {
 						release[id]()
 					}
-					if freshFor(cluster.DefaultLeaseTTL / 2); len(answered) == 0 {
+					freshFor(cluster.DefaultLeaseTTL / 2)
+					if len(answered) == 0 {
 						t.Errorf("%s, %s apart: all have finished, and the change still waits", took, apart)
 					}
 					if err := <-answered; err != nil {

@@ -21,7 +21,8 @@ func TestNextMove(t *testing.T) {
 		for i := range have {
 			id := raft.ServerID(fmt.Sprintf("n%d.0", i))
 			have[i] = raft.Server{ID: id, Address: raft.ServerAddress(fmt.Sprintf("a:%d", i))}
-			if at[id] = fmt.Sprintf("a:%d", places[i]); rng.IntN(4) == 0 {
+			at[id] = fmt.Sprintf("a:%d", places[i])
+			if rng.IntN(4) == 0 {
 				at[id] = "" // down since
 			}
 		}

@@ -303,7 +303,8 @@ func TestDeposed_answerIsAwaited(t *testing.T) {
 					_, _, errs[i] = g.Propose(t.Context(), []byte("change"))
 				})
 			}
-			if changes.Wait(); errors.Join(errs...) == nil {
+			changes.Wait()
+			if errors.Join(errs...) == nil {
 				clean++
 			}
 			s.Close()

@@ -26,7 +26,8 @@ func (s *slowReplies) note(leader string, took, limit time.Duration) {
 	if leader != s.leader || took <= limit*2/3 {
 		s.leader, s.n = leader, 0
 	}
-	if s.last = took; took > limit {
+	s.last = took
+	if took > limit {
 		s.n++
 	}
 }

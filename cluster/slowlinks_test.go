@@ -13,7 +13,8 @@ func TestSlowReplies(t *testing.T) {
 		took   time.Duration
 		want   string
 	}{{"a", 600, ""}, {"a", 601, ""}, {"a", 601, "a"}, {"a", 401, "a"}, {"a", 400, ""}, {"a", 601, ""}, {"b", 601, ""}} {
-		if s.note(c.leader, c.took, 600); s.from() != c.want {
+		s.note(c.leader, c.took, 600)
+		if s.from() != c.want {
 			t.Errorf("reply %d: %q, want %q", i, s.from(), c.want)
 		}
 	}

@@ -198,7 +198,8 @@ func distantLeader(t *testing.T, nodes int, oneWay time.Duration) {
 	}
 	for _, group := range []string{"config", "events"} {
 		begin := time.Now()
-		if s.propose(near[0], group, "quick"); time.Since(begin) > oneWay {
+		s.propose(near[0], group, "quick")
+		if time.Since(begin) > oneWay {
 			t.Errorf("a change of %s took %s; %s leads", group, time.Since(begin), s.WaitLeader(group))
 		}
 	}

@@ -310,7 +310,8 @@ type support struct {
 func (s *support) note(term uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	switch now := time.Now(); {
+	now := time.Now()
+	switch {
 	case term < s.term:
 		s.earlier = now
 	case term == s.term:

@@ -260,7 +260,8 @@ func TestSpread_anyCuts(t *testing.T) {
 				rng, ids, answered := rand.New(rand.NewPCG(seed, 1)), s.Running(), 0
 				pick := func() string { return ids[rng.IntN(len(ids))] }
 				for i := range 40 {
-					switch a, b := pick(), pick(); rng.IntN(6) {
+					a, b := pick(), pick()
+					switch rng.IntN(6) {
 					case 0:
 						s.Net.Isolate(a, s.others(a)...)
 					case 1:

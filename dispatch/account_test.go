@@ -104,7 +104,8 @@ func TestDispatcher_disabledWhileItConnects(t *testing.T) {
 		acme := w.withAccount()
 		w.profile("p", func(p *model.Profile) { p.Retry = &model.Retry{MaxAttempts: 1} })
 		w.sender.script(func(_ context.Context, _ int, r *webhook.Request) webhook.Result {
-			if time.Sleep(2 * time.Second); !r.Permit() {
+			time.Sleep(2 * time.Second)
+			if !r.Permit() {
 				return webhook.Result{Class: webhook.ClassTemporary}
 			}
 			return ok200
@@ -176,7 +177,8 @@ func TestUpkeep_deletedAccount(t *testing.T) {
 		w.config.edit(func() { w.config.closed = map[string]bool{"acme": true} })
 		defer w.lead(1)()
 		for i, want := range []int{3, 0} {
-			if pass(purgeInterval); w.store.Stats().DeadLetters != want {
+			pass(purgeInterval)
+			if w.store.Stats().DeadLetters != want {
 				w.t.Errorf("at feature level %d: %+v", 2+i, w.store.Stats())
 			}
 			if _, _, err := w.group.Propose(w.t.Context(), outbox.Encode(&outbox.Raise{Level: model.LevelThree})); err != nil {

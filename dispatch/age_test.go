@@ -48,7 +48,8 @@ func TestDispatcher_jobRestartsAge(t *testing.T) {
 				w.start()
 				w.accept("p", flatEvent(`1`))
 				pass(2 * time.Hour)
-				if w.startReplay(event.ReplayJob{ID: "j1", Filter: tc.filter}); tc.ended {
+				w.startReplay(event.ReplayJob{ID: "j1", Filter: tc.filter})
+				if tc.ended {
 					w.mustPropose(&outbox.CancelReplay{At: time.Now(), Account: "acme", ID: "j1"})
 				}
 				pass(tc.waits)

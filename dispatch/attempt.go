@@ -220,7 +220,8 @@ func (d *Dispatcher) try(ctx context.Context, dest *webhook.Destination, cause e
 	headers, r := q.headers(q.buffer.headers), &q.buffer.call
 	maps.Copy(headers, more)
 	body, contentType := sent.render(dest.ContentType)
-	if q.rendered = body; contentType != dest.ContentType {
+	q.rendered = body
+	if contentType != dest.ContentType {
 		other := *dest // the resolved one is shared
 		other.ContentType = contentType
 		dest = &other
@@ -351,14 +352,16 @@ func (d *Dispatcher) record(a *attempt, dest *webhook.Destination, res webhook.R
 		o, s := &a.request.deliveries[i], &a.settlements[i]
 		seen := d.view(res, s.Attempt, webhookID)
 		e := attemptlog.Entry{URL: url, Status: status, NextAt: s.NextAt, Attempt: &seen, Sent: sent, More: i+1 < len(a.request.deliveries)}
-		if sent = sentWith; status.Final() {
+		sent = sentWith
+		if status.Final() {
 			a.ends[i] = outcomes.End{Of: o, Entry: e, Why: res.Error, Failure: s.Failure, Attempts: s.Attempt, Replaced: replaced}
 		} else {
 			d.recorder.RecordEntry(o, e)
 		}
 	}
 	if f := d.opts.Figures; f != nil && !replaced {
-		if f.Attempt(first.Event.Account, first.Target.ProfileID, string(res.Class), res.Duration); !status.Final() {
+		f.Attempt(first.Event.Account, first.Target.ProfileID, string(res.Class), res.Duration)
+		if !status.Final() {
 			f.Deliveries(first.Event.Account, first.Target.ProfileID, status, len(a.settlements))
 		}
 	}

@@ -95,7 +95,8 @@ func checkReceiver(t *turn) decision {
 	}
 	a := decision{reason: event.BlockedCircuitOpen, until: until, long: true}
 	if p := t.lane.receiver.pause; p.until.Equal(until) {
-		switch a.reason = event.BlockedRetryAfter; {
+		a.reason = event.BlockedRetryAfter
+		switch {
 		case p.gone:
 			a.reason = event.BlockedGone
 		case p.unauthorized:

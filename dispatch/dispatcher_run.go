@@ -148,7 +148,8 @@ func (s *scheduler) reassign(ctx context.Context) {
 // this node has applied everything that previous owners settled there.
 func (d *Dispatcher) claim(ctx context.Context, group, partition int, epoch uint64) {
 	if d.opts.BeforeClaim != nil {
-		if d.opts.BeforeClaim(ctx, partition); ctx.Err() != nil {
+		d.opts.BeforeClaim(ctx, partition)
+		if ctx.Err() != nil {
 			return
 		}
 	}

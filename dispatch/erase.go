@@ -64,7 +64,8 @@ func (d *Dispatcher) RecordErased(o outbox.Delivery) {
 func (d *Dispatcher) EraseResponses(ctx context.Context, account string) error {
 	return d.ask(ctx, func(s *scheduler) {
 		for _, k := range s.health.failing.Keys() {
-			if o, _ := s.health.failing.Peek(k); k.Account == account {
+			o, _ := s.health.failing.Peek(k)
+			if k.Account == account {
 				o.redact()
 				s.health.failing.Add(k, o)
 			}

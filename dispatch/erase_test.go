@@ -116,7 +116,8 @@ func TestDispatcher_hidden(t *testing.T) {
 		w.hide("gone", &unsure)
 		w.accept("p", batching(`{"n":1}`), batching(`{"gone":2}`), batching(`{"n":3}`))
 		pass(time.Minute)
-		if w.wantPending(3); len(w.sender.requests()) > 0 {
+		w.wantPending(3)
+		if len(w.sender.requests()) > 0 {
 			w.t.Error("it sends what may be erased")
 		}
 		unsure.Store(false)

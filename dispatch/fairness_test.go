@@ -267,7 +267,8 @@ func TestDispatcher_bytesInFlight(t *testing.T) {
 			}
 		})
 		w.acceptFor("quiet", "fine", many(5, flatEvent(`{"a":"`+strings.Repeat("x", SmallRequest-100)+`"}`))...)
-		if pass(time.Millisecond); w.store.Backlog("quiet") > 0 {
+		pass(time.Millisecond)
+		if w.store.Backlog("quiet") > 0 {
 			w.t.Error("small requests wait for the bytes of large ones")
 		}
 	})
@@ -327,7 +328,8 @@ func TestDispatcher_largeEventBesideBacklogs(t *testing.T) {
 		w.start()
 		pass(4 * time.Second)
 		w.acceptFor("quiet", "p", flatEvent(`{"a":"`+strings.Repeat("x", 250<<10)+`"}`))
-		if pass(3 * time.Second); w.store.Backlog("quiet") > 0 || w.store.Backlog("busy0") == 0 {
+		pass(3 * time.Second)
+		if w.store.Backlog("quiet") > 0 || w.store.Backlog("busy0") == 0 {
 			w.t.Errorf("%d are pending beside a backlog of %d, want the event to pass it", w.store.Backlog("quiet"), w.store.Backlog("busy0"))
 		}
 	})

@@ -36,7 +36,8 @@ func (s *scheduler) finish(a *attempt) {
 		}
 		//mutant:late-answer-holds-url
 		if !a.superseded() && l.settings.state != profileDeleted {
-			if s.learn(a); a.result.Class != "" && !a.parted && !a.isNotice() {
+			s.learn(a)
+			if a.result.Class != "" && !a.parted && !a.isNotice() {
 				s.health.observe(l, a.request.group(), &a.outcomeSet, observationOf(a))
 			}
 			l.receiver.pause.extend(a.pause)

@@ -41,7 +41,8 @@ func TestDispatcher_asksForNewConnection(t *testing.T) { //nolint:tparallel // a
 				pass(2 * time.Second)
 				asked := fresh.Load()
 				k.post(1)
-				if k.wantPending(0); fresh.Load() != asked {
+				k.wantPending(0)
+				if fresh.Load() != asked {
 					k.t.Error("a webhook that works gets new connections")
 				}
 			})

@@ -57,7 +57,8 @@ func TestDispatcher_orderAcrossGroups(t *testing.T) {
 				w.profile("p", func(p *model.Profile) { p.Ordering, p.MaxBucketSize = tc.order, 4 })
 				fails := func(n int) bool { return n%7 == 0 }
 				w.sender.script(func(_ context.Context, n int, _ *webhook.Request) webhook.Result {
-					if time.Sleep(time.Millisecond); fails(n) {
+					time.Sleep(time.Millisecond)
+					if fails(n) {
 						return webhook.Result{Class: webhook.ClassTemporary, StatusCode: 500}
 					}
 					return webhook.Result{Class: webhook.ClassOK, StatusCode: 200}
@@ -73,7 +74,8 @@ func TestDispatcher_orderAcrossGroups(t *testing.T) {
 						continue
 					}
 					for _, a := range arrivals(w.t, r.body) {
-						if total++; a.N < next[a.Key] {
+						total++
+						if a.N < next[a.Key] {
 							w.t.Fatalf("event %d arrives after event %d", a.N, next[a.Key]-1)
 						}
 						next[a.Key] = a.N + 1
@@ -204,7 +206,8 @@ func TestAdvanceFence_afterErasure(t *testing.T) {
 					w.t.Fatal(err)
 				}
 				gs.Logs[0].Set(nil)
-				if gs.Open(2); meanwhile {
+				gs.Open(2)
+				if meanwhile {
 					gs.Grow(2)
 				}
 				for _, group := range []int{1, 0} {

@@ -59,7 +59,8 @@ func (o *incident) with(a *attempt) incident {
 		At: res.Started, Outcome: string(res.Class), StatusCode: res.StatusCode, ErrorClass: string(res.ErrorClass), Error: res.Error, Response: string(res.Body),
 	}
 	next := incident{event.IncidentOf(a.url, seen), o.failed + 1, a.created, a.isNotice()}
-	if next.Since = next.At; o.of(a.url, a.created) {
+	next.Since = next.At
+	if o.of(a.url, a.created) {
 		next.Since = o.Since
 	}
 	return next

@@ -31,7 +31,8 @@ func TestHealth_keepsEntriesInUse(t *testing.T) {
 		if out, _ := h.failing.Peek(other); out.failed != 3 || h.failing.Len() != maxFailing {
 			w.t.Errorf("%d of 3 failures are counted, among %d destinations", out.failed, h.failing.Len())
 		}
-		if fail(outbox.LaneKey{Account: "one more"}); h.failing.Contains(other) || h.failing.Len() != maxFailing {
+		fail(outbox.LaneKey{Account: "one more"})
+		if h.failing.Contains(other) || h.failing.Len() != maxFailing {
 			w.t.Errorf("above the limit: %d destinations, want the oldest evicted", h.failing.Len())
 		}
 	})
@@ -47,7 +48,8 @@ func TestIDSet_evictsTheOldest(t *testing.T) {
 	if !s.has("0") {
 		t.Error("an id was evicted at the limit")
 	}
-	if s.add("one more"); s.has("0") || !s.has("1") || !s.has("one more") {
+	s.add("one more")
+	if s.has("0") || !s.has("1") || !s.has("one more") {
 		t.Error("above the limit, the oldest id alone should be evicted")
 	}
 }

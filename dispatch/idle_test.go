@@ -71,18 +71,22 @@ func TestIdleLanes_bounded(t *testing.T) {
 	x := newIdleLanes(3 * (idleLaneBytes + 1))
 	key := func(i int) outbox.LaneKey { return outbox.LaneKey{Destination: fmt.Sprint(i)} }
 	for i, want := range []int{1, 2, 3, 3} {
-		if x.keep(&lane{key: key(i), answered: now}, now); x.lanes.Len() != want {
+		x.keep(&lane{key: key(i), answered: now}, now)
+		if x.lanes.Len() != want {
 			t.Errorf("%d of %d are kept, want %d", x.lanes.Len(), i+1, want)
 		}
 	}
-	if x.keep(&lane{key: key(4)}, now); x.lanes.Contains(key(0)) || x.lanes.Contains(key(4)) {
+	x.keep(&lane{key: key(4)}, now)
+	if x.lanes.Contains(key(0)) || x.lanes.Contains(key(4)) {
 		t.Errorf("kept %v, want neither the oldest nor one that has never answered", x.lanes.Keys())
 	}
 	later := now.Add(idleMemory)
-	if x.keep(&lane{key: key(5), answered: later}, later); x.lanes.Len() != 1 {
+	x.keep(&lane{key: key(5), answered: later}, later)
+	if x.lanes.Len() != 1 {
 		t.Errorf("kept %v, want none that has expired", x.lanes.Keys())
 	}
-	if x.restore(key(5), time.Now); x.bytes != 0 {
+	x.restore(key(5), time.Now)
+	if x.bytes != 0 {
 		t.Errorf("%d bytes are counted for nothing", x.bytes)
 	}
 }

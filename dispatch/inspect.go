@@ -103,7 +103,8 @@ func (s *scheduler) describe(k outbox.LaneKey, now time.Time) (st event.Destinat
 		return st, false
 	}
 	current := &lane{key: k} // an idle lane is forgotten, and a waiting one may have old settings
-	if s.d.readSettings(current); current.settings.state == profileDeleted {
+	s.d.readSettings(current)
+	if current.settings.state == profileDeleted {
 		return st, false
 	}
 	if ok = out.of(current.settings.url, current.settings.created); ok && l == nil {
@@ -112,7 +113,8 @@ func (s *scheduler) describe(k outbox.LaneKey, now time.Time) (st event.Destinat
 	if l == nil {
 		return st, false
 	}
-	if st = l.state(now); ok {
+	st = l.state(now)
+	if ok {
 		if a, err := s.d.readAccount(k.Account); err != nil || out.outlived(&a, now) {
 			out.redact()
 		}

@@ -68,7 +68,8 @@ func (h *health) observe(l *lane, group int, out *outcomeSet, s outage.Observati
 	run, where, recorded := outbox.OutageOf(groups, s.Key)
 	switch {
 	case level < model.LevelFive: // older nodes must store the same bytes
-		if s.Delivery = (outage.DeliveryRef{}); s.Kind == outage.Success {
+		s.Delivery = (outage.DeliveryRef{})
+		if s.Kind == outage.Success {
 			s.Failure = outage.Failure{}
 		}
 	case profileID == "" && !recorded: // a run that all hosts share, from level four, ends first

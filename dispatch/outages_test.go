@@ -198,7 +198,8 @@ func TestOutages_acrossGroups(t *testing.T) {
 		k.answers(webhook.ClassOK, 200)
 		w.accept("p", flatEvent(`{}`))
 		pass(time.Minute)
-		if k.owes(owedRecovered); k.groups.Home("acme") == 0 {
+		k.owes(owedRecovered)
+		if k.groups.Home("acme") == 0 {
 			t.Error("the account has not moved")
 		}
 	})
@@ -225,7 +226,8 @@ func TestOutages_loneSignsLimit(t *testing.T) {
 	s := &settlers{}
 	s.of[0] = &settler{in: make(chan finding, maxLoneObservations+1)}
 	for i := range maxLoneObservations + 1 {
-		if s.sendObservation(0, outage.Observation{}); len(s.of[0].in) != min(i+1, maxLoneObservations) {
+		s.sendObservation(0, outage.Observation{})
+		if len(s.of[0].in) != min(i+1, maxLoneObservations) {
 			t.Fatalf("%d of %d observations wait", len(s.of[0].in), i+1)
 		}
 	}

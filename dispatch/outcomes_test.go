@@ -26,7 +26,8 @@ type endings struct {
 func (e *endings) Record(ev *event.Event, entry attemptlog.Entry) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.Attempts.Record(ev, entry); entry.Status.Final() {
+	e.Attempts.Record(ev, entry)
+	if entry.Status.Final() {
 		e.recorded = append(e.recorded, entry.Status)
 	}
 }
@@ -135,11 +136,13 @@ func TestBooks_withoutQuorum(t *testing.T) {
 		})
 		pass(time.Second)
 		began := time.Now()
-		if w.d.AwaitRecords("other", ""); time.Since(began) > 0 {
+		w.d.AwaitRecords("other", "")
+		if time.Since(began) > 0 {
 			w.t.Error("another account's read waits")
 		}
 		for range 2 {
-			if w.wantEnds(e, "[]", "PENDING 1"); time.Since(began) > outcomes.MaxHold {
+			w.wantEnds(e, "[]", "PENDING 1")
+			if time.Since(began) > outcomes.MaxHold {
 				w.t.Errorf("look-ups have waited for %s", time.Since(began))
 			}
 		}

@@ -27,7 +27,8 @@ func TestDispatcher_movedBeforeSending(t *testing.T) {
 		for _, owner := range []string{"n2", w.opts.NodeID} { // or has come back since
 			w.config.assign(owner, 2)
 			a := &attempt{lane: &lane{}, epoch: 1, request: request{deliveries: b.Deliveries, webhookID: "w"}}
-			if d.perform(w.t.Context(), a); !a.unsent || len(w.sender.requests()) != 0 {
+			d.perform(w.t.Context(), a)
+			if !a.unsent || len(w.sender.requests()) != 0 {
 				w.t.Errorf("owner %s: unsent %v, %d requests", owner, a.unsent, len(w.sender.requests()))
 			}
 		}
@@ -38,7 +39,8 @@ func TestDispatcher_revokedWhileItConnects(t *testing.T) {
 	bubble(t, func(w *world) {
 		w.profile("p", nil)
 		w.sender.script(func(_ context.Context, _ int, r *webhook.Request) webhook.Result {
-			if w.config.assign("", 1); r.Permit() {
+			w.config.assign("", 1)
+			if r.Permit() {
 				w.t.Error("a request of a revoked partition may be written")
 			}
 			return webhook.Result{Class: webhook.ClassTemporary}

@@ -14,7 +14,8 @@ import (
 // switches sets up the profile p, paused or just resumed.
 func (w *world) switches(paused bool, more func(*model.Profile)) {
 	w.profile("p", func(p *model.Profile) {
-		if p.Paused = paused; !paused {
+		p.Paused = paused
+		if !paused {
 			p.ResumedAt = time.Now()
 		}
 		more(p)

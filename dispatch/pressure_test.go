@@ -28,7 +28,8 @@ func TestDispatcher_Pressure(t *testing.T) {
 				w.start()
 				pass(time.Second)
 				got, err := w.d.Pressure(w.t.Context())
-				if tt.want.Unsettled = got.Unsettled; got != tt.want || got.Unsettled == 0 || err != nil {
+				tt.want.Unsettled = got.Unsettled
+				if got != tt.want || got.Unsettled == 0 || err != nil {
 					w.t.Errorf("got %+v, %v; want %+v", got, err, tt.want)
 				}
 			})

@@ -74,7 +74,8 @@ func TestDispatcher_proxyDownAfterBreakerOpened(t *testing.T) {
 		w.wantPending(8)
 		down.Store(false)
 		pass(time.Minute)
-		if w.wantPending(0); w.store.Stats().DeadLetters != 0 {
+		w.wantPending(0)
+		if w.store.Stats().DeadLetters != 0 {
 			w.t.Errorf("%d dead letters", w.store.Stats().DeadLetters)
 		}
 	})

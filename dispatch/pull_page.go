@@ -40,7 +40,8 @@ func (p *Puller) page(ctx context.Context, account, profileID string, q event.Po
 	if pg.of, err = p.profile(account, profileID); err != nil {
 		return event.PollPage{}, err
 	}
-	if p.o.OnPoll(pg.of); pg.of.Disabled {
+	p.o.OnPoll(pg.of)
+	if pg.of.Disabled {
 		return event.PollPage{}, model.Errorf(model.CodeConflict, "the profile %q is disabled: enable it to poll its pending events", profileID)
 	}
 	if p.d.accountDisabled(account) {
@@ -99,7 +100,8 @@ func (pg *paging) read(ctx context.Context) (more bool, _ error) {
 			break
 		}
 	}
-	if refused := work.End(); len(pg.events) == 0 {
+	refused := work.End()
+	if len(pg.events) == 0 {
 		err = refused
 	}
 	if len(failed) > 0 {

@@ -98,7 +98,8 @@ func (c *concluding) propose(s *scheduler, group int, ds []outbox.Delivery) {
 	if l.pulled.answered == nil {
 		l.pulled.answered = make(chan struct{})
 	}
-	if c.answered = l.pulled.answered; s.settling >= MaxSettling || s.unsettled >= s.d.opts.MaxUnsettled {
+	c.answered = l.pulled.answered
+	if s.settling >= MaxSettling || s.unsettled >= s.d.opts.MaxUnsettled {
 		return
 	}
 	var out outcomeSet
@@ -117,7 +118,8 @@ func (c *concluding) propose(s *scheduler, group int, ds []outbox.Delivery) {
 			}
 		}
 	}
-	switch now := s.d.opts.Now(); {
+	now := s.d.opts.Now()
+	switch {
 	case confirmed:
 		s.health.observe(l, group, &out, outage.Observation{Kind: outage.Success, At: now})
 	case failed:

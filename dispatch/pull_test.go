@@ -209,7 +209,8 @@ func TestPull_changeOfMode(t *testing.T) {
 		}
 		w.profile("p", nil)
 		pass(time.Second)
-		if w.wantPending(0); len(w.sender.requests()) != failed+17 {
+		w.wantPending(0)
+		if len(w.sender.requests()) != failed+17 {
 			t.Errorf("%d requests after %d that failed", len(w.sender.requests()), failed)
 		}
 	})
@@ -251,12 +252,14 @@ func TestPull_confirmWithoutQuorum(t *testing.T) {
 		for range 3 {
 			receivers.Go(func() {
 				got, err := p.Confirm(w.t.Context(), "acme", "p", cursor)
-				if rest.Add(int64(got.Confirmed)); err != nil || w.pending() > 0 {
+				rest.Add(int64(got.Confirmed))
+				if err != nil || w.pending() > 0 {
 					t.Errorf("%v, with %d pending", err, w.pending())
 				}
 			})
 		}
-		if receivers.Wait(); first.Confirmed+int(rest.Load()) != len(ids) {
+		receivers.Wait()
+		if first.Confirmed+int(rest.Load()) != len(ids) {
 			t.Errorf("confirmed %d and %d of %d", first.Confirmed, rest.Load(), len(ids))
 		}
 		p.shows("e0001", event.StatusDelivered, 1)

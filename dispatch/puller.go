@@ -70,7 +70,8 @@ func (p *Puller) Poll(ctx context.Context, account, profileID string, q event.Po
 			case <-waiting.Done():
 			}
 		}
-		if stop(); !again {
+		stop()
+		if !again {
 			return page, err
 		}
 		q.After = page.Cursor

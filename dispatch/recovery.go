@@ -67,7 +67,8 @@ func (s *scheduler) noteRecovery(a *attempt, now time.Time) {
 	l, r := a.lane, &a.lane.recovery
 	probe := r.probe
 	r.urged = r.urged && !a.request.fresh
-	if r.probe = probe && a.parted; a.result.Class != webhook.ClassOK {
+	r.probe = probe && a.parted
+	if a.result.Class != webhook.ClassOK {
 		return
 	}
 	switch out, _ := s.health.failing.Peek(l.key); {

@@ -331,7 +331,8 @@ func TestReplayJob_statuses(t *testing.T) { //nolint:tparallel // atDesk does
 				for _, r := range sent {
 					got = append(got, slices.Index(ids, r.id))
 				}
-				if slices.Sort(got); !slices.Equal(got, want) || job.Replayed != len(want) || job.State != event.ReplayDone {
+				slices.Sort(got)
+				if !slices.Equal(got, want) || job.Replayed != len(want) || job.State != event.ReplayDone {
 					k.t.Errorf("sent %v, want %v: %+v", got, want, job)
 				}
 			})

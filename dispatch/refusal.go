@@ -189,7 +189,8 @@ func (s *scheduler) putBack(a *attempt, members []outbox.Delivery) {
 	if len(l.queue) > 0 {
 		members = append(members, l.queue...)
 	}
-	if s.setQueue(l, members); s.overQueued() {
+	s.setQueue(l, members)
+	if s.overQueued() {
 		s.returnQueue(l)
 	}
 }

@@ -259,7 +259,8 @@ func (s *scheduler) schedule() time.Duration {
 		s.bytes.Served(&l.ticket)
 	}
 	if !s.all.Waiting() {
-		if wait = s.wakeDue(now); s.all.Waiting() { // serving lanes scheduled checks
+		wait = s.wakeDue(now)
+		if s.all.Waiting() { // serving lanes scheduled checks
 			return 0
 		}
 	}

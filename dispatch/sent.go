@@ -10,7 +10,8 @@ import (
 // may be downgraded to a version that cannot read it.
 func (d *Dispatcher) sentOf(q *request) (first, others attemptlog.Sent) {
 	body := q.rendered
-	if q.rendered = nil; body == nil || !d.levelThree(q.group()) {
+	q.rendered = nil
+	if body == nil || !d.levelThree(q.group()) {
 		return nil, nil
 	}
 	events := make([]*event.Event, len(q.deliveries))

@@ -78,7 +78,8 @@ func (s *scheduler) begin(t *turn) {
 	} else {
 		// A balancer may have moved on behind the address of the connections that have failed.
 		a.request.fresh = t.lane.recovery.urged || t.lane.receiver.breaker.Open
-		if a.try(t.now); t.lane.inFlight-t.lane.bundling == 1 {
+		a.try(t.now)
+		if t.lane.inFlight-t.lane.bundling == 1 {
 			t.lane.receiver.silence.Begin(t.now)
 		}
 		s.sends.Start(a)

@@ -203,7 +203,8 @@ func (s *settler) launch(ctx context.Context, g *group) {
 		if before != nil {
 			<-before.over
 		}
-		if f.at = time.Now(); !ok {
+		f.at = time.Now()
+		if !ok {
 			f.lost = len(g.settlements)
 			return
 		}

@@ -51,7 +51,8 @@ func markedID(id string, e *event.Event, dest *webhook.Destination) string {
 
 // unwrap makes the payload of q, which has been transformed, its whole body, if dest asks for that.
 func (q *request) unwrap(dest *webhook.Destination) (err error) {
-	switch payload := q.deliveries[0].Event.Payload; {
+	payload := q.deliveries[0].Event.Payload
+	switch {
 	case model.IsForm(dest.ContentType):
 		if q.whole, err = urlform.Encode(payload, dest.FormStyle); err != nil {
 			return fmt.Errorf("the payload cannot be sent as a form: %w", err)
@@ -84,7 +85,8 @@ func (q *request) shape(work *expr.Work, dest *webhook.Destination) error {
 	} else if q.out.computed, err = dest.Computed.Run(work.Input(first)); err == nil {
 		err = sent.unwrap(dest)
 	}
-	if q.out.failure = err; err == nil {
+	q.out.failure = err
+	if err == nil {
 		q.out.request, q.out.id = sent, sent.webhookID
 	}
 	return work.End()

@@ -122,7 +122,8 @@ func TestShape_testEvent(t *testing.T) {
 		if r.Body != "a=b+c" || string(r.Payload) != `{"a":"b c"}` || strings.Join(names, " ") != "X-Acme-Attempt X-Acme-Channel X-Acme-Event X-Acme-Event-Id X-Acme-Test" {
 			t.Errorf("%+v with %s", r, names)
 		}
-		if test(func(p *model.Profile) { p.HeaderPrefix = model.NoHeaderPrefix }); len(w.sender.requests()[1].headers) > 0 {
+		test(func(p *model.Profile) { p.HeaderPrefix = model.NoHeaderPrefix })
+		if len(w.sender.requests()[1].headers) > 0 {
 			t.Errorf("sent %+v", w.sender.requests()[1])
 		}
 		for want, edit := range map[string]func(*model.Profile){

@@ -56,7 +56,8 @@ func (x *deletions) take() func(outbox.LaneKey) bool {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	ids, all := x.ids, x.all
-	if x.ids, x.all = nil, false; !all && ids == nil {
+	x.ids, x.all = nil, false
+	if !all && ids == nil {
 		return nil
 	}
 	return func(k outbox.LaneKey) bool {
@@ -103,7 +104,8 @@ func (s *scheduler) sift(l *lane, deleted bool) {
 		l.sifted = &sifted{kinds: map[kind]uint64{}, held: map[string]int{}}
 	}
 	f := l.sifted
-	if f.deleted = f.deleted || deleted; f.queued {
+	f.deleted = f.deleted || deleted
+	if f.queued {
 		return
 	}
 	s.readConfig(l, s.d.opts.Now())
@@ -212,7 +214,8 @@ func (s *scheduler) siftLanes() bool {
 		if n > 0 || done {
 			read += max(n, siftVisit)
 		}
-		if l.sifted.queued = !done; done {
+		l.sifted.queued = !done
+		if done {
 			s.makeReady(l)
 		} else {
 			x.queue = append(x.queue, l)
@@ -253,7 +256,8 @@ func (s *scheduler) siftLane(l *lane) (read int, done bool, err error) {
 		}
 		ds, more, err := s.nextToSift(l, g, store)
 		s.dropUntaken(l, g, ds)
-		if read += len(ds); err != nil || more {
+		read += len(ds)
+		if err != nil || more {
 			return read, false, err
 		}
 	}
@@ -272,7 +276,8 @@ func (s *scheduler) nextToSift(l *lane, group int, store *outbox.Store) (ds []ou
 		if err != nil {
 			return ds, false, err
 		}
-		if delete(f.held, id); ok && !o.Status.Final() {
+		delete(f.held, id)
+		if ok && !o.Status.Final() {
 			ds = append(ds, o)
 		}
 		if len(ds) == siftPage {

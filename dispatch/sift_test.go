@@ -72,7 +72,8 @@ func TestDispatcher_deletedWhereverItWaits(t *testing.T) {
 				w.withAccount().Store(&tc.account)
 				w.sender.script(tc.answer)
 				w.profile("p", func(p *model.Profile) {
-					if at(wrongURL)(p); tc.profile != nil {
+					at(wrongURL)(p)
+					if tc.profile != nil {
 						tc.profile(p)
 					}
 				})
@@ -241,7 +242,8 @@ func TestDispatcher_lateFailureIsNotTheNamesakes(t *testing.T) {
 		w.recreate(wrongURL)
 		w.accept("p", flatEvent(`2`))
 		pass(time.Minute)
-		if w.wantPending(0); !slices.Equal(f.classes, []string{"ok"}) {
+		w.wantPending(0)
+		if !slices.Equal(f.classes, []string{"ok"}) {
 			w.t.Errorf("the figures have %q", f.classes)
 		}
 	})

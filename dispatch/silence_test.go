@@ -57,7 +57,8 @@ func TestSilence(t *testing.T) {
 					each(func(name string) { w.acceptFor(name, name, flatEvent(`{}`)) })
 					pass(time.Millisecond)
 					w.acceptFor("other", "fine", flatEvent(`{}`))
-					if pass(time.Millisecond); healthy.Load() != second+1 {
+					pass(time.Millisecond)
+					if healthy.Load() != second+1 {
 						t.Errorf("after %d s, the healthy webhook waits", second)
 					}
 					pass(time.Second - 2*time.Millisecond)

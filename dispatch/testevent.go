@@ -57,7 +57,8 @@ func (d *Dispatcher) Test(ctx context.Context, account, profileID, channel, name
 		if err := q.shape(d.opts.Processors.Begin(ctx, account, expr.ForPeople), dest); err != nil {
 			return event.TestReport{}, err
 		}
-		if id = q.out.id; q.out.failure == nil { // else the attempt says why
+		id = q.out.id
+		if q.out.failure == nil { // else the attempt says why
 			report.Payload = q.out.request.deliveries[0].Event.Payload
 		}
 	}

@@ -52,7 +52,8 @@ func TestTransform_opensNoBreaker(t *testing.T) {
 		w.accept("p", orderly(100, batching)...)
 		w.start()
 		pass(time.Second)
-		if w.wantPending(99); len(p.arrived()) != 1 {
+		w.wantPending(99)
+		if len(p.arrived()) != 1 {
 			t.Errorf("arrived: %v", p.arrived())
 		}
 	})
@@ -145,7 +146,8 @@ func TestTransform_changesWhileItWaits(t *testing.T) {
 		"moved":  func(w *world) { w.config.assign("another", 9) },
 		"stopped": func(w *world) {
 			began := time.Now()
-			if w.stop(); time.Since(began) > time.Second {
+			w.stop()
+			if time.Since(began) > time.Second {
 				w.t.Errorf("the shutdown took %v", time.Since(began))
 			}
 		},
@@ -160,7 +162,8 @@ func TestTransform_changesWhileItWaits(t *testing.T) {
 				pass(time.Second)
 				change(w)
 				pass(time.Minute)
-				if w.wantPending(1); len(w.sender.requests()) > 0 {
+				w.wantPending(1)
+				if len(w.sender.requests()) > 0 {
 					t.Errorf("sent %+v", w.sender.requests())
 				}
 			})

@@ -212,7 +212,8 @@ func (e *channelEdit) fits(t *txn, exists bool) error {
 func (e *channelEdit) write(t *txn) {
 	e.now.Version = t.index
 	for _, name := range slices.Sorted(maps.Keys(e.rows)) {
-		if k := key(kEventType, e.name, name); e.rows[name] == nil {
+		k := key(kEventType, e.name, name)
+		if e.rows[name] == nil {
 			t.del(bCluster, k)
 		} else {
 			t.put(bCluster, k, e.rows[name])

@@ -186,7 +186,8 @@ func (r catalogueReference) step(c Command) bool {
 		r.channels[c.Change.Name] = types
 	case DeleteChannel:
 		_, exists := r.channels[c.Name]
-		if delete(r.channels, c.Name); c.Name == "SMS" {
+		delete(r.channels, c.Name)
+		if c.Name == "SMS" {
 			r.channels[c.Name] = map[string]bool{}
 		}
 		return exists
@@ -271,7 +272,8 @@ func TestChannel_reference(t *testing.T) {
 		}
 		for i, a := range s.ApplyBatch(batch) {
 			err := answerError(t, a)
-			if codes[model.CodeOf(err)]++; (err == nil) != want[i] {
+			codes[model.CodeOf(err)]++
+			if (err == nil) != want[i] {
 				t.Fatalf("%s: got %v, want success: %v", batch[i].Data[2:], err, want[i])
 			}
 		}

@@ -89,7 +89,8 @@ func (d Defaults) Set(ctx context.Context, by model.Actor, to model.ProfileDefau
 // withSchemeForms returns to, the defaults that replace old, with SchemeForms set. The value changes
 // only when the signing scheme does.
 func (d Defaults) withSchemeForms(old, to model.ProfileDefaults) model.ProfileDefaults {
-	if to.SchemeForms = old.SchemeForms; to.Signing.Scheme != old.Signing.Scheme {
+	to.SchemeForms = old.SchemeForms
+	if to.Signing.Scheme != old.Signing.Scheme {
 		row, _ := to.Signing.Row()
 		to.SchemeForms = row.FormStyle != "" && d.Writer.allowsFrom(model.LevelFour, "") == nil
 	}

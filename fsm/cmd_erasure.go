@@ -294,7 +294,8 @@ func (c AdvanceErasures) advance(t *txn) {
 		if waits {
 			continue
 		}
-		if left--; !x.Erased {
+		left--
+		if !x.Erased {
 			ahead[x.Of] = x.Order
 			if !x.Order.After(all) {
 				t.raiseErasedOrder(x.Order)

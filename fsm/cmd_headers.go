@@ -105,7 +105,8 @@ func (w *Writer) SealStoredHeaders(ctx context.Context) (sealed, left int, err e
 			}
 			c.Profiles = append(c.Profiles, x)
 		}
-		if todo = nil; len(c.Profiles) == 0 {
+		todo = nil
+		if len(c.Profiles) == 0 {
 			return nil
 		}
 		missed, err := ask[int](ctx, w, c)

@@ -155,7 +155,8 @@ func (c ReplaceSubscription) apply(t *txn) (any, error) {
 	}
 	t.relink(refProfile, s.Account, s.Channel+"\x00"+s.ID, old.ProfileID, s.ProfileID)
 	t.endCustomerLinks(s)
-	if s.Rerouted = (model.Moment{}); t.level() >= model.LevelFive && sameRouting(old, s) {
+	s.Rerouted = (model.Moment{})
+	if t.level() >= model.LevelFive && sameRouting(old, s) {
 		s.Rerouted = old.RoutesSince()
 	}
 	update(t, subscriptions, &s, old.Meta)

@@ -37,7 +37,8 @@ func (c RenewToken) apply(t *txn) (any, error) {
 	if c.IfUpdatedIndex != s.UpdatedIndex || s.Type != model.CredentialsOAuth || s.GrantType != model.GrantRefreshToken {
 		return nil, model.Errorf(model.CodeConflict, "the authentication setting %s was changed by another request", c.ID)
 	}
-	if s.Renewing = c.Node; len(c.RefreshToken) > 0 {
+	s.Renewing = c.Node
+	if len(c.RefreshToken) > 0 {
 		t.spend(&s)
 		s.Secrets[model.FieldRefreshToken] = c.RefreshToken
 	}

@@ -170,7 +170,8 @@ func (w *Writer) sealSigning(ctx context.Context, account, profileID string, s m
 // sealSigningPatch seals the signing secret of a change, and notes if the profile has it already.
 func (w *Writer) sealSigningPatch(ctx context.Context, account, id string, c model.ProfilePatch) (model.ProfilePatch, error) {
 	given := c.SigningSecret.Value
-	if c.SigningSecret = (model.Opt[model.SuppliedSecret]{}); given.Plain.IsZero() {
+	c.SigningSecret = (model.Opt[model.SuppliedSecret]{})
+	if given.Plain.IsZero() {
 		return c, nil
 	}
 	old, err := find(ctx, w, func() (model.Profile, error) { return w.o.Store.Profile(account, id) })
@@ -211,7 +212,8 @@ func (t *txn) signs(p model.Profile, created *model.Security, path string) error
 		return nil
 	}
 	var v model.Violations
-	if model.CheckSigning(p, path, &v); !v.Empty() {
+	model.CheckSigning(p, path, &v)
+	if !v.Empty() {
 		return v.Err()
 	}
 	return t.finally(func() error {

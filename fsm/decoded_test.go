@@ -48,7 +48,8 @@ func TestDecoded_bounded(t *testing.T) {
 	if len(d.rows) != 2 || d.bytes != maxDecodedBytes {
 		t.Errorf("%d rows of %d bytes at the limit", len(d.rows), d.bytes)
 	}
-	if d.put(decodedKey{id: "c"}, 3, 1); len(d.rows) != 2 || d.bytes > maxDecodedBytes || d.get(decodedKey{id: "c"}) != 3 {
+	d.put(decodedKey{id: "c"}, 3, 1)
+	if len(d.rows) != 2 || d.bytes > maxDecodedBytes || d.get(decodedKey{id: "c"}) != 3 {
 		t.Errorf("%d rows of %d bytes above the limit", len(d.rows), d.bytes)
 	}
 }

@@ -114,7 +114,8 @@ func (e Erasures) Work(known time.Time) (ErasureWork, error) {
 		w := ErasureWork{ErasureState: erasureState(tx), Ahead: erasedAhead(tx)}
 		for k, row := range scan(tx, bCluster, unfinishedJobs) {
 			order := time.UnixMilli(int64(readUint(k[len(k)-8:]))).UTC() //nolint:gosec // a time
-			if w.Orders = append(w.Orders, order); order.After(known) {
+			w.Orders = append(w.Orders, order)
+			if order.After(known) {
 				x, _ := erasures.get(tx, row)
 				w.New = append(w.New, x)
 			}

@@ -89,7 +89,8 @@ func (t *txn) allowsProfile(p *model.Profile, path string) error {
 func (w *Writer) allowsProfilePatch(c *model.ProfilePatch) error {
 	sets := c.Apply(model.Profile{})
 	unfit := w.allowsProfile(&sets, "")
-	if c.SchemeForms = (model.Opt[bool]{}); sets.SchemeForms {
+	c.SchemeForms = (model.Opt[bool]{})
+	if sets.SchemeForms {
 		c.SchemeForms = model.Some(true)
 	}
 	for _, f := range model.ProfileFields() {

@@ -20,11 +20,13 @@ func (r *reference) setQuotas(c SetQuotas) model.Code {
 	now := model.Quotas{}
 	maps.Copy(now, r.quotas[c.Account])
 	for q, n := range c.Patch {
-		if now[q] = n.Value; n.Null {
+		now[q] = n.Value
+		if n.Null {
 			delete(now, q)
 		}
 	}
-	if r.quotas[c.Account] = now; len(now) == 0 {
+	r.quotas[c.Account] = now
+	if len(now) == 0 {
 		delete(r.quotas, c.Account)
 	}
 	return ""

@@ -36,7 +36,8 @@ func (r *reference) rotate(c RotateSigning, level uint64, next model.Sealed) mod
 
 func (r *reference) supply(account, profile string, secret model.Sealed) {
 	id := [2]string{account, profile}
-	if r.supplied[id] = string(secret); len(secret) == 0 {
+	r.supplied[id] = string(secret)
+	if len(secret) == 0 {
 		delete(r.supplied, id)
 	}
 }

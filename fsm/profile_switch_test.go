@@ -63,7 +63,8 @@ func TestProfile_disabling(t *testing.T) {
 	check("taken over", p, model.IntakeSkip, actor.Name, p.UpdatedAt)
 	check("410 for a person's", disableGone(t, w, p, false), model.IntakeSkip, actor.Name, p.UpdatedAt)
 	p = patched(t, w, model.ProfilePatch{Enabled: model.Some(true)})
-	if check("enabled", p, model.IntakeQueue, "", time.Time{}); !p.ResumedAt.IsZero() || p.DisabledBy != "" {
+	check("enabled", p, model.IntakeQueue, "", time.Time{})
+	if !p.ResumedAt.IsZero() || p.DisabledBy != "" {
 		t.Errorf("still paused: %+v", p)
 	}
 	if p = patched(t, w, model.ProfilePatch{Paused: model.Null[bool]()}); p.Halted() || !p.ResumedAt.Equal(p.UpdatedAt) {

@@ -92,7 +92,8 @@ func writeRows(w io.Writer, tx *bbolt.Tx, rows func(bucket []byte) iter.Seq2[[]b
 	h := sha256.New()
 	b := bufio.NewWriterSize(io.MultiWriter(w, h), 64<<10)
 	head := append([]byte(snapshotMagic), storeFormat)
-	if level := levelIn(tx); isDrill(tx) {
+	level := levelIn(tx)
+	if isDrill(tx) {
 		head = append(append([]byte(snapshotMagic), drillFormat), be64(level)...)
 	} else if level >= model.LevelThree {
 		head = append(append([]byte(snapshotMagic), levelFormat), be64(level)...)

@@ -87,7 +87,8 @@ func TestStore_crash(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "state.db")
 			batch := []*raft.Log{entry(t, 1, bootstrap()), entry(t, 2, CreateAccount{head(epoch), testAccount("a")})}
 			s := openStore(t, path)
-			if crash := func() { panic("crash") }; after {
+			crash := func() { panic("crash") }
+			if after {
 				s.afterCommit = crash
 			} else {
 				s.beforeCommit = crash

@@ -83,7 +83,8 @@ func (t *txn) recount(channel string, old, now *model.Subscription) {
 	}
 	had, has := namedBy(old), namedBy(now)
 	move := func(event string) {
-		switch k := key(channel, event); {
+		k := key(channel, event)
+		switch {
 		case had[event] && !has[event] && t.uses(channel, event) > 0:
 			t.bump(countUses, k, -1)
 		case has[event] && !had[event] && (event == "" && row.Own || t.tx.Bucket(bCluster).Get(key(kEventType, channel, event)) != nil):

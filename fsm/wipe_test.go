@@ -27,7 +27,8 @@ func TestStore_Wipe_waitsForReaders(t *testing.T) {
 		t.Fatal(err)
 	}
 	during := wiped()
-	if snap.Release(); during || !wiped() {
+	snap.Release()
+	if during || !wiped() {
 		t.Errorf("wiped during a snapshot: %t, after it: %t", during, wiped())
 	}
 }

@@ -57,7 +57,8 @@ func (c Catalogue) UpdateInParts(ctx context.Context, channel string, u ChannelU
 		}
 		u.Events = events[done : done+n]
 		if _, err := c.UpdateChannel(ctx, channel, u); err != nil {
-			if err = withEventNames(err, u.Events); done > 0 {
+			err = withEventNames(err, u.Events)
+			if done > 0 {
 				err = fmt.Errorf("only %d of %d event types were saved: %w", done, len(events), err)
 			}
 			return err

@@ -79,7 +79,8 @@ func (c *Client) ofAccount(es []Event) []Event {
 	}
 	out := make([]Event, len(es))
 	for i, e := range es {
-		if out[i] = e; e.AccountID == "" {
+		out[i] = e
+		if e.AccountID == "" {
 			out[i].AccountID = c.account
 		}
 	}

@@ -36,7 +36,8 @@ func OpenAPIEvents(file string, b []byte, names string) (events []client.EventTy
 		if err := src.parse(b); err != nil {
 			return nil, nil, err
 		}
-		if b = []byte("{}"); len(src.documents) > 0 {
+		b = []byte("{}")
+		if len(src.documents) > 0 {
 			r := reader{s: &Set{}, file: src}
 			if b, err = r.payload(src.documents[0]); err != nil {
 				return nil, nil, err

@@ -45,7 +45,8 @@ func (r *reader) refer(n *yaml.Node, path []string, kind, to string) (any, error
 		}
 		found = err == nil
 	}
-	if b = model.PlainText(b); last(path) != "certificateContent" && last(path) != "caCertificates" {
+	b = model.PlainText(b)
+	if last(path) != "certificateContent" && last(path) != "caCertificates" {
 		b = bytes.TrimRight(b, "\r\n") // which editors put at the end
 	}
 	switch {

@@ -78,7 +78,8 @@ func (s *Set) Parts(prune bool, stored func(channel string) (client.Channel, err
 		}
 		first.Body[Channels] = channels
 	}
-	if fill(channelDiff.whole); jsonSize(first.Body) <= maxBody {
+	fill(channelDiff.whole)
+	if jsonSize(first.Body) <= maxBody {
 		return []Part{first}, nil
 	}
 	fill(channelDiff.outline)
@@ -144,7 +145,8 @@ func (o object) diff(stored func(string) (client.Channel, error)) (d channelDiff
 	if d.channel["merge"] != true {
 		d.channel = map[string]any{"description": "", "hidden": false, "archived": false}
 		maps.Copy(d.channel, o.wire)
-		if d.channel["merge"] = true; len(others) > 0 {
+		d.channel["merge"] = true
+		if len(others) > 0 {
 			d.channel["remove"] = slices.Sorted(maps.Keys(others))
 		}
 	}
@@ -168,7 +170,8 @@ func withEvents(channel map[string]any, types []changedType, form func(changedTy
 			events, places = append(events, e), append(places, t.index)
 		}
 	}
-	if channel = maps.Clone(channel); events != nil {
+	channel = maps.Clone(channel)
+	if events != nil {
 		channel["events"] = events
 	}
 	return channel, places

@@ -193,7 +193,8 @@ var (
 func (r *reader) scalar(n *yaml.Node, path []string, item bool) (any, error) {
 	var name string
 	if len(path) > 0 && !anyNames(path[:len(path)-1]) {
-		if name = path[len(path)-1]; item {
+		name = path[len(path)-1]
+		if item {
 			name += "[]"
 		}
 	}

@@ -117,7 +117,8 @@ func list[T any](w *writer, top *yaml.Node, kind, comment string, items []T, for
 
 // plain drops the braces and quotes of JSON where YAML needs none, and secrets.
 func (w *writer) plain(n *yaml.Node, path []string, id string) {
-	if Unquote(n); ofEventType(path) && size(n) > largePayload {
+	Unquote(n)
+	if ofEventType(path) && size(n) > largePayload {
 		n.Style = yaml.FlowStyle
 	}
 	switch n.Kind { //nolint:exhaustive // JSON has no others

@@ -224,7 +224,8 @@ func (m *model) totals(a *audit) (t totals) {
 				t.ends.add(0, 1)
 			}
 			t.ends.add(o.resent.least, o.resent.most)
-			if t.delivered.add(0, len(o.taken)); m.calm() && !m.mayBeErased(k) {
+			t.delivered.add(0, len(o.taken))
+			if m.calm() && !m.mayBeErased(k) {
 				t.delivered.add(len(o.taken), 0)
 			}
 		}
@@ -304,7 +305,8 @@ func (m *model) jobEnded(before *audit, j job, began time.Time) {
 			erased++
 		}
 		if o := k.owed[profile]; o != nil && slices.ContainsFunc(o.taken, began.Before) {
-			if arrived++; n == 0 && !r.Incomplete && !j.MayRepeat {
+			arrived++
+			if n == 0 && !r.Incomplete && !j.MayRepeat {
 				m.find(Resent, id, "it had %s, and was sent by %+v", r.summary(), j)
 			}
 		} else {

@@ -106,7 +106,8 @@ func (c *client) try(ctx context.Context, r request) answer {
 	if err := c.exchange(ctx, &a); err != nil {
 		a.status, a.text, a.unsent = 0, []byte(err.Error()), !connected.Load()
 	}
-	if a.answered = time.Now(); c.o.Log != nil {
+	a.answered = time.Now()
+	if c.o.Log != nil {
 		c.o.Log(fmt.Sprintf("%s: %s %s%s %v: %d %s", c.who, r.method, r.node, r.path, r.body, a.status, bytes.TrimSpace(a.text)))
 	}
 	return a

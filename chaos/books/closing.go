@@ -98,7 +98,8 @@ func (c *customer) drain(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if idle++; w != (work{}) {
+		idle++
+		if w != (work{}) {
 			idle = 0
 		}
 		if !pause(ctx, drainPause) {

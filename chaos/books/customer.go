@@ -169,7 +169,8 @@ func (c *customer) postFor(ctx context.Context, apps ...string) error {
 	}
 	receipts, err := c.post(ctx, events)
 	for i, r := range receipts {
-		if c.events = append(c.events, events[i]); r.Deliveries > 0 {
+		c.events = append(c.events, events[i])
+		if r.Deliveries > 0 {
 			c.matched = append(c.matched, events[i])
 		}
 	}

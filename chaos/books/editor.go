@@ -142,7 +142,8 @@ func (s *shop) postNew(ctx context.Context) (err error) {
 // post previews an event and posts it. Both must agree with the model, and so with each other.
 func (s *shop) post(ctx context.Context, m *message) error {
 	body := m.body()
-	if body["eventId"] = m.id; m.ownURL {
+	body["eventId"] = m.id
+	if m.ownURL {
 		body["webhook"] = object{"url": s.url(s.own.path)}
 		m.parcels = []*parcel{{of: m, to: s.own}}
 	} else if err := s.preview(ctx, m); err != nil {
@@ -163,12 +164,14 @@ func (s *shop) post(ctx context.Context, m *message) error {
 	if err := a.into(&got); err != nil {
 		return err
 	}
-	if m.accepted = a.answered; len(m.parcels) == 0 && s.o.NoUnmatched {
+	m.accepted = a.answered
+	if len(m.parcels) == 0 && s.o.NoUnmatched {
 		s.unkept = append(s.unkept, m)
 	} else {
 		s.messages = append(s.messages, m)
 	}
-	if s.accepted.add(1, 1); len(m.parcels) == 0 { // its id stays free, so each try may count
+	s.accepted.add(1, 1)
+	if len(m.parcels) == 0 { // its id stays free, so each try may count
 		s.accepted.add(0, unknown)
 	}
 	ok := len(got.Events) == 1 && got.Events[0].Deliveries == len(m.parcels) && (got.Events[0].Status == "ACCEPTED" || s.disturbed(began))
@@ -207,7 +210,8 @@ func (s *shop) reuseIDs(ctx context.Context) error {
 	for _, first := range early[:min(len(early), 4)] {
 		pause(ctx, time.Until(first.accepted.Add(s.o.IDWindow+settleFor)))
 		m := s.newMessage()
-		if m.id = first.id; len(s.winners(m)) == 0 {
+		m.id = first.id
+		if len(s.winners(m)) == 0 {
 			continue
 		}
 		if s.rng.IntN(3) == 0 {

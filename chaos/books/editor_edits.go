@@ -102,7 +102,8 @@ func (s *shop) replaceEndpoint(ctx context.Context) error {
 
 func (s *shop) setDown(p *endpoint, down bool) {
 	status := 0
-	if p.down = down; down {
+	p.down = down
+	if down {
 		status = pick(s.rng, http.StatusInternalServerError, http.StatusNotFound)
 	}
 	s.inbox.refuse(p.path, status)
@@ -120,7 +121,8 @@ func (s *shop) setState(ctx context.Context, p *endpoint, isPaused, disabled boo
 }
 
 func (s *shop) beginOutage(ctx context.Context) (err error) {
-	switch p := pick(s.rng, s.endpoints...); s.rng.IntN(4) {
+	p := pick(s.rng, s.endpoints...)
+	switch s.rng.IntN(4) {
 	case 0:
 		err = s.setState(ctx, p, true, p.disabled)
 	case 1:
@@ -244,7 +246,8 @@ func (s *shop) deleteAsPlanned(ctx context.Context, r request, apply func()) err
 	waiting, want := s.parcels((*parcel).waits), bounds{0, len(s.parcels((*parcel).doomed))}
 	apply()
 	for _, d := range only(waiting, (*parcel).doomed) {
-		if want.most++; !d.to.ages && !d.to.brittle { // else it may die first
+		want.most++
+		if !d.to.ages && !d.to.brittle { // else it may die first
 			want.least++
 		}
 	}

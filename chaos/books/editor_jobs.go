@@ -44,7 +44,8 @@ func (s *shop) recoverEvents(ctx context.Context) error {
 	if err := s.setState(ctx, p, true, false); err != nil {
 		return err
 	}
-	if pause(ctx, s.o.Transit); p.ages && s.rng.IntN(3) == 0 {
+	pause(ctx, s.o.Transit)
+	if p.ages && s.rng.IntN(3) == 0 {
 		pause(ctx, maxAge)
 	}
 	if err := s.settle(ctx); err != nil {
@@ -113,7 +114,8 @@ func (s *shop) replay(ctx context.Context) error {
 		case d.doomed():
 			x.deleted.add(0, 1)
 		default:
-			if x.deleted.add(1, 1); d.status == dead {
+			x.deleted.add(1, 1)
+			if d.status == dead {
 				kept = append(kept, d)
 			}
 		}

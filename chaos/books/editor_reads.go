@@ -160,7 +160,8 @@ func (s *shop) checkList(ctx context.Context, path, query string, fits func(*par
 		got = append(got, id)
 	}
 	for _, d := range s.parcels(func(d *parcel) bool { return fits(d) || !isEnd(d.status) }) {
-		if may = append(may, d.of.id); isEnd(d.status) {
+		may = append(may, d.of.id)
+		if isEnd(d.status) {
 			must = append(must, d.of.id)
 		}
 	}

@@ -100,7 +100,8 @@ func (h *inbox) record(path string, e marked) {
 		h.visits[e.Mark] = map[string]visits{}
 	}
 	v := h.visits[e.Mark][path]
-	if v.stamp = e.Stamp; h.refusals[path] == 0 {
+	v.stamp = e.Stamp
+	if h.refusals[path] == 0 {
 		v.taken++
 	} else {
 		v.refused++

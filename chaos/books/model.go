@@ -149,7 +149,8 @@ func (m *model) postedAgain(k *known, receipts []receipt, unknown int) {
 	accepted := len(receipts) > 0 && receipts[0].Status != "DUPLICATE"
 	switch {
 	case o != nil && m.got410:
-		if o.resent.add(0, unknown); accepted {
+		o.resent.add(0, unknown)
+		if accepted {
 			o.resent.add(1, 1)
 		} else if !m.calm() { // a node that repeats its proposal answers DUPLICATE
 			o.resent.add(0, 1)

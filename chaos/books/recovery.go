@@ -78,7 +78,8 @@ func (m *model) startedRecovery(a answer, id string, x recovery) {
 	if _, known := m.recoveries[id]; known { // a repeated request can get the job of the earlier one
 		return
 	}
-	if m.recoveries[id] = x; x.profile == late {
+	m.recoveries[id] = x
+	if x.profile == late {
 		m.catchUps[id] = a.asked
 	}
 }
@@ -139,7 +140,8 @@ func (m *model) askedTwice(anew bool, o *owed) bool {
 // revived is how many dead letters a recovery has made pending again. It also counts as failed those that are
 // gone. A fault can lose the count of a step that replays those of an earlier event group.
 func (m *model) revived(j job) (n bounds) {
-	if n.most = j.Recovered.Failed; !m.limited && !j.MayRepeat {
+	n.most = j.Recovered.Failed
+	if !m.limited && !j.MayRepeat {
 		n.least = n.most
 	}
 	if m.disturbed(j.CreatedAt, j.FinishedAt) {

@@ -34,7 +34,8 @@ func TestModel_recovery(t *testing.T) {
 		x := recovery{profile: plain, from: letter.DeadAt, letters: []delivery{letter}}
 		tt.change(a, &x)
 		s.startedRecovery(s.answer("n1"), "j", x)
-		if s.audited(a); tt.want == right && len(s.findings) > 0 || tt.want != right && (len(s.findings) != 1 || s.findings[0].Rule != tt.want) {
+		s.audited(a)
+		if tt.want == right && len(s.findings) > 0 || tt.want != right && (len(s.findings) != 1 || s.findings[0].Rule != tt.want) {
 			t.Errorf("%s: got %v, want %q", name, s.findings, tt.want)
 		}
 	}

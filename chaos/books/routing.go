@@ -99,7 +99,8 @@ func (s *subscription) matches(m *message) bool {
 // rank is higher for the better of two subscriptions that match.
 func (s *subscription) rank(m *message) (rank int) {
 	for _, by := range []bool{s.keyword != "" && m.name == inbound, s.resource != "", s.application != "", s.above > 0, s.name != ""} {
-		if rank *= 2; by {
+		rank *= 2
+		if by {
 			rank++
 		}
 	}

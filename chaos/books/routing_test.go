@@ -44,10 +44,12 @@ func TestRouting_deletedWinner(t *testing.T) {
 	winner, loser := &subscription{to: p}, &subscription{to: p}
 	r := routing{best: true, subscriptions: []*subscription{winner, loser, {to: &endpoint{}}}}
 	d := r.route(helpMessage(), p)
-	if winner.deleted = true; !d.waits() {
+	winner.deleted = true
+	if !d.waits() {
 		t.Error("the loser of the same endpoint does not keep the delivery")
 	}
-	if loser.deleted = true; !d.doomed() {
+	loser.deleted = true
+	if !d.doomed() {
 		t.Error("the loser of another endpoint keeps the delivery")
 	}
 }
@@ -77,7 +79,8 @@ func TestRouting_servedElsewhere(t *testing.T) {
 		if c.another {
 			m.parcels = append(m.parcels, &parcel{of: m, to: &endpoint{}, won: map[*subscription]string{{deleted: true}: "h"}, original: true, status: dropped})
 		}
-		if r.subscriptions = []*subscription{ours}; c.edited {
+		r.subscriptions = []*subscription{ours}
+		if c.edited {
 			ours.edited = m.accepted.Add(time.Second)
 		}
 		if surely, maybe := r.servedElsewhere(r.route(m, ours.to)); surely != c.surely || maybe != c.maybe {
@@ -103,7 +106,8 @@ func TestShop_judgeJob(t *testing.T) {
 	} {
 		s := &shop{tenant: tenant{client: client{o: &Options{}}, world: &world{}, inbox: newInbox(nil)}}
 		d, skipped := &parcel{of: helpMessage(), to: &endpoint{path: "p"}}, skips{Deleted: c.skipped}
-		if s.queue(d); c.arrives {
+		s.queue(d)
+		if c.arrives {
 			s.inbox.polled("p", marked{Mark: "m"})
 		}
 		x := &errand{must: []*parcel{d}, deleted: bounds{1, 1}, gap: c.gap}

@@ -110,7 +110,8 @@ func (t *tenant) disturbed(since time.Time) bool {
 // hold makes a finding unless ok, and then returns errAstray.
 func (t *tenant) hold(ok bool, rule Rule, format string, args ...any) error {
 	defer t.world.lock()()
-	if t.world.judged++; ok {
+	t.world.judged++
+	if ok {
 		return nil
 	}
 	t.world.find(rule, t.name, format, args...)

@@ -43,7 +43,8 @@ func (h *webhooks) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	in.quotes = quoted(fmt.Append(body, r.Header))
 	in.status, in.after = h.decide(in)
-	if h.model.arrived(in); h.log != nil {
+	h.model.arrived(in)
+	if h.log != nil {
 		h.log(fmt.Sprintf("webhook %s %s: %d after %v", r.URL.Path, body, in.status, in.after))
 	}
 	pause(r.Context(), in.after)

@@ -56,7 +56,8 @@ func (p produced) ops() (list []history.Op) {
 		}
 		at := x.call + 2 + x.late
 		a := arrive(name+fmt.Sprint(n), n, 1, at, at, 200, func(a *history.Arrived) { a.Runs[0].Producer = name })
-		if list = append(list, a); x.twice {
+		list = append(list, a)
+		if x.twice {
 			a.Call, a.Return = a.Call+ms, a.Return+ms
 			list = append(list, a)
 		}
@@ -95,7 +96,8 @@ func TestI11_deliveryShare(t *testing.T) {
 			ops: with(base, usual(seldom(9))), want: []string{"under N4 deaf leader ([n2]): receivers got 45 % of what is pending for them and of the 10 deliveries/s"},
 		},
 		"what is taken late need not arrive": {ops: with(base, usual(func(i int64, x *posted) {
-			if seldom(10)(i, x); i >= 60 {
+			seldom(10)(i, x)
+			if i >= 60 {
 				x.deliveries, x.late = 1, -1
 			}
 		}))},
@@ -107,13 +109,15 @@ func TestI11_deliveryShare(t *testing.T) {
 			want: []string{"receivers got 45 %"},
 		},
 		"late, at half of the rate": {ops: with(base, usual(func(i int64, x *posted) { // 35 of the 55 that can
-			if x.late = 1500; i >= 35 {
+			x.late = 1500
+			if i >= 35 {
 				x.late = -1
 			}
 		}))},
 		"late, at less than half of the rate": {
 			ops: with(base, usual(func(i int64, x *posted) {
-				if x.late = 1500; i >= 34 {
+				x.late = 1500
+				if i >= 34 {
 					x.late = -1
 				}
 			})),

@@ -58,7 +58,8 @@ func (j *retryJudge) findReleases() (found []*arrival) {
 		if !may || pause != nil && j.pauses(span{pause.ret, s.ret}, waiting) {
 			continue
 		}
-		if found = append(found, s); sure { // it released, unless a doubtful one before it did
+		found = append(found, s)
+		if sure { // it released, unless a doubtful one before it did
 			pause = found[slices.IndexFunc(found, func(x *arrival) bool { return s.ret-x.ret < int64(releasePause) })]
 		}
 	}

@@ -89,7 +89,8 @@ func (j *retryJudge) run() {
 		}
 	}
 	for _, as := range j.series {
-		if j.v.Checked++; !j.replayed(as[0]) {
+		j.v.Checked++
+		if !j.replayed(as[0]) {
 			j.follow(as)
 		}
 	}

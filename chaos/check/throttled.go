@@ -95,7 +95,8 @@ func (j *retryJudge) whenTold(a, b *arrival) {
 	}
 	var due int64
 	for _, x := range j.failed {
-		if _, most := x.asked(); x.call < b.call {
+		_, most := x.asked()
+		if x.call < b.call {
 			due = max(due, x.ret+int64(most))
 		}
 	}

@@ -57,7 +57,8 @@ func (o operator) follow(n *Node, advice string) {
 	advice, alone, _ := strings.Cut(advice, ifAlone)
 	advice, others, _ := strings.Cut(advice, ifOthers)
 	always, tooFew, _ := strings.Cut(advice, ifTooFew)
-	if advice = always + others; at == nil {
+	advice = always + others
+	if at == nil {
 		at, advice = n, always+alone
 	}
 	if o.noMajority {
@@ -230,7 +231,8 @@ func TestDrill_adviceAlone(t *testing.T) {
 
 			o.follow(n, damage(t, n, c.file))
 			s.Voters(n)
-			if down.Answer(http.StatusOK); c.events {
+			down.Answer(http.StatusOK)
+			if c.events {
 				pending.Settled(down)
 			}
 			load := s.Load("reports", n)

@@ -100,7 +100,8 @@ func (x *customer) greed(ctx context.Context, other string) (answers *told, wait
 		for w := range workers {
 			wg.Go(func() {
 				for n := w; ctx.Err() == nil; n += workers {
-					if err := do(n); ctx.Err() == nil {
+					err := do(n)
+					if ctx.Err() == nil {
 						answers.note(what, err)
 					}
 					select {

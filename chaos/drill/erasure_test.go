@@ -58,7 +58,8 @@ func holders(t *testing.T, n *Node) (paths []string) {
 		if err == nil && d.Type().IsRegular() {
 			b, err = os.ReadFile(path)
 		}
-		switch name := strings.TrimPrefix(path, n.Dir+"/"); {
+		name := strings.TrimPrefix(path, n.Dir+"/")
+		switch {
 		case errors.Is(err, fs.ErrNotExist): // the node runs
 			return nil
 		case inFrames(b):

@@ -111,7 +111,8 @@ func (a *orderedAccount) post() bool {
 		defer a.mu.Unlock()
 		a.accepted, a.longest = a.accepted+orderedBatch, max(a.longest, time.Since(begin))
 		for _, r := range receipts[orderedBatch:] {
-			if a.repeated++; r.Status != "DUPLICATE" || r.Conflict {
+			a.repeated++
+			if r.Status != "DUPLICATE" || r.Conflict {
 				a.twice++
 			}
 		}

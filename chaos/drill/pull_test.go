@@ -49,7 +49,8 @@ func TestDrill_pull(t *testing.T) {
 		s.Wait("later events are confirmed without "+n.Name, func() bool { return r.count() > accepted+5 })
 		t.Logf("later events were confirmed %s after %s was killed", time.Since(killed).Round(100*time.Millisecond), n.Name)
 		n.Start()
-		if s.Voters(ns...); i == 0 {
+		s.Voters(ns...)
+		if i == 0 {
 			s.Wait("event groups are added", func() bool {
 				groups, err := admin.SetEventGroups(t.Context(), 4)
 				return err == nil && !groups.Changing()

@@ -38,7 +38,8 @@ func TestDrill_historyOutlivesKill(t *testing.T) {
 				awaitCopies(t, ns[0])
 			}
 			s.For(2 * time.Second)
-			if ns[owner].Kill(); size == 1 {
+			ns[owner].Kill()
+			if size == 1 {
 				ns[owner].Start()
 			} else {
 				ns = slices.Delete(ns, owner, owner+1)

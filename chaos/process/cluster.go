@@ -103,7 +103,8 @@ func (c *Cluster) newNode() (*Node, error) {
 		}
 	}
 	if err = c.place(n); err == nil {
-		if n.apiProxy, n.peerProxy = n.api, n.peer; !c.o.Direct {
+		n.apiProxy, n.peerProxy = n.api, n.peer
+		if !c.o.Direct {
 			err = c.net.attach(n)
 		}
 	}

@@ -44,7 +44,8 @@ func TestPools_limit(t *testing.T) {
 	if p.of("0") != first {
 		t.Error("a pool was dropped at the limit")
 	}
-	if p.of("one more"); len(p.by) > maxPools {
+	p.of("one more")
+	if len(p.by) > maxPools {
 		t.Errorf("%d pools", len(p.by))
 	}
 }

@@ -165,7 +165,8 @@ func postJSON(t *testing.T, url, body string) int {
 		t.Fatal(err)
 	}
 	defer func() { _ = resp.Body.Close() }()
-	if text, _ := io.ReadAll(resp.Body); resp.StatusCode >= 300 && resp.StatusCode != http.StatusServiceUnavailable {
+	text, _ := io.ReadAll(resp.Body)
+	if resp.StatusCode >= 300 && resp.StatusCode != http.StatusServiceUnavailable {
 		t.Fatalf("%s: %d %s", body, resp.StatusCode, text)
 	}
 	return resp.StatusCode

@@ -159,7 +159,8 @@ func TestInterop_cloudEvents(t *testing.T) {
 			all.Write(a.Body)
 		}
 		for _, id := range []string{"go-binary", "go-structured", "go-batch-1", "go-batch-2", "js-binary", "js-structured", "js-batch-1", "js-batch-2", "js-emitter"} {
-			if missing = id; !strings.Contains(all.String(), `"`+id+`"`) {
+			missing = id
+			if !strings.Contains(all.String(), `"`+id+`"`) {
 				return false
 			}
 		}

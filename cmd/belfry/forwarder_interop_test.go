@@ -196,7 +196,8 @@ func TestInterop_forwarder(t *testing.T) {
 		return len(got) >= len(want)
 	})
 	slices.Sort(got)
-	if slices.Sort(want); !slices.Equal(got, want) {
+	slices.Sort(want)
+	if !slices.Equal(got, want) {
 		t.Fatalf("%d events arrived, want each of %d once\n%s\n%s", len(got), len(want), forwarder.out, node.out)
 	}
 	node.waitFor(t, "exceeded its rate limit")

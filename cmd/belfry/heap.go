@@ -96,7 +96,8 @@ func paceHeap(ctx context.Context) {
 		}
 		metrics.Read(sample)
 		total := sample[1].Value.Uint64()
-		if p.busy = total-allocated > busyBytes || p.busy && !ticked; ticked {
+		p.busy = total-allocated > busyBytes || p.busy && !ticked
+		if ticked {
 			allocated = total
 		}
 		if gc, all := sample[3].Value.Float64()-sample[4].Value.Float64(), sample[5].Value.Float64(); ticked && all > elapsed {

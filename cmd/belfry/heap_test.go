@@ -44,7 +44,8 @@ func TestPace_relief(t *testing.T) {
 	} {
 		p := pace{memory: memory, live: heapHeadroom, busy: true, relief: 1}
 		for i, share := range shares {
-			if p.collected(share); p.gcPercent() != want[i] {
+			p.collected(share)
+			if p.gcPercent() != want[i] {
 				t.Errorf("with %d MiB, step %d: got %d, want %d", memory>>20, i, p.gcPercent(), want[i])
 			}
 		}

@@ -62,7 +62,8 @@ func TestListen(t *testing.T) {
 	if export := start(t, dir, []string{"BELFRY_API_KEY=" + key}, "export", "--url", "http://"+addr); export.exit(t) != 0 || strings.Contains(export.out.String(), "listen-") {
 		t.Errorf("exported: %s", export.out)
 	}
-	if p.Signal(syscall.SIGINT); p.exit(t) != 0 {
+	p.Signal(syscall.SIGINT)
+	if p.exit(t) != 0 {
 		t.Error(p.out)
 	}
 	if _, left := get(t, "http://"+addr+"/subscriptions/1/profiles", key); !strings.Contains(left, `"results":[]`) {
@@ -87,7 +88,8 @@ func TestListen(t *testing.T) {
 		if err := signature.Scheme(row, got.Header, client.Secret("the token"), scheme.Message{URL: app.URL + got.Path, Body: got.Body}, time.Now()); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
-		if p.Signal(syscall.SIGINT); p.exit(t) != 0 || strings.Contains(p.out.String(), "the token") {
+		p.Signal(syscall.SIGINT)
+		if p.exit(t) != 0 || strings.Contains(p.out.String(), "the token") {
 			t.Error(p.out)
 		}
 	}

@@ -25,7 +25,8 @@ func TestTraces(t *testing.T) {
 		return n
 	}
 	stop := func(n running) {
-		if n.Signal(syscall.SIGTERM); n.exit(t) != 0 {
+		n.Signal(syscall.SIGTERM)
+		if n.exit(t) != 0 {
 			t.Fatal(n.out)
 		}
 	}
@@ -58,7 +59,8 @@ func TestTraces(t *testing.T) {
 	n = serve(collector.URL)
 	// The event group follows the feature level a moment later.
 	for i := 0; ; i++ {
-		if post(events, "json", parent, plain); strings.Contains(hook.Next(t).Header.Get("Traceparent"), trace) {
+		post(events, "json", parent, plain)
+		if strings.Contains(hook.Next(t).Header.Get("Traceparent"), trace) {
 			break
 		} else if i == 10_000 {
 			t.Fatal("the trace of the post does not reach the webhook")

@@ -68,7 +68,8 @@ func realistic(i int) (*event.Event, Entry) {
 func recordMany(tb testing.TB, l *Log, from, n int) {
 	tb.Helper()
 	for i := from; i < from+n; i++ {
-		if l.Record(realistic(i)); i%200 == 199 {
+		l.Record(realistic(i))
+		if i%200 == 199 {
 			flush(tb, l)
 		}
 	}

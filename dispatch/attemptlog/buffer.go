@@ -45,7 +45,8 @@ func (l *Log) Record(ev *event.Event, e Entry) {
 		it = new(item)
 	}
 	it.event, it.entry, it.accountHash = *ev, e, accountHash(ev.Account)
-	if a := &it.attempt; e.Attempt != nil {
+	a := &it.attempt
+	if e.Attempt != nil {
 		*a, it.entry.Attempt = *e.Attempt, a
 		a.Error, a.Response = shortText(a.Error, MaxErrorLength), shortText(a.Response, event.MaxResponse)
 	}

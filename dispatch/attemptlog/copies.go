@@ -155,7 +155,8 @@ func (l *Log) Import(c Chunk) error {
 	if !c.End {
 		return nil
 	}
-	if err = l.settle(c.ID); !p.removed.Load() && p.Summary().Whole == p.Summary().To {
+	err = l.settle(c.ID)
+	if !p.removed.Load() && p.Summary().Whole == p.Summary().To {
 		l.manifest.mend(c.ID)
 	}
 	return err

@@ -39,7 +39,8 @@ func TestLog_Import(t *testing.T) {
 	from, to := open(t, Options{NodeID: "n1", Now: c.Now}), open(t, Options{NodeID: "n2", Now: c.Now})
 	for round := 1; round <= 2; round++ { // while it grows
 		noteBlocks(t, from, 5*round-5, 5)
-		if ship(t, from, to); has(t, to, 10, false) != 5*round {
+		ship(t, from, to)
+		if has(t, to, 10, false) != 5*round {
 			t.Errorf("round %d: the copy has %d events", round, has(t, to, 10, false))
 		}
 	}
@@ -52,7 +53,8 @@ func TestLog_Import(t *testing.T) {
 	must(t, from.recorder.roll())
 	ship(t, from, to)
 	want := from.Segments()[0]
-	if want.Own = false; !slices.Equal(to.Segments(), []Segment{want}) || want.Origin != "n1" || !want.Sealed {
+	want.Own = false
+	if !slices.Equal(to.Segments(), []Segment{want}) || want.Origin != "n1" || !want.Sealed {
 		t.Errorf("%+v, want %+v", to.Segments(), want)
 	}
 
@@ -64,7 +66,8 @@ func TestLog_Import(t *testing.T) {
 	if _, err := from.Export(s.ID, s.Version, 0, 1); !errors.Is(err, ErrGone) {
 		t.Errorf("the earlier version: %v", err)
 	}
-	if ship(t, from, to); len(segmentFiles(t, to)) != 1 || has(t, to, 10, false) != 10 {
+	ship(t, from, to)
+	if len(segmentFiles(t, to)) != 1 || has(t, to, 10, false) != 10 {
 		t.Errorf("the new version must replace the old: %+v", to.Segments())
 	}
 	must(t, to.Drop(s.ID), to.Limit(0))
@@ -84,7 +87,8 @@ func TestLog_Import_keepsMore(t *testing.T) {
 	tidy(t, early)
 	ship(t, early, to)
 	to = killed(t, to)
-	if tidy(t, to); has(t, to, 6, false) != 6 || len(to.Segments()) != 1 {
+	tidy(t, to)
+	if has(t, to, 6, false) != 6 || len(to.Segments()) != 1 {
 		t.Errorf("%d events in %+v", has(t, to, 6, false), to.Segments())
 	}
 }
@@ -102,7 +106,8 @@ func TestOpen_tornEnd(t *testing.T) {
 		must(t, os.WriteFile(file, whole[:size], 0o600))
 		after := killed(t, l)
 		n := has(t, after, 3, false)
-		if tidy(t, after); n < last || has(t, after, 3, false) != n || len(after.Gaps("acme")) > 0 {
+		tidy(t, after)
+		if n < last || has(t, after, 3, false) != n || len(after.Gaps("acme")) > 0 {
 			t.Fatalf("%d bytes have %d events, fewer had %d; gaps %v", size, n, last, after.Gaps("acme"))
 		}
 		last = n
@@ -122,7 +127,8 @@ func TestOpen_hole(t *testing.T) {
 	clear(b[len(b)/2:][:20])
 	must(t, err, os.WriteFile(file, b, 0o600))
 	l = killed(t, l)
-	if tidy(t, l); has(t, l, 3, true) != 2 || inGap(l.Gaps("acme"), epoch.Add(-time.Hour)) {
+	tidy(t, l)
+	if has(t, l, 3, true) != 2 || inGap(l.Gaps("acme"), epoch.Add(-time.Hour)) {
 		t.Errorf("%d events, gaps %v", has(t, l, 3, false), l.Gaps("acme"))
 	}
 }
@@ -152,7 +158,8 @@ func TestLog_damagedSegment(t *testing.T) {
 		if s := after.Segments(); len(s) > 0 && !s[0].Damaged {
 			t.Errorf("byte %d: %+v", at, s)
 		}
-		if ship(t, good, after); has(t, after, 3, true) != 3 || len(after.Gaps("acme")) > 0 || after.Segments()[0].Damaged {
+		ship(t, good, after)
+		if has(t, after, 3, true) != 3 || len(after.Gaps("acme")) > 0 || after.Segments()[0].Damaged {
 			t.Errorf("byte %d, with a copy: %+v, gaps %v", at, after.Segments(), after.Gaps("acme"))
 		}
 	}

@@ -105,7 +105,8 @@ func TestLog_Erase_batch(t *testing.T) {
 		}
 		for i := range 8 {
 			note(l, "acme", fmt.Sprint("e", i), i, report(i), func(_ *event.Event, e *Entry) {
-				if e.More, e.Attempt.WebhookID, e.Attempt.Response = i < 7, "batch", "got "+number; i == 0 {
+				e.More, e.Attempt.WebhookID, e.Attempt.Response = i < 7, "batch", "got "+number
+				if i == 0 {
 					e.Sent, _ = Describe([]byte("<to>"+number+"</to>"), nil)
 				}
 			})
@@ -134,7 +135,8 @@ func TestLog_Hide_forgets(t *testing.T) {
 		}
 		e := sampleEvent("e9")
 		report(7)(e, new(sampleEntry(1)))
-		if e.Account = "acme"; l.Censors(e, epoch) != (writes == 1) || l.Censors(e, epoch.Add(time.Hour)) {
+		e.Account = "acme"
+		if l.Censors(e, epoch) != (writes == 1) || l.Censors(e, epoch.Add(time.Hour)) {
 			t.Errorf("at %s Censors disagrees with the rules", c.now)
 		}
 	}
@@ -144,7 +146,8 @@ func TestLog_Hide_forgets(t *testing.T) {
 	l.Hide(epoch, nil)
 	c.now = c.now.Add(hideFor - 1)
 	want(0, 1)
-	if note(l, "acme", "e7", 7, report(7)); !wantErased(t, l, "e7", true).Erased || inFiles(t, l, number) {
+	note(l, "acme", "e7", 7, report(7))
+	if !wantErased(t, l, "e7", true).Erased || inFiles(t, l, number) {
 		t.Error("an attempt that was under way is stored")
 	}
 	c.now = c.now.Add(1)
@@ -264,7 +267,8 @@ func TestLog_Erase_takesTurns(t *testing.T) {
 		if n := erased.Load(); n > 5 || inFiles(t, l, "m-10") {
 			t.Errorf("the small erasure has waited for %d segments of the large one", n)
 		}
-		if large.Wait(); inFiles(t, l, number) || !inFiles(t, l, "m-11") {
+		large.Wait()
+		if inFiles(t, l, number) || !inFiles(t, l, "m-11") {
 			t.Error("the files must have the other events alone")
 		}
 	})
@@ -304,7 +308,8 @@ func TestLog_retention_raised(t *testing.T) {
 	c.now = epoch.Add(retainPause)
 	for _, log := range []*Log{peer, l} {
 		wantErased(t, log, "e7", true)
-		if tidy(t, log); inFiles(t, log, number) {
+		tidy(t, log)
+		if inFiles(t, log, number) {
 			t.Error("it is still in a file")
 		}
 		wantErased(t, log, "e8", false)
@@ -326,7 +331,8 @@ func TestLog_retention_timeGoesBack(t *testing.T) {
 		wantErased(t, l, "e8", false)
 		wantErased(t, l, "e7", true)
 		c.now = epoch.Add(retainPause)
-		if tidy(t, l); inFiles(t, l, number) {
+		tidy(t, l)
+		if inFiles(t, l, number) {
 			t.Error("it is still in a file")
 		}
 		must(t, l.Sync())
@@ -421,7 +427,8 @@ func TestLog_retention(t *testing.T) {
 	c.now = epoch.Add(keep)
 	wantErased(t, l, "e7", true)
 	c.now = c.now.Add(retainInterval)
-	if tidy(t, l); inFiles(t, l, number) || !inFiles(t, l, "m-8") {
+	tidy(t, l)
+	if inFiles(t, l, number) || !inFiles(t, l, "m-8") {
 		t.Error("after the retention, the files must have the payload of the other account alone")
 	}
 	if got := l.Accounts(); !slices.Equal(got, []string{"acme", "other"}) {
@@ -435,7 +442,8 @@ func TestLog_retention(t *testing.T) {
 		t.Errorf("no payload is stored, but why an attempt failed is: %+v", rec)
 	}
 	c.now = c.now.Add(maxSpan + time.Second)
-	if tidy(t, l); wantErased(t, killed(t, l), "fails", true).Deliveries[0].Attempts[0].Response != "" {
+	tidy(t, l)
+	if wantErased(t, killed(t, l), "fails", true).Deliveries[0].Attempts[0].Response != "" {
 		t.Error("the response is kept for good")
 	}
 }
@@ -478,7 +486,8 @@ func TestLog_Erase_meanwhile(t *testing.T) {
 	}
 	close(done)
 	others.Wait()
-	if ship(t, l, peer); has(t, l, n, false) != n-1 || has(t, peer, n, false) != n-1 {
+	ship(t, l, peer)
+	if has(t, l, n, false) != n-1 || has(t, peer, n, false) != n-1 {
 		t.Errorf("%d events are whole, and %d copies; want %d", has(t, l, n, false), has(t, peer, n, false), n-1)
 	}
 }

@@ -19,7 +19,8 @@ func report(i int) func(*event.Event, *Entry) {
 			`"status":{"groupId":3,"groupName":"DELIVERED","id":5,"name":"DELIVERED_TO_HANDSET","description":"Delivered to the handset"},`+
 			`"error":{"groupId":0,"groupName":"OK","id":0,"name":"NO_ERROR","description":"No Error","permanent":false},`+
 			`"messageId":"m-%d","to":"49155%08d","sentAt":"2026-03-14T08:15:00.000+0000","doneAt":"2026-03-14T08:15:03.250+0000"}`, i, i)
-		if e.DeliveryID = fmt.Sprint("d-", i); e.Attempt != nil {
+		e.DeliveryID = fmt.Sprint("d-", i)
+		if e.Attempt != nil {
 			e.Attempt.WebhookID = e.DeliveryID
 		}
 	}
@@ -104,7 +105,8 @@ func TestUnmatched(t *testing.T) {
 		u.Keep(e)
 	}
 	for i := range 5000 {
-		if keep("greedy", fmt.Sprint("g", i), i); i%10 == 0 && i < 30 {
+		keep("greedy", fmt.Sprint("g", i), i)
+		if i%10 == 0 && i < 30 {
 			keep("acme", fmt.Sprint("a", i/20), i)
 		}
 	}
@@ -134,7 +136,8 @@ func BenchmarkUnmatched_Keep(b *testing.B) {
 	var writing time.Duration
 	for i := 1; b.Loop(); i++ {
 		e.ID, e.ReceivedAt = fmt.Sprint(i), epoch.Add(time.Duration(i))
-		if u.Keep(e); i%2500 == 0 {
+		u.Keep(e)
+		if i%2500 == 0 {
 			begin := time.Now()
 			if err := u.Flush(); err != nil {
 				b.Fatal(err)

@@ -187,7 +187,8 @@ func (m *manifest) load(folder string) error {
 	if m.data.Future == nil {
 		m.data.Future = map[uint64]futureHorizon{}
 	}
-	if m.id = m.data.ID; errors.Is(err, fs.ErrNotExist) {
+	m.id = m.data.ID
+	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	return err
@@ -291,7 +292,8 @@ func (b *manifestData) add(loss Loss) {
 		return near || o.within(loss)
 	})
 	at, _ := slices.BinarySearchFunc(b.Losses, loss, func(a, b Loss) int { return a.To.Compare(b.To) })
-	if b.Losses = slices.Insert(b.Losses, at, loss); loss.Reason == event.GapExpired {
+	b.Losses = slices.Insert(b.Losses, at, loss)
+	if loss.Reason == event.GapExpired {
 		maps.DeleteFunc(b.Cuts, func(_ uint64, at int64) bool { return at <= instant(loss.To) })
 		maps.DeleteFunc(b.Damaged, func(_ uint64, g event.Gap) bool { return !g.To.After(loss.To) })
 	}

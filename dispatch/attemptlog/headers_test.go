@@ -163,7 +163,8 @@ func FuzzHeaders(f *testing.F) {
 		again := codec.AppendBool(nil, a.HeadersCut)
 		for _, fs := range [][]event.HeaderField{a.RequestHeaders, a.ResponseHeaders} {
 			fields, n, cut := of.encode(nil, fs, maxCount)
-			if again = append(codec.AppendCount(again, n), fields...); cut {
+			again = append(codec.AppendCount(again, n), fields...)
+			if cut {
 				t.Errorf("%x: %d of %d headers were written", b, n, len(fs))
 			}
 		}

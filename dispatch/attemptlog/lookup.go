@@ -37,7 +37,8 @@ func (r *reading) lookup(account, eventID string, acceptedAt time.Time) (rec eve
 	if len(all) == 0 {
 		return rec, false
 	}
-	if last := &all[len(all)-1]; r.l.opts.unmatched {
+	last := &all[len(all)-1]
+	if r.l.opts.unmatched {
 		rec = r.recordOf(all, last)
 		rec.Unmatched = &event.Unmatched{NodeID: last.part.Summary().Origin.Node, ConfigIndex: last.event.ConfigIndex}
 		return rec, true

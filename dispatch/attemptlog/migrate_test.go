@@ -155,7 +155,8 @@ func TestLog_checkedFile(t *testing.T) {
 		{nil, 3, 1},
 	} {
 		l := open(t, Options{Path: path, Downgradable: yes, Check: func(p string) error {
-			if asked++; p != path {
+			asked++
+			if p != path {
 				t.Errorf("asked about %s", p)
 			}
 			return step.verdict

@@ -173,7 +173,8 @@ func TestLog_model(t *testing.T) {
 		}
 		r.exchange(&seen)
 		n := r.compare(r.logs[0])
-		if r.compare(r.logs[1]); n > len(r.events)*9/10 {
+		r.compare(r.logs[1])
+		if n > len(r.events)*9/10 {
 			t.Errorf("seed %d: %d of %d events are in gaps", seed, n, len(r.events))
 		}
 		lacking, erased = lacking+n, erased+r.erased

@@ -134,7 +134,8 @@ func (r *reading) recordOf(all []found, of *found) event.Record {
 	for i := 0; !whole && i < len(all); i++ {
 		if f := &all[i]; f.identity() == id {
 			h := x.of(f.made)
-			if outlived = outlived && f.made <= h.Payloads; !f.event.Erased {
+			outlived = outlived && f.made <= h.Payloads
+			if !f.event.Erased {
 				e, whole = f.event, f.made > h.Payloads
 			}
 		}

@@ -47,7 +47,8 @@ func appendEntry(b []byte, e *Entry, headers []byte) []byte {
 			}
 			b = codec.AppendBool(b, t.Reused)
 		}
-		if b = codec.AppendBytes(b, headers); len(e.Sent) > 0 {
+		b = codec.AppendBytes(b, headers)
+		if len(e.Sent) > 0 {
 			b = codec.AppendBytes(b, e.Sent)
 		}
 	} else if e.Reason != "" {
@@ -85,7 +86,8 @@ func readEntry(r *codec.Reader) (e Entry, headers []byte) {
 			a.Timing = t
 		}
 		headers = r.Bytes(maxField)
-		if e.Attempt = a; r.More() {
+		e.Attempt = a
+		if r.More() {
 			if e.Sent = r.View(maxCount); len(e.Sent) == 0 {
 				r.Fail()
 			}

@@ -70,7 +70,8 @@ func loadRuns(tx *bolt.Tx) (runs []run, err error) {
 			return fmt.Errorf("%w: segment %x", errDamaged, key)
 		}
 		in = codec.NewReader(tx.Bucket(bucketTaken).Get(key))
-		if taken := in.Uint(); in.Time().Equal(r.from) {
+		taken := in.Uint()
+		if in.Time().Equal(r.from) {
 			r.taken = taken
 		}
 		runs = append(runs, r)

@@ -72,7 +72,8 @@ func (l *Log) expiry(account string, now time.Time) expiry {
 // Options.GoneBy.
 func (m *manifest) horizons(account uint64, by int64) (past, future horizon) {
 	m.view(func(b *manifestData) {
-		if past, future = b.Gone[account], b.Future[account].Gone; by != b.Future[account].GoneBy {
+		past, future = b.Gone[account], b.Future[account].Gone
+		if by != b.Future[account].GoneBy {
 			past = past.with(horizon{by, by})
 		}
 	})
@@ -105,7 +106,8 @@ func (m *manifest) moveToFuture(account uint64, by int64, now time.Time) {
 // noteHidden stores the horizon up to which a read has hidden payloads. Options.GoneBy may be slightly earlier.
 func (m *manifest) noteHidden(account uint64, h horizon, now time.Time) {
 	m.view(func(b *manifestData) {
-		if f := b.Future[account]; timeline.Leads(timeOf(h.Payloads), now) {
+		f := b.Future[account]
+		if timeline.Leads(timeOf(h.Payloads), now) {
 			b.Future[account], m.dirty = futureHorizon{h.with(f.Gone), f.GoneBy}, true
 		} else if h = h.with(b.Gone[account]); h != b.Gone[account] {
 			b.Gone[account], m.dirty = h, true
@@ -122,7 +124,8 @@ func (s *stored) retain(h horizon) (lost horizon) {
 	if !s.event.Erased {
 		lost.Payloads = s.made
 	}
-	if s.eraseEvent(); s.made <= h.Answers && s.answered() {
+	s.eraseEvent()
+	if s.made <= h.Answers && s.answered() {
 		lost = horizon{s.made, s.made}
 	}
 	if s.made <= h.Answers || s.entry.Status == event.StatusDelivered {
@@ -241,7 +244,8 @@ func (u *upkeep) retain(p *part, hs horizons) error {
 		old, r := p, reading{l: u.l, blocks: new(blockCache)}
 		p, err = u.l.rewritten(old, func(s *stored) bool {
 			h := hs.of(s.event.Account, s.made)
-			if s.retain(h); s.same && old.Summary().From <= h.Payloads { // the record with its payload may have lost it
+			s.retain(h)
+			if s.same && old.Summary().From <= h.Payloads { // the record with its payload may have lost it
 				s.event.Payload = r.payloadIn(&found{stored: *s, part: old})
 			}
 			return true

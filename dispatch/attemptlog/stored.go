@@ -61,7 +61,8 @@ func decodeStored(made int64, head []byte) (s stored, err error) {
 // unpack restores the headers of the attempt.
 func (s *stored) unpack() error {
 	headers := s.headers
-	if s.headers = nil; s.entry.Attempt == nil || len(headers) == 0 {
+	s.headers = nil
+	if s.entry.Attempt == nil || len(headers) == 0 {
 		return nil
 	}
 	return headerContext{s.event.ID, s.entry.Attempt}.decode(headers)
@@ -85,7 +86,8 @@ func (s *stored) batched() bool {
 // eraseEvent removes the payload and all that is made of it.
 func (s *stored) eraseEvent() {
 	s.event.Erase()
-	if s.same, s.entry.Sent = false, nil; s.entry.ProfileID == "" {
+	s.same, s.entry.Sent = false, nil
+	if s.entry.ProfileID == "" {
 		s.entry.URL = "" // it came with the event
 	}
 }

@@ -166,7 +166,8 @@ func (e *eraser) step(s *sweep, upto time.Time) error {
 	}
 	var m marks
 	err := s.candidates(p, &l.opts, func(rec *stored) error {
-		if m.see(rec, s.Selection); m.any() {
+		m.see(rec, s.Selection)
+		if m.any() {
 			return errFound
 		}
 		return nil

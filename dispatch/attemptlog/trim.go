@@ -38,7 +38,8 @@ func (l *Log) Limit(bytes int64) error {
 	if bytes >= l.opts.MaxBytes || l.table.bytes() <= bytes {
 		return nil
 	}
-	if size := l.old.size(); l.old.giveWay() && bytes > 0 {
+	size := l.old.size()
+	if l.old.giveWay() && bytes > 0 {
 		l.limit.Add(size)
 	}
 	return l.makeRoom(0)
@@ -153,7 +154,8 @@ func (t *table) choose(over func(account uint64) bool) (chosen *part, all bool) 
 	for _, p := range parts {
 		var above, total int64
 		_ = p.Uses(func(u segment.Use) { // one that is gone or damaged has none
-			if total += u.Bytes; over(u.Account) {
+			total += u.Bytes
+			if over(u.Account) {
 				above += u.Bytes
 			}
 		})

@@ -51,7 +51,8 @@ func TestLog_greedyAccount(t *testing.T) {
 			t.Fatalf("%d events take %d bytes of a share of %d", n, has, share)
 		}
 		for i := range 2000 { // five times the log
-			if post(t, l, "greedy", fmt.Sprint("greedy", i), size); l.table.bytes() > most {
+			post(t, l, "greedy", fmt.Sprint("greedy", i), size)
+			if l.table.bytes() > most {
 				t.Fatalf("after %d events there are %d bytes", i, l.table.bytes())
 			}
 		}

@@ -58,7 +58,8 @@ func (w *writer) add(s *stored) error {
 	w.last, w.amid = c.made, c.entry.More
 	r := &w.record
 	r.Made, r.Head, r.Body = c.made, c.appendHead(r.Head[:0]), c.event.Payload
-	if c.index(r, w.opts); w.Count() == 0 {
+	c.index(r, w.opts)
+	if w.Count() == 0 {
 		r.Values = append(r.Values, foldedValue())
 	}
 	return w.Add(r)

@@ -153,7 +153,8 @@ func TestSweeper_model(t *testing.T) {
 				return err
 			}
 			return tx.Bucket(bucket).ForEach(func(k, v []byte) error {
-				if n++; !bytes.Equal(v, want[string(k)]) {
+				n++
+				if !bytes.Equal(v, want[string(k)]) {
 					return fmt.Errorf("%s has %d bytes, want %d", k, len(v), len(want[string(k)]))
 				}
 				return nil

@@ -83,7 +83,8 @@ func (w *wiper) step(f *os.File) error {
 			if err = w.punch(f, at, n); errors.Is(err, errors.ErrUnsupported) {
 				err = overwrite(f, at, n)
 			}
-			if w.next = at + n; err != nil || time.Now().After(until) {
+			w.next = at + n
+			if err != nil || time.Now().After(until) {
 				return err
 			}
 		}

@@ -18,7 +18,8 @@ func TestLists(t *testing.T) {
 			t.Errorf("%q is stored as %q, want %q", lists, got, stored)
 		}
 		var got [3][]string
-		if got[0], got[1], got[2] = NewReader([]byte(stored)).Lists(1); !reflect.DeepEqual(got, lists) {
+		got[0], got[1], got[2] = NewReader([]byte(stored)).Lists(1)
+		if !reflect.DeepEqual(got, lists) {
 			t.Errorf("%q is read as %q, want %q", stored, got, lists)
 		}
 	}

@@ -52,7 +52,8 @@ type Proxy struct {
 func NewProxy(tb testing.TB, cfg *tls.Config) *Proxy {
 	tb.Helper()
 	p := &Proxy{tb: tb, address: ReserveAddress(tb), tls: cfg, left: make(chan struct{})}
-	if p.URL = "http://" + p.address; cfg != nil {
+	p.URL = "http://" + p.address
+	if cfg != nil {
 		p.URL = "https://" + p.address
 	}
 	p.Start()

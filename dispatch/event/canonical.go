@@ -22,7 +22,8 @@ func (w *rewriter) canonical(raw []byte) []byte {
 	if check.skip(MaxJSONDepth+1) != scanOK {
 		return raw
 	}
-	if check.space(); check.i < len(raw) {
+	check.space()
+	if check.i < len(raw) {
 		return raw
 	}
 	w.scanner, w.out = scanner{b: raw}, slices.Grow(w.out[:0], len(raw)+8)

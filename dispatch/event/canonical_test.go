@@ -231,7 +231,8 @@ func TestIdentity_asReleased(t *testing.T) {
 		}
 		items := make([]string, r.IntN(5))
 		for i := range items {
-			if items[i] = value(depth - 1); kind > 2 {
+			items[i] = value(depth - 1)
+			if kind > 2 {
 				items[i] = text() + ": " + items[i]
 			}
 		}

@@ -206,7 +206,8 @@ func (c *cloudEvent) takeBytes(name string, b []byte) *Error {
 	case scanOK:
 	}
 	end := s.i
-	if s.space(); s.i < len(b) {
+	s.space()
+	if s.i < len(b) {
 		return c.fault(name, "has extra data after its JSON value, near byte "+strconv.Itoa(s.i))
 	}
 	return c.e.takePayload(b[start:end], c.at+"/"+name)

@@ -54,7 +54,8 @@ func DecodeBinary(header map[string][]string, body []byte, o Options) ([]*Event,
 			return nil, err
 		}
 	}
-	if c.data = "data"; len(body) > 0 {
+	c.data = "data"
+	if len(body) > 0 {
 		if err := c.takeBytes(c.data, body); err != nil {
 			return nil, err
 		}

@@ -116,7 +116,8 @@ func (o *Options) fill() {
 	if o.MaxEvents <= 0 {
 		o.MaxEvents = MaxBatchEvents
 	}
-	if c := o.Catalogue; o.Known == nil {
+	c := o.Catalogue
+	if o.Known == nil {
 		o.Known = func(channel, name string) Knowledge { return KnowledgeOf(c, channel, name) }
 	}
 }
@@ -226,7 +227,8 @@ func (d *decoder) lines() *Error {
 		d.b = whole[:next]
 		at, line, n := d.next(), d.b[d.i:], len(d.Events)
 		err := d.one(at)
-		if d.space(); err == nil && d.i < next {
+		d.space()
+		if err == nil && d.i < next {
 			err = &Error{Pointer: at, Reason: "must be one JSON object on a line of its own"}
 		}
 		if err != nil && !d.each {

@@ -408,7 +408,8 @@ func TestDecode_bodyUsedAgain(t *testing.T) {
 			t.Fatalf("%s: %v", text, err)
 		}
 		before := Digest(es[0])
-		if clear(body); Digest(es[0]) != before {
+		clear(body)
+		if Digest(es[0]) != before {
 			t.Errorf("%s: the event has changed with its body", text)
 		}
 	}

@@ -68,7 +68,8 @@ func (d *decoder) item(at string) *Error {
 	case scanBad:
 		return d.fault(at)
 	case scanDeep:
-		if d.i = start; !d.pass() {
+		d.i = start
+		if !d.pass() {
 			return d.fault(at)
 		}
 	case scanOK:
@@ -100,11 +101,13 @@ func readIdentifying(raw []byte) map[string]string {
 			break
 		}
 		name := raw[from:s.i]
-		if s.space(); !s.take(':') {
+		s.space()
+		if !s.take(':') {
 			break
 		}
 		s.space()
-		if from = s.i; !s.pass() {
+		from = s.i
+		if !s.pass() {
 			break
 		}
 		for _, known := range identifyingMembers {
@@ -158,7 +161,8 @@ func (s *scanner) pass() bool {
 		case '}', ']':
 			depth--
 		}
-		if s.i++; depth == 0 {
+		s.i++
+		if depth == 0 {
 			return true
 		}
 	}

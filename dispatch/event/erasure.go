@@ -205,7 +205,8 @@ func NewErasureSet(xs []*Erasure) *ErasureSet {
 		}
 		switch {
 		case x.terms != nil:
-			if a.byTerm = append(a.byTerm, i); x.Before.After(a.termsBefore) {
+			a.byTerm = append(a.byTerm, i)
+			if x.Before.After(a.termsBefore) {
 				a.termsBefore = x.Before
 			}
 		case x.Search != "": // not made by NewErasure, so it covers nothing

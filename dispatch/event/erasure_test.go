@@ -213,7 +213,8 @@ func TestErasure_matchesWholeValues(t *testing.T) {
 			for where, e := range map[string]event.Event{
 				"payload": {Payload: []byte(textPayload(t, text))}, "ordering key": {OrderingKey: text}, "user": {User: text}, "URL": {Webhook: &event.Webhook{URL: text}},
 			} {
-				if e.Account = "acme"; x.Covers(&e, time.Time{}) != want || x.Mentions(text) != want {
+				e.Account = "acme"
+				if x.Covers(&e, time.Time{}) != want || x.Mentions(text) != want {
 					t.Errorf("%q as %s: want %t", text, where, want)
 				}
 			}

@@ -106,7 +106,8 @@ func (r Refusal) Plus(o Refusal) Refusal {
 	if !o.LastAt.Before(r.LastAt) {
 		r, o = o, r
 	}
-	if r.Requests += o.Requests; o.Requests > 0 && o.Since.Before(r.Since) {
+	r.Requests += o.Requests
+	if o.Requests > 0 && o.Since.Before(r.Since) {
 		r.Since = o.Since
 	}
 	return r
@@ -144,7 +145,8 @@ func (r Rejection) Plus(o Rejection) Rejection {
 	if !o.LastAt.Before(r.LastAt) {
 		r, o = o, r
 	}
-	if r.Events += o.Events; o.Events > 0 && o.Since.Before(r.Since) {
+	r.Events += o.Events
+	if o.Events > 0 && o.Since.Before(r.Since) {
 		r.Since = o.Since
 	}
 	return r

@@ -261,7 +261,8 @@ func (p payload) values(yield func([]byte) bool) {
 			continue
 		}
 		to := s.i
-		if s.space(); s.take(':') || len(value) > MaxSearchedBytes && !mayFitDecoded(value) {
+		s.space()
+		if s.take(':') || len(value) > MaxSearchedBytes && !mayFitDecoded(value) {
 			continue
 		}
 		if 0 < len(value) && len(value) <= MaxSearchedBytes { // longer ones push out none that release 0.3 finds

@@ -145,7 +145,8 @@ func TestTransform(t *testing.T) {
 			x := NewTransform(c.source)
 			ids[x.WebhookID("d1")] = true
 			got, err := x.Apply(report())
-			if wantError(t, c.source, err, c.err); string(got) != c.want {
+			wantError(t, c.source, err, c.err)
+			if string(got) != c.want {
 				t.Errorf("%s: %s", c.source, got)
 			}
 		}

@@ -113,7 +113,8 @@ func plainly(run functions.FunctionOp) function {
 	return func(_ *Input, v []ref.Val) ref.Val {
 		var suspect ref.Val
 		for i, arg := range v {
-			if v[i] = plain(arg); suspect == nil && isNull(arg) {
+			v[i] = plain(arg)
+			if suspect == nil && isNull(arg) {
 				suspect = arg
 			}
 		}

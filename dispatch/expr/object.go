@@ -54,7 +54,8 @@ func (b *objectBuilder) set(name, v ref.Val) {
 	if b.members == nil {
 		b.members = map[ref.Val]ref.Val{}
 	}
-	if b.members[name] = v; len(b.members) > len(b.names) {
+	b.members[name] = v
+	if len(b.members) > len(b.names) {
 		b.names = append(b.names, name)
 	}
 }

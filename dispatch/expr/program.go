@@ -116,7 +116,8 @@ func (p *program) eval(in *Input) (ref.Val, error) {
 	if !p.compiled.Load() && !in.work.turn() {
 		return nil, errNoTurn
 	}
-	if p.once.Do(p.compile); p.err != nil {
+	p.once.Do(p.compile)
+	if p.err != nil {
 		return nil, p.err
 	}
 	before := in.cost

@@ -49,7 +49,8 @@ func isNull(v ref.Val) bool { return v.Type() == types.NullType }
 func blame(v ref.Val) ref.Val {
 	var e nullError
 	if n, ok := v.(*null); ok {
-		if e.name = n.name; n.name != "" && !slices.Contains(n.in.blamed, n.name) && len(n.in.blamed) < maxBlamed {
+		e.name = n.name
+		if n.name != "" && !slices.Contains(n.in.blamed, n.name) && len(n.in.blamed) < maxBlamed {
 			n.in.blamed = append(n.in.blamed, n.name)
 		}
 	}

@@ -138,7 +138,8 @@ func routed(n int, kind string) (*Index, []*event.Event) {
 	var words []string
 	for i := range n {
 		s := g.subscription(0, i)
-		if s.Events[0].Event = "INBOUND_MESSAGE"; kind != "plain" {
+		s.Events[0].Event = "INBOUND_MESSAGE"
+		if kind != "plain" {
 			s.GroupID = "group"
 		}
 		if strings.Contains(kind, "keywords") {

@@ -43,7 +43,8 @@ func (f *Filters) Cost() uint64 {
 }
 
 func (f *Filters) pass(r filtered, e *event.Event) bool {
-	if f.found = true; f.asking || f.Work.Err() != nil {
+	f.found = true
+	if f.asking || f.Work.Err() != nil {
 		return false
 	}
 	if f.input == nil {

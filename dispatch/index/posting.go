@@ -148,7 +148,8 @@ func (p *packer) postings(h hasher, dst []posting) []posting {
 		event, words := selector{prefix: true}, []string(nil)
 		if len(events) > 0 {
 			event = events[i]
-			if v[0], one = h.text(event.text), byEvent; event.prefix {
+			v[0], one = h.text(event.text), byEvent
+			if event.prefix {
 				one |= byPrefix
 			}
 		}

@@ -243,7 +243,8 @@ func (p *packer) unpack(r record) {
 	}
 	p.resources, s = readList(p.resources[:0], s)
 	p.users, s = readList(p.users[:0], s)
-	if p.keywords = p.keywords[:0]; s != "" {
+	p.keywords = p.keywords[:0]
+	if s != "" {
 		p.keywords = readKeywords(p.keywords, s)
 	}
 }

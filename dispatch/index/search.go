@@ -158,7 +158,8 @@ func (q *search) winner(found []hit, group []candidate) []hit {
 		}
 		for k := i + 1; k < len(group); k++ {
 			loser := &group[k]
-			if loser.lost = true; q.lost != nil {
+			loser.lost = true
+			if q.lost != nil {
 				q.lost[loser.id()] = Loss{c.id(), c.score().Why(loser.score())}
 			}
 		}

@@ -76,7 +76,8 @@ func TestMatch_manyNames(t *testing.T) {
 		if len(x.Match(nil, e)) != 1 {
 			t.Fatalf("%s does not match", name)
 		}
-		if e.Name += "x"; (&candidate{filtered: filtered{record: rec}}).matches(e, notInbound, "") {
+		e.Name += "x"
+		if (&candidate{filtered: filtered{record: rec}}).matches(e, notInbound, "") {
 			t.Fatalf("%s matches", e.Name)
 		}
 	}

@@ -155,7 +155,8 @@ func (s *shard) posted(refs []uint32, h hasher, e *event.Event, word string, nee
 	has := byEvent | byResource | byUser
 	hash := func(i int, text string) {
 		if used&(1<<i) != 0 {
-			if v[i] = h.text(text); text != "" { // a tuple has no key for an open member
+			v[i] = h.text(text)
+			if text != "" { // a tuple has no key for an open member
 				has |= 1 << i
 			}
 		}
@@ -217,7 +218,8 @@ func targets(dst []Target, found []hit, best bool) []Target {
 			if p != profile {
 				break
 			}
-			if ids = append(ids, id); best || found[0].group != "" {
+			ids = append(ids, id)
+			if best || found[0].group != "" {
 				groups = append(groups, found[0].group)
 			}
 		}

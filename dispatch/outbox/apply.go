@@ -226,7 +226,8 @@ func (st *state) acceptEvent(now int64, c *Accept, e *AcceptedEvent, k key) {
 		}
 	}
 	if rec := st.receipts.get(ref); rec != nil {
-		if rec.pending = toUint24(pending); pending == 0 {
+		rec.pending = toUint24(pending)
+		if pending == 0 {
 			st.retire(ref, now)
 		}
 	}

@@ -29,7 +29,8 @@ func TestBackdate(t *testing.T) {
 	}{{model.LevelFour, time.Hour, false}, {model.LevelFive, timeline.MaxLead, false}, {model.LevelFive, timeline.MaxLead + 1, true}} {
 		d, want := raised(t, Options{}), testEpoch.Add(c.lead)
 		d.apply(&Raise{Level: c.level})
-		if d.apply(&Inherit{LogTime: want}); c.follows {
+		d.apply(&Inherit{LogTime: want})
+		if c.follows {
 			want = testEpoch
 		}
 		r := d.accept(testEpoch, received("e", testEpoch), 1, time.Hour, "d")

@@ -65,7 +65,8 @@ func benchBehind(b *testing.B, pending int) {
 			due = s.st.flushDue(seconds)
 		}
 		if due {
-			if seconds = 0; s.Flush() != nil {
+			seconds = 0
+			if s.Flush() != nil {
 				b.Fatal("the flush failed")
 			}
 		}

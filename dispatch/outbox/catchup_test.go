@@ -101,7 +101,8 @@ func TestSet_DeadCut(t *testing.T) {
 	t.Parallel()
 	d := keeping(t, Options{}, 1)
 	set := Single(d.s, nil)
-	if d.post(testEpoch, given("first"), "d1", false); set.DeadCut("acme", time.Time{}) {
+	d.post(testEpoch, given("first"), "d1", false)
+	if set.DeadCut("acme", time.Time{}) {
 		t.Error("cut within the limit")
 	}
 	d.post(testEpoch, given("second"), "d2", false)

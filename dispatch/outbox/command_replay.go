@@ -192,7 +192,8 @@ func readReplay(r *codec.Reader) event.ReplayJob {
 		j.MayRepeat, j.WaitReason = r.Bool(), r.String(maxString)
 		j.Tally = event.Tally(r.Int(int(event.TallyDue))) //nolint:gosec // bounded
 	}
-	if j.Incomplete = r.Bool(); mark != markThree && mark != markFour {
+	j.Incomplete = r.Bool()
+	if mark != markThree && mark != markFour {
 		f.Status = event.Status(mark)
 		return j
 	}

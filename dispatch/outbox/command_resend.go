@@ -143,13 +143,16 @@ func readResend(r *codec.Reader, tag byte) *Resend {
 func readStepCounts(r *codec.Reader, s *Step) {
 	if r.More() {
 		readCounts(r, skippedCounts(&s.Skipped))
-		if s.MayRepeat, s.Wait = r.Bool(), r.String(maxString); !s.levelFour() && !r.More() {
+		s.MayRepeat, s.Wait = r.Bool(), r.String(maxString)
+		if !s.levelFour() && !r.More() {
 			r.Fail()
 		}
 	}
-	if x := &s.Recovery; r.More() {
+	x := &s.Recovery
+	if r.More() {
 		x.Dead, x.Failed = readNames(r, event.MaxReplayRate), readNames(r, event.MaxReplayRate)
-		if readCounts(r, recoveredCounts(&x.Elsewhere)); x.isZero() && !r.More() {
+		readCounts(r, recoveredCounts(&x.Elsewhere))
+		if x.isZero() && !r.More() {
 			r.Fail()
 		}
 	}

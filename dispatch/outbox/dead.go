@@ -190,7 +190,8 @@ func (st *state) removeDead(r *row) {
 	a.dead.dropped((*row).forgotten)
 	st.unlistMissed(a, r)
 	to := r.lane.key.Destination
-	if a.deadByDestination[to].dropped((*row).forgotten); a.deadByDestination[to].live == 0 {
+	a.deadByDestination[to].dropped((*row).forgotten)
+	if a.deadByDestination[to].live == 0 {
 		delete(a.deadByDestination, to)
 	}
 	a.deadBytes -= n

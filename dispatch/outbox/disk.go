@@ -123,7 +123,8 @@ func encodeEventRow(e *eventRow) []byte {
 	b = codec.AppendUint(b, uint64(slotOf(e.hot.e.OrderingKey)))
 	b = codec.AppendUint(b, uint64(e.hot.acceptedAt)) //nolint:gosec // never negative: unixNano and max
 	b = codec.AppendUint(b, e.hot.configIndex)
-	if b = AppendEvent(b, &e.hot.e); e.hot.firstAt > 0 {
+	b = AppendEvent(b, &e.hot.e)
+	if e.hot.firstAt > 0 {
 		b = codec.AppendTime(b, fromNano(e.hot.firstAt))
 	}
 	return b
@@ -145,7 +146,8 @@ func decodeEventRow(b []byte) (*eventHot, error) {
 	r := codec.NewReader(b)
 	head := readEventHead(r)
 	h := &eventHot{backdated: head.backdated, acceptedAt: int64(r.Uint()), configIndex: r.Uint()} //nolint:gosec // written from an int64
-	if h.e = ReadEvent(r); r.More() {
+	h.e = ReadEvent(r)
+	if r.More() {
 		h.firstAt = unixNano(r.Time())
 	}
 	return h, r.Done()
@@ -158,7 +160,8 @@ func decodeEventDate(b []byte) (firstAt int64, _ error) {
 	r.Uint() // acceptedAt
 	r.Uint() // configIndex
 	readEnvelope(r)
-	if r.View(maxPayload); r.More() {
+	r.View(maxPayload)
+	if r.More() {
 		firstAt = unixNano(r.Time())
 	}
 	return firstAt, r.Done()
@@ -303,7 +306,8 @@ func (p progress) delivery(seq uint64, k LaneKey, id string, t Target, h *eventH
 
 func encodeReplay(j *replay) []byte {
 	b := codec.AppendUint([]byte{format}, uint64(j.cursor)) //nolint:gosec // never negative
-	if b = appendReplay(b, &j.job); j.job.Filter.Walks() {
+	b = appendReplay(b, &j.job)
+	if j.job.Filter.Walks() {
 		b = codec.AppendString(b, j.cursorID)
 	}
 	return b

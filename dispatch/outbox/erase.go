@@ -195,7 +195,8 @@ func loadErasures(b *bolt.Bucket) (e erasureseq.Counter, _ error) {
 		return e, nil
 	}
 	count, err := readMeta(b, metaErasures)
-	if e = erasureseq.OfAll(count); err != nil || b.Get(metaErased) == nil {
+	e = erasureseq.OfAll(count)
+	if err != nil || b.Get(metaErased) == nil {
 		return e, err
 	}
 	v, err := getRow(b, metaErased)

@@ -55,7 +55,8 @@ type covering struct {
 }
 
 func (c *covering) account(ctx context.Context, name string, found func([]CoveredEvent) error) error {
-	if c.next = 0; len(c.page(name)) == 0 {
+	c.next = 0
+	if len(c.page(name)) == 0 {
 		return nil
 	}
 	if err := c.s.Flush(); err != nil { // so that the file has all events
@@ -149,7 +150,8 @@ func (c *covering) read(seqs []uint64) (read []scannedEvent, err error) {
 				continue // its deliveries have ended meanwhile
 			}
 			var h *eventHot
-			if size += len(v); err == nil {
+			size += len(v)
+			if err == nil {
 				h, err = decodeEventRow(v)
 			}
 			if err != nil {

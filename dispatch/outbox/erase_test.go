@@ -69,7 +69,8 @@ func TestErase(t *testing.T) {
 	accept(testEpoch, about("dead", erasedNumber), AcceptedEvent{Overflow: []int{0}})
 	var stay []string
 	for i := range coveredEvents + 1 {
-		if id := strconv.Itoa(i); i%100 == 0 {
+		id := strconv.Itoa(i)
+		if i%100 == 0 {
 			accept(testEpoch, about(id, erasedNumber), AcceptedEvent{})
 			want = append(want, "acme"+id)
 		} else {
@@ -165,7 +166,8 @@ func TestErase_refusesResendsReadBefore(t *testing.T) {
 		t.Errorf("read before: %v", err)
 	}
 	c.Erasures = Single(d.s, nil).Erasures()[0]
-	if answer := d.apply(c); d.s.Pending() != 1 {
+	answer := d.apply(c)
+	if d.s.Pending() != 1 {
 		t.Errorf("read after: %v", answer)
 	}
 }

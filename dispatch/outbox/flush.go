@@ -100,7 +100,8 @@ func (st *state) capture() *flushBatch {
 	}
 	if st.dirtyErasures {
 		put(bucketMeta, metaErasures, metaValue(st.erasures.Count()))
-		if st.dirtyErasures = false; st.erasures.Last("") < st.erasures.Count() {
+		st.dirtyErasures = false
+		if st.erasures.Last("") < st.erasures.Count() {
 			put(bucketMeta, metaErased, st.erasures.Append(nil))
 		} else {
 			put(bucketMeta, metaErased, nil)
@@ -216,7 +217,8 @@ func (s *Store) flushLocked() error {
 	if len(s.unwritten) == 0 {
 		return nil
 	}
-	if s.followed.runCallbacks(); tell {
+	s.followed.runCallbacks()
+	if tell {
 		s.opts.Witness.Flushing()
 	}
 	started := time.Now()

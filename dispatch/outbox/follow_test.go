@@ -14,7 +14,8 @@ func TestFollowing_Share(t *testing.T) {
 	const text = `{"a":1}`
 	for _, name := range []string{"shared", "spare capacity", "changed", "taken back"} {
 		d, e := drive(t, openTest(t, Options{})), given("e")
-		if e.Payload = append(make([]byte, 0, 64), text...); name != "spare capacity" {
+		e.Payload = append(make([]byte, 0, 64), text...)
+		if name != "spare capacity" {
 			e.Payload = slices.Clip(e.Payload)
 		}
 		c := &Accept{At: testEpoch, Events: []AcceptedEvent{{Event: e, Targets: []Target{{DeliveryID: "d", ProfileID: "p"}}}}}
@@ -53,7 +54,8 @@ func TestFollow(t *testing.T) {
 		if err := d.s.Flush(); err != nil || ends != want {
 			t.Errorf("of %d proposals, %d ends are booked before a flush: %v", proposals, ends, err)
 		}
-		if f.Stop(); ends != want || len(d.s.followed.list) > 0 {
+		f.Stop()
+		if ends != want || len(d.s.followed.list) > 0 {
 			t.Errorf("of %d proposals, %d ends are booked in the end", proposals, ends)
 		}
 	}

@@ -106,7 +106,8 @@ func (st *state) unlistMissed(a *accountState, r *row) {
 		return
 	}
 	to := r.lane.key.Destination
-	if a.missed[to].dropped((*row).forgotten); a.missed[to].live == 0 {
+	a.missed[to].dropped((*row).forgotten)
+	if a.missed[to].live == 0 {
 		delete(a.missed, to)
 	}
 	if r.flags&kept == 0 {
@@ -159,7 +160,8 @@ func (st *state) makeUp(now int64, c *Accept) []Result {
 				again.Targets = append(again.Targets, t)
 			}
 		}
-		if results[i].Status = event.Duplicate; len(again.Targets) > 0 {
+		results[i].Status = event.Duplicate
+		if len(again.Targets) > 0 {
 			results[i] = Result{Status: event.Accepted, Deliveries: len(again.Targets)}
 			st.acceptEvent(now, c, &again, key{})
 		}

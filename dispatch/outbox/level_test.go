@@ -54,7 +54,8 @@ type ownLog struct {
 
 func (l *ownLog) Propose(_ context.Context, cmd []byte) (uint64, []byte, error) {
 	c, err := Decode(cmd)
-	if l.proposed++; err != nil || l.err != nil {
+	l.proposed++
+	if err != nil || l.err != nil {
 		return 0, nil, errors.Join(err, l.err)
 	}
 	answer, _ := l.apply(c).([]byte)

@@ -220,15 +220,18 @@ func (m *refCounts) command(r *rand.Rand, n int) (_ Command, taken bool) {
 	if !running || s.From != m.at || j.Tally == event.TallyLater {
 		return c, false
 	}
-	if j.WaitReason = s.Wait; s.Wait != "" {
+	j.WaitReason = s.Wait
+	if s.Wait != "" {
 		return c, true
 	}
-	if was := j.Skipped; j.Filter.Walks() {
+	was := j.Skipped
+	if j.Filter.Walks() {
 		j.Recovered.Add(s.Recovery.Elsewhere)
 		m.at, j.Replayed, j.Total = s.To, j.Recovered.Total(), j.Recovered.Total()+s.Left
 		s.Skipped = event.Skipped{Retention: was.Retention + s.Skipped.Retention, Erased: was.Erased + s.Skipped.Erased, NotKept: was.NotKept + s.Skipped.NotKept, Deleted: was.Deleted + s.Skipped.Deleted}
 	}
-	if j.Skipped, j.MayRepeat = s.Skipped, j.MayRepeat || s.MayRepeat; s.Done {
+	j.Skipped, j.MayRepeat = s.Skipped, j.MayRepeat || s.MayRepeat
+	if s.Done {
 		end(event.ReplayDone)
 	}
 	return c, true

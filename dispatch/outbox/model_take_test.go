@@ -50,7 +50,8 @@ func (k *taker) turns(key LaneKey, o Order) []*Delivery {
 	seen := map[uint16]bool{}
 	for _, d := range k.ref.lane(key) {
 		free := o == OrderNone
-		switch slot := slotOf(d.Event.OrderingKey); {
+		slot := slotOf(d.Event.OrderingKey)
+		switch {
 		case o == OrderStrict && k.taken[d.ID]:
 			return nil
 		case o == OrderStrict:
@@ -260,7 +261,8 @@ func (m *reference) checkQueries(t *testing.T, s *Store, r *rand.Rand) {
 	pending, oldest := map[LaneKey]int{}, map[LaneKey]*Delivery{}
 	total := 0
 	for _, d := range m.deliveries {
-		if k := (LaneKey{d.Partition, account, d.Destination}); !d.Status.Final() && d.Event.Account == account {
+		k := (LaneKey{d.Partition, account, d.Destination})
+		if !d.Status.Final() && d.Event.Account == account {
 			pending[k]++
 			total++
 			if o := oldest[k]; o == nil || m.pos[d.ID] < m.pos[o.ID] {

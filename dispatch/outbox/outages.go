@@ -35,7 +35,8 @@ func (set *Set) Outage(account, profileID string) (run outage.Run, group int, ok
 // OutageOf is like Set.Outage for any key, also for URLs that were given with events.
 func OutageOf(set *Set, k outage.Key) (run outage.Run, group int, ok bool) {
 	for g := range set.Of(k.Account) {
-		if set.Outages(g, func(l *outage.Tracker) { run, ok = l.Run(k) }); ok {
+		set.Outages(g, func(l *outage.Tracker) { run, ok = l.Run(k) })
+		if ok {
 			return run, g, true
 		}
 	}
@@ -53,7 +54,8 @@ func (set *Set) Outages(group int, read func(*OutageLedger)) {
 
 // readOutages reads the Outages of c, and the bundles that may follow them.
 func readOutages(r *codec.Reader, c *Settle) *Settle {
-	if c.Outages = outage.ReadChange(r, len(c.Settlements)); r.More() {
+	c.Outages = outage.ReadChange(r, len(c.Settlements))
+	if r.More() {
 		c.Bundles = readBundles(r)
 	}
 	return c

@@ -82,7 +82,8 @@ func TestOutages_model(t *testing.T) {
 				c.Outages.Signs[0].Reading = outage.Reading{Tenure: m.r.Uint64N(2), Elapsed: time.Duration(i) * outage.Tick}
 			}
 			for try := range 2 {
-				if m.apply(c); i >= 20 {
+				m.apply(c)
+				if i >= 20 {
 					want.Apply(&c.Outages, m.now, func(int) bool { return epoch == 0 && try == 0 })
 				}
 			}

@@ -101,7 +101,8 @@ func (st *state) peek(k LaneKey, x stretch) (copies []rowCopy, passed int) {
 	}
 	rows, parked := st.rowWalk(l), st.parkedWalk(l)
 	for _, w := range []*laneWalk{rows, parked} {
-		if w.seek(x.after.Place); w.next > 0 {
+		w.seek(x.after.Place)
+		if w.next > 0 {
 			c, _ := w.read(w.next - 1)
 			copies = append(copies, c)
 		}
@@ -213,7 +214,8 @@ func (set *Set) Await(k LaneKey, patience time.Duration) (_ <-chan struct{}, sto
 		for _, s := range set.Of(k.Account) {
 			s.mu.Lock()
 			rest := slices.DeleteFunc(s.st.awaited[k], func(c chan struct{}) bool { return c == joined })
-			if s.st.awaited[k] = rest; len(rest) == 0 {
+			s.st.awaited[k] = rest
+			if len(rest) == 0 {
 				delete(s.st.awaited, k)
 			}
 			s.mu.Unlock()

@@ -65,10 +65,12 @@ func TestPeek_model(t *testing.T) {
 		case op < 15:
 			i := random.IntN(len(lane))
 			id := lane[i]
-			if lane = slices.Delete(lane, i, i+1); i < seen {
+			lane = slices.Delete(lane, i, i+1)
+			if i < seen {
 				seen--
 			}
-			if p.settle(at, Settlement{DeliveryID: id, Partition: p.key.Partition, Epoch: p.store.Claimed(p.key.Partition).Epoch, Status: event.StatusDead}); op < 10 {
+			p.settle(at, Settlement{DeliveryID: id, Partition: p.key.Partition, Epoch: p.store.Claimed(p.key.Partition).Epoch, Status: event.StatusDead})
+			if op < 10 {
 				p.apply(&Revive{At: at, Account: "acme", IDs: []string{id}})
 				lane = append(lane, id)
 			}

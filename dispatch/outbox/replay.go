@@ -85,7 +85,8 @@ func (st *state) startReplay(c *StartReplay) (event.ReplayJob, *model.Error) {
 		if j.job.State != event.ReplayRunning {
 			continue
 		}
-		if running++; sameRecovery(&j.job, &c.Job) && now-unixNano(j.job.CreatedAt) <= int64(doubleClick) {
+		running++
+		if sameRecovery(&j.job, &c.Job) && now-unixNano(j.job.CreatedAt) <= int64(doubleClick) {
 			return j.job, nil
 		}
 	}

@@ -128,7 +128,8 @@ func (st *state) resend(c *Resend) (vs []Verdict, err *model.Error) {
 					ev = st.resentEvent(now, c.Account, e)
 				}
 				st.addCopy(now, ev, x, c.CatchUp)
-				if vs = append(vs, Settled); slices.Contains(c.Step.Recovery.Failed, x.Target.DeliveryID) {
+				vs = append(vs, Settled)
+				if slices.Contains(c.Step.Recovery.Failed, x.Target.DeliveryID) {
 					made.Failed++
 				} else {
 					made.NeverSent++
@@ -167,7 +168,8 @@ func (j *replay) admits(s *Step) *model.Error {
 
 // step records the progress of the job.
 func (j *replay) step(now int64, s *Step, replayed int) {
-	switch j.job.WaitReason = s.Wait; {
+	j.job.WaitReason = s.Wait
+	switch {
 	case s.Wait != "":
 		return
 	case j.job.Tally == event.TallyDue:

@@ -126,7 +126,8 @@ func (set *Set) DeadLetters(account string, f event.DeadFilter, before time.Time
 		if err != nil {
 			return event.DeadPage{}, err
 		}
-		if found = append(found, page.DeadLetters...); page.Next.After(next) {
+		found = append(found, page.DeadLetters...)
+		if page.Next.After(next) {
 			next = page.Next
 		}
 	}

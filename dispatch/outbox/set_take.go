@@ -134,7 +134,8 @@ func (t *taking) resume() {
 func (set *Set) Release(ds []Delivery) {
 	ids := make([]string, 0, len(ds))
 	for i := range ds {
-		if ids = append(ids, ds[i].ID); i == len(ds)-1 || ds[i+1].Group != ds[i].Group {
+		ids = append(ids, ds[i].ID)
+		if i == len(ds)-1 || ds[i+1].Group != ds[i].Group {
 			set.Store(ds[i].Group).Release(ids...)
 			ids = ids[:0]
 		}

@@ -35,7 +35,8 @@ func TestGroupOf(t *testing.T) {
 		for i := range accounts {
 			name := fmt.Sprint("customer-", i)
 			g := GroupOf(name, count)
-			if in[g]++; g != count-1 && g != GroupOf(name, count-1) {
+			in[g]++
+			if g != count-1 && g != GroupOf(name, count-1) {
 				t.Fatalf("%s moves to the old group %d of %d", name, g, count)
 			}
 		}
@@ -48,7 +49,8 @@ func TestGroupOf(t *testing.T) {
 // openSet opens groups at feature level 2, with a driver for each.
 func openSet(t *testing.T, o Options, count int) (set *Set, ds []*driver) {
 	t.Helper()
-	if o.NoSync = true; o.Path == "" {
+	o.NoSync = true
+	if o.Path == "" {
 		o.Path = filepath.Join(t.TempDir(), "outbox.db")
 	}
 	first, err := Open(o)
@@ -130,7 +132,8 @@ func TestInherit(t *testing.T) {
 	}
 	ds[0].apply(&Raise{Level: model.LevelFour})
 	for _, at := range []time.Time{ahead, testEpoch} {
-		if ds[0].apply(&Inherit{LogTime: at}); !set.LogTime().Equal(ahead) {
+		ds[0].apply(&Inherit{LogTime: at})
+		if !set.LogTime().Equal(ahead) {
 			t.Errorf("after inheriting %s, log time is %s", at, set.LogTime())
 		}
 	}
@@ -144,7 +147,8 @@ func TestSet_home(t *testing.T) {
 		Fence
 		want int
 	}{{Fence{1, 2}, 0}, {Fence{0, 2}, 1}, {Fence{0, 4}, 1}, {Fence{1, 4}, 3}} {
-		if ds[step.Group].apply(&step.Fence); set.Home("acme") != step.want {
+		ds[step.Group].apply(&step.Fence)
+		if set.Home("acme") != step.want {
 			t.Errorf("after %+v the home is %d", step, set.Home("acme"))
 		}
 	}

@@ -289,7 +289,8 @@ func TestStore_runFlushesAfterOthers(t *testing.T) {
 		err := s.Flush()
 		d.accept(testEpoch, given("b"), 1, time.Hour, "b1")
 		for _, want := range []uint64{1, 2} {
-			if time.Sleep(DefaultFlushInterval / 2); s.Stats().FlushedIndex != want {
+			time.Sleep(DefaultFlushInterval / 2)
+			if s.Stats().FlushedIndex != want {
 				t.Errorf("flushed up to %d, want %d", s.Stats().FlushedIndex, want)
 			}
 		}

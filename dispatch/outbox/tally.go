@@ -57,8 +57,9 @@ func (st *state) tally(c *Tally) any {
 	if st.level < model.LevelFour {
 		return model.Errorf(model.CodeConflict, "events are counted in the log once all servers run this version")
 	}
+	st.clock(c.At)
 	//mutant:tally-counted-twice
-	if st.clock(c.At); st.senders.Advance(c.Sender, c.Number) {
+	if st.senders.Advance(c.Sender, c.Number) {
 		st.dirtySenders = true
 		for _, e := range c.Entries {
 			st.addUsage(e.Account, unixNano(e.At), usage.Counts{usage.Accepted: int64(e.Events), usage.System: int64(e.System)})

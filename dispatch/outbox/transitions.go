@@ -31,7 +31,8 @@ func Count(list []Acceptance, e *event.Event) []Acceptance {
 		list = append(list, Acceptance{Account: e.Account})
 	}
 	a := &list[len(list)-1]
-	if a.Events++; e.Channel == event.ChannelOperator {
+	a.Events++
+	if e.Channel == event.ChannelOperator {
 		a.System++
 	}
 	return list
@@ -74,10 +75,12 @@ func (e *Ended) Delivery(s *Store) (d Delivery, ok bool) {
 	if ok = len(ds) == 1 && ds[0].ID == e.ID; ok {
 		d = ds[0]
 	}
-	if d.ID, d.Event.Account, d.Status, d.Attempt = e.ID, e.Account, e.Status, int(e.attempt); e.failure != nil {
+	d.ID, d.Event.Account, d.Status, d.Attempt = e.ID, e.Account, e.Status, int(e.attempt)
+	if e.failure != nil {
 		d.Failure = displayFailure(*e.failure)
 	}
-	if d.NextAt = e.At; e.erased {
+	d.NextAt = e.At
+	if e.erased {
 		d.Event.Erase()
 		d.Target.URL = ""
 	}
@@ -118,7 +121,8 @@ func (st *state) journalEnd(r *row, id string, at int64) {
 		attempt: r.attempt, seq: r.seq, eventSeq: r.ev.seq, event: r.ev.hot,
 	}
 	if r.hot != nil {
-		if e.failure = r.hot.failure; r.hot.full {
+		e.failure = r.hot.failure
+		if r.hot.full {
 			e.row = r.hot
 		}
 	}

@@ -65,7 +65,8 @@ func (m *meter) accept(account string) {
 		e.Event.Channel, u.SystemEvents = event.ChannelOperator, 1
 	}
 	if rs, _ := DecodeResults(m.apply(&Accept{At: m.now, Events: []AcceptedEvent{e}})); rs[0].Status == event.Accepted {
-		if m.count(account, u); u.Dead == 0 {
+		m.count(account, u)
+		if u.Dead == 0 {
 			m.pending[id] = account
 		}
 	}

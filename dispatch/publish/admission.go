@@ -156,7 +156,8 @@ func (g *admission) admitPart(now time.Time, p part, strict, shared bool) (*rate
 		wait = time.Duration((float64(kept) - b.TokensAt(now)) / float64(g.AccountRate) * float64(time.Second))
 	}
 	if wait > 0 {
-		if r.CancelAt(now); shared {
+		r.CancelAt(now)
+		if shared {
 			b.kept.Store(&keptRoom{max(p.n, b.keeps(now)), now.Add(wait + keepFor)})
 		}
 		return nil, refuse(int(math.Ceil(wait.Seconds())), "the account exceeded its rate limit of %d events per second on this server", g.AccountRate)

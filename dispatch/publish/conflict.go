@@ -19,7 +19,8 @@ import (
 // and without the events that are in conflict.
 func (p *Publisher) reconsider(ctx context.Context, q *matched, s *proposal, results []outbox.Result, next *proposal) error {
 	for j, r := range results {
-		if a := &s.events[j]; r.Conflict {
+		a := &s.events[j]
+		if r.Conflict {
 			digest, deliveries, known := p.opts.Groups.Store(s.eventGroup).Remembered(a.Event.Account, a.Event.ID)
 			if known { // else it was forgotten meanwhile
 				same, err := p.sameEvent(ctx, &a.Event, digest)

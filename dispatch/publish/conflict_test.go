@@ -30,7 +30,8 @@ func TestPublish_sameEvent(t *testing.T) { //nolint:tparallel // atDesk does
 			atDesk(t, func(d *desk) {
 				d.subscribe("s1", "p1")
 				d.opts.First = func(context.Context, string, string) (event.Record, error) {
-					if lookups++; !known {
+					lookups++
+					if !known {
 						return event.Record{}, model.Errorf(model.CodeNotFound, "no")
 					}
 					return event.Record{Event: *first()}, nil
@@ -64,7 +65,8 @@ func TestPublish_sameEvent(t *testing.T) { //nolint:tparallel // atDesk does
 				if c.early != (lookups == 0) {
 					d.t.Errorf("the first event was asked for %d times", lookups)
 				}
-				if known = false; !c.early {
+				known = false
+				if !c.early {
 					check("DUPLICATE/1! DUPLICATE/1", again(), first())
 				}
 				d.p.opts.First = func(context.Context, string, string) (event.Record, error) {

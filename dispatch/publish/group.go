@@ -128,7 +128,8 @@ func (p *Publisher) serve(ctx context.Context, l *line) {
 			onWay++
 			flights.Go(func() {
 				late := p.propose(proposeCtx, group)
-				if landed <- struct{}{}; late != nil {
+				landed <- struct{}{}
+				if late != nil {
 					awaitLate(ctx, late)
 				}
 			})

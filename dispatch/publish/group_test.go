@@ -23,7 +23,8 @@ func TestPublish_callersFallInStep(t *testing.T) {
 			}
 		}
 		begin := time.Now()
-		if caller(); time.Since(begin) != posts*(round+think) {
+		caller()
+		if time.Since(begin) != posts*(round+think) {
 			d.t.Errorf("a single caller took %s", time.Since(begin))
 		}
 		var callers sync.WaitGroup

@@ -94,7 +94,8 @@ func (p *Publisher) route(ctx context.Context, q *matched, whole *proposal) ([]*
 			home = p.opts.Groups.Home(e.Account)
 			homes[e.Account] = home
 		}
-		if groups[j] = home; home == 0 || !e.GivenID {
+		groups[j] = home
+		if home == 0 || !e.GivenID {
 			continue
 		}
 		if digest, deliveries, known := p.opts.Groups.RememberedBefore(home, e.Account, e.ID, now); known {

@@ -122,7 +122,8 @@ func TestPublish_partOfARequestFails(t *testing.T) {
 		ends(model.CodeUnknownOutcome)
 		gs.Logs[2].Set(nil)
 		d.wantReceipts("DUPLICATE/1 ACCEPTED/1", delivery("acme", "1"), delivery("bolt", "1"))
-		if synctest.Wait(); d.p.held != (load{}) || len(d.p.of) > 0 {
+		synctest.Wait()
+		if d.p.held != (load{}) || len(d.p.of) > 0 {
 			d.t.Errorf("in the end %+v are held, by %v", d.p.held, d.p.of)
 		}
 	})

@@ -161,7 +161,8 @@ func TestPublish_keptBesideFullBacklog(t *testing.T) {
 		d.switchTo("shop", gone)
 		d.wantReceipts("ACCEPTED/1", sms("SEEN", "", `{}`))
 		_, err := d.publish(sms("SEEN", "", `{}`), sms("DELIVERY", "", `{}`))
-		if d.wantError(err, model.CodeLimit); strings.Contains(err.Error(), "disabl") {
+		d.wantError(err, model.CodeLimit)
+		if strings.Contains(err.Error(), "disabl") {
 			d.t.Errorf("the remedy loses events: %v", err)
 		}
 		d.wantOutbox(4, 1)

@@ -62,7 +62,8 @@ func (p *Publisher) match(s *sifted, level uint64) (*matched, error) {
 				q.repeat(i, first, same)
 				continue
 			}
-			if a.Digest = identity; level < model.LevelTwo {
+			a.Digest = identity
+			if level < model.LevelTwo {
 				a.Digest = event.Digest(e)
 			}
 		}

@@ -381,7 +381,8 @@ func (p *Publisher) keepUnmatched(s *sifted, receipts []event.Receipt) {
 	}
 	last := map[string]time.Time{} // by account
 	for i, r := range receipts {
-		switch e := s.events[i]; {
+		e := s.events[i]
+		switch {
 		case r.Status != event.Accepted:
 		case r.Deliveries == 0:
 			kept := *e
@@ -484,7 +485,8 @@ func (p *Publisher) publish(ctx context.Context, s *sifted, of *parts) ([]event.
 	if err := p.settleRepeats(ctx, q, s.events); err != nil {
 		return nil, 0, partlyAccepted(err)
 	}
-	if s.instants = q.instants; len(q.unmatched) > 0 && level >= model.LevelFour {
+	s.instants = q.instants
+	if len(q.unmatched) > 0 && level >= model.LevelFour {
 		s.counted = p.opts.Groups.LogTime().Add(-time.Duration(len(q.unmatched)))
 	}
 	return q.receipts, q.deliveries, nil

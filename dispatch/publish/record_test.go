@@ -169,7 +169,8 @@ func TestPublisher_Begun(t *testing.T) {
 				if got := begun(); got != (level < model.LevelFour) {
 					d.t.Errorf("without a leader, begun is %v", got)
 				}
-				if d.group.Set(nil); !begun() {
+				d.group.Set(nil)
+				if !begun() {
 					d.t.Error("it has not begun with a leader")
 				}
 			})

@@ -49,7 +49,8 @@ func TestPublish_reuse(t *testing.T) {
 					for _, e := range c.Events {
 						got, _, err := d.store.Delivery(e.Targets[0].DeliveryID)
 						own, once := posted.LoadAndDelete(got.Event.ID)
-						if n++; !once || string(got.Event.Payload) != `{"id":"`+e.Event.ID+`"}` || (own == &got.Event.Payload[0]) != share {
+						n++
+						if !once || string(got.Event.Payload) != `{"id":"`+e.Event.ID+`"}` || (own == &got.Event.Payload[0]) != share {
 							d.t.Errorf("%s is stored as %+v, %v", e.Event.ID, got.Event, err)
 						}
 					}

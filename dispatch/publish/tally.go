@@ -68,7 +68,8 @@ func (t *tally) add(es []*event.Event, at time.Time, sign int) <-chan struct{} {
 		if !known || at.Before(sum.At) {
 			sum.Account, sum.At = e.Account, at
 		}
-		if sum.Events += sign; e.Channel == event.ChannelOperator {
+		sum.Events += sign
+		if e.Channel == event.ChannelOperator {
 			sum.System += sign
 		} else if sign > 0 {
 			sum.Last = e.ID

@@ -15,7 +15,8 @@ import (
 // lastChange returns the latest config index and time at which one of the objects was changed.
 func lastChange(of ...*model.Meta) (c model.Moment) {
 	for _, m := range of {
-		if c.Index = max(c.Index, m.UpdatedIndex); m.UpdatedAt.After(c.At) {
+		c.Index = max(c.Index, m.UpdatedIndex)
+		if m.UpdatedAt.After(c.At) {
 			c.At = m.UpdatedAt
 		}
 	}

@@ -85,7 +85,8 @@ func (v indexed) Subscriptions(string) iter.Seq[model.Subscription] { return sli
 
 // subscribe replaces the subscription, or deletes it with nil, and the others of its account.
 func (c *catcher) subscribe(s *model.Subscription, others ...model.Subscription) {
-	if c.sub.Store(s); s != nil {
+	c.sub.Store(s)
+	if s != nil {
 		others = append(others, *s)
 	}
 	c.o.Index.Restored(indexed{subs: others})
@@ -401,12 +402,14 @@ func TestCatchUp_waits(t *testing.T) {
 		c.start("j")
 		for name, cause := range map[string]*atomic.Bool{"the backlog is full": &full, "the endpoint is disabled": &c.disabled} {
 			cause.Store(true)
-			if c.lead(t, 0, time.Minute); len(c.ids()) > 0 {
+			c.lead(t, 0, time.Minute)
+			if len(c.ids()) > 0 {
 				t.Errorf("it sends while %s", name)
 			}
 			cause.Store(false)
 		}
-		if c.lead(t, 0, time.Minute); !slices.Equal(c.ids(), want) {
+		c.lead(t, 0, time.Minute)
+		if !slices.Equal(c.ids(), want) {
 			t.Errorf("sent %v", c.ids())
 		}
 		c.disabled.Store(true)
@@ -501,7 +504,8 @@ func TestReplays_incomplete(t *testing.T) {
 			c := newCatcher(t, "a")
 			c.sub.Load().UpdatedAt = c.sub.Load().CreatedAt
 			c.keepMany(2)
-			if c.o.Unmatched = (expiring{to: c.since}); tc.away {
+			c.o.Unmatched = (expiring{to: c.since})
+			if tc.away {
 				c.o.Caller = peers{}
 			}
 			if tc.resend != "" {

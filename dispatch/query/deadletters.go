@@ -27,7 +27,8 @@ func (s *Service) DeadLetters(ctx context.Context, account string, f event.DeadF
 			return event.DeadPage{}, unshown
 		}
 	}
-	if page.DeadLetters = shown; !current {
+	page.DeadLetters = shown
+	if !current {
 		page.Add(event.Gap{Reason: event.GapUnreachable, To: s.o.Now().UTC()})
 	}
 	return page, err

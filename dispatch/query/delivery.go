@@ -71,7 +71,8 @@ func (q *inquiry) locate(ctx context.Context, account, deliveryID string) (event
 		if eventID, err = q.s.serveLocate(ctx, x); model.CodeOf(err) != model.CodeNotFound {
 			return eventID, err
 		}
-		if ask(ctx, q, methodLocate, x, func(id string) { eventID = id }); eventID != "" {
+		ask(ctx, q, methodLocate, x, func(id string) { eventID = id })
+		if eventID != "" {
 			break
 		}
 	}

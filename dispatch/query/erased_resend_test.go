@@ -30,7 +30,8 @@ func TestResend_besideErasures(t *testing.T) {
 			t.Error(err)
 		}
 		r.groups.Must(0, &outbox.StartReplay{At: time.Now(), Job: r.job})
-		if r.lead(t, 0, time.Second); r.groups.Store(0).Pending() != 2 || erasures != 2 {
+		r.lead(t, 0, time.Second)
+		if r.groups.Store(0).Pending() != 2 || erasures != 2 {
 			t.Errorf("%d were resent in %d tries", r.groups.Store(0).Pending(), erasures)
 		}
 	})

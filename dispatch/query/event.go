@@ -75,7 +75,8 @@ func (q *inquiry) forClient(rec event.Record) event.Record {
 	if q.internal {
 		return rec
 	}
-	if rec.Outlived = false; rec.Unmatched != nil {
+	rec.Outlived = false
+	if rec.Unmatched != nil {
 		rec.Unmatched.ConfigIndex = 0
 	}
 	rec.Deliveries = slices.Clone(rec.Deliveries)
@@ -194,7 +195,8 @@ func mergeDelivery(dst *event.Delivery, src event.Delivery) {
 	if dst.Reason == "" && src.Status == dst.Status {
 		dst.Reason = src.Reason
 	}
-	if dst.WaitReason = cmp.Or(dst.WaitReason, src.WaitReason); dst.Status.Final() {
+	dst.WaitReason = cmp.Or(dst.WaitReason, src.WaitReason)
+	if dst.Status.Final() {
 		dst.WaitReason = ""
 	}
 	dst.URL, dst.ConfigIndex = cmp.Or(dst.URL, src.URL), cmp.Or(dst.ConfigIndex, src.ConfigIndex)

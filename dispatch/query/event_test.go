@@ -133,7 +133,8 @@ func TestMergeDelivery_lastEnd(t *testing.T) {
 		{Status: event.StatusDead, Reason: event.ReasonErased, EndedAt: dead.EndedAt},
 	} {
 		for _, pair := range [][2]event.Delivery{{dead, dropped}, {dropped, dead}} {
-			if mergeDelivery(&pair[0], pair[1]); pair[0].Status != dropped.Status || pair[0].Reason != dropped.Reason || len(pair[0].Attempts) != 1 {
+			mergeDelivery(&pair[0], pair[1])
+			if pair[0].Status != dropped.Status || pair[0].Reason != dropped.Reason || len(pair[0].Attempts) != 1 {
 				t.Errorf("%+v", pair[0])
 			}
 		}

@@ -42,7 +42,8 @@ func TestService_longBacklog(t *testing.T) {
 	var after event.Ref
 	for records := range 2 {
 		page, err := s.Search(t.Context(), "a", event.Filter{Search: "m-1"}, after, 5)
-		if after = page.Next; err != nil || len(page.Records) != records {
+		after = page.Next
+		if err != nil || len(page.Records) != records {
 			t.Errorf("page %d: %+v, %v", records, page, err)
 		}
 	}

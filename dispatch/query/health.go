@@ -183,7 +183,8 @@ func (s *Service) suspects(account string) []*suspect {
 		if c.account.deleted || c.account.disabled && c.pending == 0 && c.halt.trouble == "" {
 			delete(found, k)
 		}
-		if c.rank = slices.Index(troubles, c.trouble()); c.halt.trouble == event.TroubleDisabled && c.halt.reason == "" {
+		c.rank = slices.Index(troubles, c.trouble())
+		if c.halt.trouble == event.TroubleDisabled && c.halt.reason == "" {
 			c.rank = len(troubles) - 1
 		}
 	}

@@ -55,7 +55,8 @@ func TestHealth_worstFirst(t *testing.T) {
 	c := newTwoNodes(t)
 	n1, there, began := c.peers["n1"], c.peers["n2"].o.Stats, c.now
 	for account, n := range map[string]int{"down": 3, "forgotten": 2, "picky": 5, "slow": 9} {
-		if c.pend(account, 0, n); account != "slow" {
+		c.pend(account, 0, n)
+		if account != "slow" {
 			c.groups.Must(0, &outbox.Settle{At: c.now, Settlements: []outbox.Settlement{{DeliveryID: account + "-0", Epoch: 1, Status: event.StatusRetrying, Attempt: 1, NextAt: c.now.Add(time.Hour)}}})
 		}
 	}

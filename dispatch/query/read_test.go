@@ -55,7 +55,8 @@ func TestInquiry_read_holderFallsSilent(t *testing.T) {
 		t.Helper()
 		c.logs[2].record = tried(event.StatusDelivered)
 		c.o.Recall = func(_ context.Context, away []string) time.Time {
-			if delete(c.peers, "n3"); slices.Contains(away, "n3") {
+			delete(c.peers, "n3")
+			if slices.Contains(away, "n3") {
 				c.logs[0].record = tried(event.StatusDelivered)
 			}
 			return time.Now()

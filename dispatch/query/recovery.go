@@ -75,7 +75,8 @@ func (c *recovery) waiting(o *Options) (wanted int, _ error) {
 			return 0, err
 		}
 		for i := range front {
-			if checked++; o.Deliveries.Orphaned(&front[i].Delivery) == "" {
+			checked++
+			if o.Deliveries.Orphaned(&front[i].Delivery) == "" {
 				wanted++
 			}
 		}
@@ -159,7 +160,8 @@ func (a *action) match() (m match) {
 	case len(a.event.Copies) > 0:
 		m.deliveryIDs = []string{a.event.Copies[0].Target.DeliveryID}
 	}
-	if m.skipped = a.skipped; a.failed {
+	m.skipped = a.skipped
+	if a.failed {
 		m.failed = len(m.deliveryIDs)
 	}
 	return m
@@ -316,8 +318,10 @@ func (r *runner) addMissed(ctx context.Context, x *step, rec *event.Record) (fit
 		x.wait = waitConflict
 		return false, nil
 	}
-	if t := &n.event.Copies[0].Target; r.addNew(x, &n.event) {
-		if x.first = cmp.Or(x.first, t); n.failed {
+	t := &n.event.Copies[0].Target
+	if r.addNew(x, &n.event) {
+		x.first = cmp.Or(x.first, t)
+		if n.failed {
 			x.Step.Recovery.Failed = append(x.Step.Recovery.Failed, t.DeliveryID)
 		}
 		x.unwanted = append(x.unwanted, n.unwanted...)

@@ -220,7 +220,8 @@ func TestRecovery_once(t *testing.T) {
 			c.hold("dead", 1, 2, event.StatusDead, "s")
 			want = append(want, "dead")
 			c.start("j1")
-			if c.job.Filter = beside; beside != (event.DeadFilter{}) {
+			c.job.Filter = beside
+			if beside != (event.DeadFilter{}) {
 				c.job.Filter.From, c.job.Rate = c.since.Add(-time.Hour), 1000
 				c.start("j2")
 			}
@@ -263,10 +264,12 @@ func TestRecovery_afterReplay(t *testing.T) {
 		}
 		c.groups.Must(0, &outbox.StartReplay{At: time.Now(), Job: event.ReplayJob{ID: "replay", Account: "a", Rate: 1, Filter: event.DeadFilter{Status: event.StatusUndelivered}}})
 		c.start("j")
-		if c.lead(t, 0, 1500*time.Millisecond); c.state("j").WaitReason != waitConflict {
+		c.lead(t, 0, 1500*time.Millisecond)
+		if c.state("j").WaitReason != waitConflict {
 			t.Errorf("meanwhile: %+v", c.state("j"))
 		}
-		if c.lead(t, 0, time.Minute); len(c.made) != 5 || c.state("replay").Replayed != 5 || c.state("j").State != event.ReplayDone {
+		c.lead(t, 0, time.Minute)
+		if len(c.made) != 5 || c.state("replay").Replayed != 5 || c.state("j").State != event.ReplayDone {
 			t.Errorf("%q by %+v", c.made, c.state("j"))
 		}
 	})
@@ -432,7 +435,8 @@ func TestRecovery_knownToAllAtStart(t *testing.T) {
 		return nil
 	}
 	c.o.Caller = peers{"n2": New(peer)}
-	if c.start("j"); !knows.Load() {
+	c.start("j")
+	if !knows.Load() {
 		t.Error("the other node has not caught up since the job was committed")
 	}
 }

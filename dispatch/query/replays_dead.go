@@ -56,7 +56,8 @@ func (w *walk) countGone(ctx context.Context, most time.Duration) (n event.Repla
 // skipped counts and the gaps of the whole job, as far as the feature level allows.
 func (w *walk) lastPart(gone event.ReplayCount) event.ReplayJob {
 	job, level := w.job, w.level()
-	if job.Skipped = w.storable(gone.Skipped); level >= model.LevelFour {
+	job.Skipped = w.storable(gone.Skipped)
+	if level >= model.LevelFour {
 		job.MayRepeat, job.Tally = gone.MayRepeat, event.TallyLater
 	}
 	switch job.Incomplete = w.lacks.Incomplete; {

@@ -29,7 +29,8 @@ func (n *logsOfNode) Lookup(account, id string) (event.Record, bool) {
 	rec, _, _ := n.attempts.Lookup(account, id)
 	held, _ := n.set.Event(account, id)
 	for _, d := range held {
-		if rec.AcceptedAt = d.AcceptedAt; rec.Channel == "" {
+		rec.AcceptedAt = d.AcceptedAt
+		if rec.Channel == "" {
 			rec.Event = d.Event
 		}
 		rec.Deliveries = append(rec.Deliveries, event.Delivery{DeliveryID: d.ID, ProfileID: d.Target.ProfileID, Status: d.Status, Held: true, ConfigIndex: d.ConfigIndex})

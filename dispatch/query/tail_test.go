@@ -82,7 +82,8 @@ func TestService_Tail_afterAnErasure(t *testing.T) {
 		go func() {
 			defer close(batches)
 			_ = s.Tail(t.Context(), "a", event.TailFilter{}, func(b event.TailBatch) error {
-				if batches <- b; b.Entries[len(b.Entries)-1].EventID == "third" {
+				batches <- b
+				if b.Entries[len(b.Entries)-1].EventID == "third" {
 					return over
 				}
 				return nil

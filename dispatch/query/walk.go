@@ -65,7 +65,8 @@ func (w *walk) begin(ctx context.Context) (err error) {
 	if w.catchUp, err = w.s.newCatchUp(&w.job); err != nil {
 		return err
 	}
-	if w.addUnmatchedGaps(ctx, rest); f.Recover {
+	w.addUnmatchedGaps(ctx, rest)
+	if f.Recover {
 		w.recovery = newRecovery(ctx, w)
 	}
 	return nil
@@ -110,7 +111,8 @@ func (w *walk) survey(ctx context.Context) (all []stretch, total workload, err e
 			if err != nil {
 				return all, total, err
 			}
-			if total.add(m.workload()); rec.AcceptedAt.After(x.after) {
+			total.add(m.workload())
+			if rec.AcceptedAt.After(x.after) {
 				x.add(m.workload())
 			} else {
 				open.add(m.workload())
@@ -263,7 +265,8 @@ func (w *walk) page(ctx context.Context, after event.Ref) (page event.Page, err 
 		f.Status = of.Status
 	}
 	err = w.insist(ctx, func() (event.Coverage, []string, error) {
-		if q := w.inquiry(); w.recovery != nil {
+		q := w.inquiry()
+		if w.recovery != nil {
 			page, err = w.recovery.page(ctx, w, q, f, after)
 		} else {
 			page, err = q.page(ctx, w.job.Account, f, after, walkPage)
@@ -275,7 +278,8 @@ func (w *walk) page(ctx context.Context, after event.Ref) (page event.Page, err 
 
 func (w *walk) inquiry() *inquiry {
 	q := w.s.inquiry()
-	if q.internal = true; w.catchUp != nil {
+	q.internal = true
+	if w.catchUp != nil {
 		q.matchesFor = w.catchUp.profile.ID
 	}
 	return q
@@ -287,7 +291,8 @@ func (w *walk) event(ctx context.Context, at event.Ref) (rec event.Record, err e
 	err = w.insist(ctx, func() (event.Coverage, []string, error) {
 		q := w.inquiry()
 		all, err := q.event(ctx, w.job.Account, at.EventID)
-		if rec = all; err == nil && all.Channel != "" {
+		rec = all
+		if err == nil && all.Channel != "" {
 			rec, err = q.listedAt(ctx, &all, at)
 		}
 		return q.absence(), q.unreachable(), err

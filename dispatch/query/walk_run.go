@@ -137,7 +137,8 @@ func (s *Service) RunReplays(ctx context.Context, group int, log hclog.Logger) {
 func (s *Service) drive(ctx context.Context, group int, job event.ReplayJob, log hclog.Logger) {
 	for logged := false; ; logged = true {
 		r := runner{walk: s.newWalk(group, job)}
-		if r.grace, r.slot.onWait = absenceGrace, r.publishWait; job.Filter.Walks() {
+		r.grace, r.slot.onWait = absenceGrace, r.publishWait
+		if job.Filter.Walks() {
 			r.at = s.o.Outbox.Store(group).ReplayPosition(job.Account, job.ID)
 		}
 		err := r.run(ctx)
@@ -342,7 +343,8 @@ func (r *runner) add(x *step, rec *event.Record, ds []event.Delivery) error {
 				return err
 			}
 		}
-		if x.Step.Replayed++; ok && x.first == nil {
+		x.Step.Replayed++
+		if ok && x.first == nil {
 			x.first = &held.Target
 		}
 	}

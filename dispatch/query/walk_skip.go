@@ -125,7 +125,8 @@ func redelivered(rec *event.Record, d *event.Delivery) bool {
 // used.
 func endOf(rec *event.Record, d *event.Delivery) time.Time {
 	at := lastTried(rec, d)
-	if n := len(d.Attempts); !d.EndedAt.IsZero() {
+	n := len(d.Attempts)
+	if !d.EndedAt.IsZero() {
 		at = d.EndedAt
 	} else if n > 0 {
 		at = at.Add(time.Duration(d.Attempts[n-1].DurationMs) * time.Millisecond)

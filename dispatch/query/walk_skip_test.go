@@ -40,11 +40,13 @@ func TestReplays_skipped(t *testing.T) {
 				c, profile := newCatcher(t, "a"), "q"
 				c.groups.Must(0, &outbox.Raise{Level: level})
 				c.retaining(30 * time.Minute)
-				if c.job.Rate = 1; resend {
+				c.job.Rate = 1
+				if resend {
 					c.job.Filter, profile = event.DeadFilter{Status: event.StatusDelivered}, "p"
 				}
 				for i := range 2*walkPage + 5 {
-					if c.keep(deliveryID(i), to(profile, event.StatusDelivered), erased); i%100 == 0 {
+					c.keep(deliveryID(i), to(profile, event.StatusDelivered), erased)
+					if i%100 == 0 {
 						c.keep("whole"+deliveryID(i), to(profile, event.StatusDelivered))
 					}
 				}
@@ -212,7 +214,8 @@ func TestReplays_deadLettersGone(t *testing.T) {
 				c.groups.Must(group, &outbox.Revive{At: time.Now(), Account: account, JobID: "j", Done: true})
 			}
 			c.lead(t, 1, time.Minute)
-			if want.NotKept++; level < model.LevelFour {
+			want.NotKept++
+			if level < model.LevelFour {
 				want, gaps = event.Skipped{}, []event.GapReason{event.GapErased, event.GapNotKept}
 			}
 			if j := c.state("j"); j.State != event.ReplayDone || j.Skipped != want || !j.Incomplete || !slices.Equal(gapReasons(j.Coverage()), gaps) {
@@ -358,7 +361,8 @@ func TestCatchUp_afterRestore(t *testing.T) {
 				return model.Profile{ID: id, Meta: model.Meta{CreatedAt: c.since.Add(tc.created), UpdatedAt: c.since.Add(tc.changed)}}, nil
 			}
 			c.keep("e", to("q", event.StatusDelivered), func(r *event.Record) { r.GivenID = true })
-			if e := (outbox.AcceptedEvent{Event: c.logs[0].records[0].Event, ForgetAt: time.Now().Add(time.Hour)}); tc.receipt != nil {
+			e := (outbox.AcceptedEvent{Event: c.logs[0].records[0].Event, ForgetAt: time.Now().Add(time.Hour)})
+			if tc.receipt != nil {
 				for _, id := range tc.receipt {
 					e.Targets = append(e.Targets, outbox.Target{DeliveryID: id, ProfileID: id})
 				}
@@ -395,10 +399,12 @@ func TestReplays_deletedSubscription(t *testing.T) {
 				if n := c.count(); n.Count != want || n.Skipped != skipped {
 					t.Errorf("%q: count %+v", status, n)
 				}
-				if c.start("j"); status == "" {
+				c.start("j")
+				if status == "" {
 					c.groups.Must(0, &outbox.Revive{At: time.Now(), Account: "a", JobID: "j", IDs: []string{"d-dead for s"}, Done: true})
 				}
-				if c.lead(t, 0, time.Minute); level < model.LevelFive {
+				c.lead(t, 0, time.Minute)
+				if level < model.LevelFive {
 					skipped = event.Skipped{NotKept: want}
 				}
 				if j := c.state("j"); j.State != event.ReplayDone || j.Replayed != want || j.Total != want || j.Skipped != skipped {

@@ -85,7 +85,8 @@ func (s *slot) acquire(ctx context.Context) error {
 		s.reportWait(ctx, waitSlot)
 	})
 	err := s.turns.Take(ctx, s.account)
-	if s.held = err == nil; !patience.Stop() {
+	s.held = err == nil
+	if !patience.Stop() {
 		<-told
 	}
 	return err

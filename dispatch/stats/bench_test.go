@@ -35,7 +35,8 @@ func BenchmarkRecorder_accounts(b *testing.B) {
 		b.Run(strconv.Itoa(n), func(b *testing.B) {
 			r, names := New(Options{}), accountNames(n)
 			for i := 0; b.Loop(); i++ {
-				if deliver(r, names[i%n], "p", time.Millisecond); i%5000 == 0 {
+				deliver(r, names[i%n], "p", time.Millisecond)
+				if i%5000 == 0 {
 					b.StopTimer()
 					r.t.fold()
 					b.StartTimer()

@@ -55,7 +55,8 @@ func (at *Position) advance(p Page) (done bool) {
 	if at.ask.Next == 0 {
 		at.first = Page{Clock: p.Clock, Versions: p.Versions, Gaps: p.Gaps}
 	}
-	if at.ask.Next = p.Next; p.Next == 0 {
+	at.ask.Next = p.Next
+	if p.Next == 0 {
 		at.ask.After = at.first.Clock
 	}
 	return p.Next == 0
@@ -144,7 +145,8 @@ func (p *pair) append(b []byte, some *[tiers]cells) []byte {
 		}
 	}
 	for tier := range tiers {
-		if b = codec.AppendBytes(b, some[tier]); p.profile == ofAccount {
+		b = codec.AppendBytes(b, some[tier])
+		if p.profile == ofAccount {
 			b = appendMicros(b, p.of.cut[tier])
 		}
 	}
@@ -202,7 +204,8 @@ func (t *table) take(page Page) error {
 		var some [tiers]cells
 		var cut [tiers]micros
 		for tier := range tiers {
-			if some[tier] = in.View(len(page.Pairs)); w.ProfileID == ofAccount {
+			some[tier] = in.View(len(page.Pairs))
+			if w.ProfileID == ofAccount {
 				cut[tier] = readMicros(in)
 			}
 		}

@@ -49,7 +49,8 @@ func TestPages_model(t *testing.T) {
 				} else { // killed, with a file that is behind what a peer has
 					pull(j, i)
 				}
-				if n.close(); x == 99 { // replaced, once the copy is safe from the next kill
+				n.close()
+				if x == 99 { // replaced, once the copy is safe from the next kill
 					nodes[j].save(false)
 					_ = os.Remove(n.path) // there may be none yet
 				}

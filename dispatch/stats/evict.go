@@ -139,7 +139,8 @@ func (t *table) noteCut(h *held, tier tier, period int64) {
 }
 
 func (t *table) setCut(h *held, tier tier, before micros) {
-	if p := h.pairs[ofAccount]; before > h.cut[tier] {
+	p := h.pairs[ofAccount]
+	if before > h.cut[tier] {
 		h.cut[tier], p.changed, p.late = before, t.clock, t.clock
 	}
 }

@@ -43,7 +43,8 @@ func TestEvict_greedyAccount(t *testing.T) {
 			for i := range tt.profiles {
 				r.Attempt("greedy", strconv.Itoa(i), "ok", 0)
 			}
-			if r.t.fold(); r.t.bytes > limit {
+			r.t.fold()
+			if r.t.bytes > limit {
 				t.Fatalf("%d bytes", r.t.bytes)
 			}
 		}
@@ -105,7 +106,8 @@ func TestInbox_bounded(t *testing.T) {
 		r.Attempt("a", strconv.Itoa(i), "ok", 0)
 	}
 	waiting := len(r.t.inbox.deltas)
-	if r.Accepted("a", 1); waiting != maxDeltas-1 || len(r.t.inbox.deltas) > 0 || attempts(r, "a", day) != maxDeltas-1 {
+	r.Accepted("a", 1)
+	if waiting != maxDeltas-1 || len(r.t.inbox.deltas) > 0 || attempts(r, "a", day) != maxDeltas-1 {
 		t.Errorf("%d deltas waited, and then %d", waiting, len(r.t.inbox.deltas))
 	}
 }

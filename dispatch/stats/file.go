@@ -235,7 +235,8 @@ func (fr *frameReader) next() (p Page, err error) {
 // save writes what has changed. After a failure it begins a new file, in a while or at the end.
 func (f *File) save(last bool) {
 	now := f.r.opts.Now()
-	if f.r.t.fold(); !last && now.Before(f.retryAt) {
+	f.r.t.fold()
+	if !last && now.Before(f.retryAt) {
 		return
 	}
 	f.r.t.mu.Lock()
@@ -264,7 +265,8 @@ func (f *File) save(last bool) {
 
 // rewrite replaces the file by one without outdated cells, which has at most that many bytes.
 func (f *File) rewrite(bytes int64) (err error) {
-	if f.close(); bytes > pageBytes && f.Spare != nil && f.Spare() < bytes {
+	f.close()
+	if bytes > pageBytes && f.Spare != nil && f.Spare() < bytes {
 		return errors.New("the disk is nearly full")
 	}
 	fresh := f.path + newSuffix

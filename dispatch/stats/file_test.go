@@ -60,7 +60,8 @@ func TestFile_Run(t *testing.T) {
 		}
 		size := f.size
 		time.Sleep(time.Hour)
-		if synctest.Wait(); f.size != size {
+		synctest.Wait()
+		if f.size != size {
 			t.Errorf("an idle node has written %d bytes", f.size-size)
 		}
 		r.Attempt("a", "p", "ok", 0)
@@ -95,13 +96,15 @@ func TestFile_damage(t *testing.T) {
 		if n := attempts(again.r, "a", day); n > 3 || n < silent && again.r.IncompleteBefore("a", day).IsZero() {
 			t.Errorf("%s: %d attempts, and nothing is said to be missing", what, n)
 		}
-		if follow(t, again.r, f.r, &Position{}); attempts(again.r, "a", day) != 3 || !again.r.IncompleteBefore("a", day).IsZero() {
+		follow(t, again.r, f.r, &Position{})
+		if attempts(again.r, "a", day) != 3 || !again.r.IncompleteBefore("a", day).IsZero() {
 			t.Errorf("%s: %d attempts after asking a peer", what, attempts(again.r, "a", day))
 		}
 	}
 	for i := range whole {
 		wrong, silent := slices.Clone(whole), int64(3)
-		if wrong[i] ^= 0x40; int64(i) >= last && int64(i) < last+int64(frameHead) {
+		wrong[i] ^= 0x40
+		if int64(i) >= last && int64(i) < last+int64(frameHead) {
 			silent = 2 // like a last write that was cut short
 		}
 		try("byte "+strconv.Itoa(i), wrong, silent)

@@ -53,7 +53,8 @@ func (r *Recorder) UsageIncompleteBefore(first time.Time) time.Time {
 func (t *table) missing(from time.Time, before micros, totals bool) time.Time {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if before = max(before, micros(t.gaps.Began), micros(t.gaps.Dropped)); totals {
+	before = max(before, micros(t.gaps.Began), micros(t.gaps.Dropped))
+	if totals {
 		before = max(before, micros(t.gaps.Released))
 	}
 	if before <= microsOf(from) {

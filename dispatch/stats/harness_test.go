@@ -41,7 +41,8 @@ func follow(tb testing.TB, to, from *Recorder, at *Position) (bytes int) {
 	tb.Helper()
 	for {
 		done, n := step(tb, to, from, at)
-		if bytes += n; done {
+		bytes += n
+		if done {
 			return bytes
 		}
 	}

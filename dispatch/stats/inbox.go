@@ -100,7 +100,8 @@ func (t *table) fold() {
 	clear(b.latest)
 	clear(b.forget)
 	b.deltas, b.recheck = b.deltas[:0], false
-	if t.spare = b; t.shrink > 0 {
+	t.spare = b
+	if t.shrink > 0 {
 		t.spare, t.shrink = newBatch(), t.shrink-1
 	}
 }

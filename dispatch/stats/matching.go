@@ -200,13 +200,15 @@ func together(now time.Time, streaks []Streak) (u event.Unmatching, stopped bool
 	u = event.Unmatching{Account: last.Account, Channel: last.Channel, Event: last.Name, LastMatchAt: last.MatchedAt.UTC()}
 	usual := 0.0
 	for _, s := range streaks {
-		if usual += s.Usual; s.Events == 0 || s.Since.Before(last.MatchedAt) {
+		usual += s.Usual
+		if s.Events == 0 || s.Since.Before(last.MatchedAt) {
 			continue
 		}
 		if u.Events == 0 || s.Since.Before(u.Since) {
 			u.Since = s.Since.UTC()
 		}
-		if u.Events += s.Events; s.LastAt.After(u.LastAt) {
+		u.Events += s.Events
+		if s.LastAt.After(u.LastAt) {
 			u.LastAt = s.LastAt.UTC()
 		}
 	}

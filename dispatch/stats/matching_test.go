@@ -53,7 +53,8 @@ func TestMatching_stopped(t *testing.T) {
 	} {
 		var m Matching
 		p := newProducer()
-		if p.posts(&m, "acme", letters); p.stopped(&m, "acme") != want || p.stopped(&m, "") != want || p.stopped(&m, "bank") != 0 {
+		p.posts(&m, "acme", letters)
+		if p.stopped(&m, "acme") != want || p.stopped(&m, "") != want || p.stopped(&m, "bank") != 0 {
 			t.Errorf("after %.20s: %+v, want %d events", letters, m.Stopped(p.now, ""), want)
 		}
 	}
@@ -71,11 +72,13 @@ func TestMatching_someMatch(t *testing.T) {
 			if random.Float64() < share {
 				letter = "m"
 			}
-			if p.posts(&m, "acme", letter); i >= events && p.stopped(&m, "acme") > 0 {
+			p.posts(&m, "acme", letter)
+			if i >= events && p.stopped(&m, "acme") > 0 {
 				alarms++
 			}
 		}
-		if p.posts(&m, "acme", strings.Repeat("u", int(20/share))); alarms > events/1000 || p.stopped(&m, "acme") == 0 {
+		p.posts(&m, "acme", strings.Repeat("u", int(20/share)))
+		if alarms > events/1000 || p.stopped(&m, "acme") == 0 {
 			t.Errorf("when %v match: %d false alarms, and at the end %+v", share, alarms, m.Stopped(p.now, "acme"))
 		}
 	}
@@ -91,7 +94,8 @@ func TestMatching_ends(t *testing.T) {
 	}
 	end := m.Stopped(p.now, "")[0].Since.Add(StreakAge)
 	p.now = end.Add(-time.Minute)
-	if p.posts(&m, "acme", "u"); len(m.Stopped(end, "")) != 1 || len(m.Stopped(end.Add(1), "")) != 0 {
+	p.posts(&m, "acme", "u")
+	if len(m.Stopped(end, "")) != 1 || len(m.Stopped(end.Add(1), "")) != 0 {
 		t.Error("a streak does not end a day after its first event")
 	}
 }
@@ -125,14 +129,16 @@ func TestMatching_limits(t *testing.T) {
 	p := newProducer()
 	p.posts(&m, "acme", "muuu")
 	for i := range MaxKinds - 1 {
-		if p.posts(&m, strconv.Itoa(i), "u"); (i == MaxStreaks-2 || i == MaxStreaks-1) && len(m.News(p.now)) != MaxStreaks {
+		p.posts(&m, strconv.Itoa(i), "u")
+		if (i == MaxStreaks-2 || i == MaxStreaks-1) && len(m.News(p.now)) != MaxStreaks {
 			t.Errorf("of %d streaks %d are told", i+2, len(m.News(p.now)))
 		}
 	}
 	if len(m.kinds) != MaxKinds {
 		t.Errorf("%d kinds are remembered", len(m.kinds))
 	}
-	if p.posts(&m, "one more", "u"); len(m.kinds) >= MaxKinds || p.stopped(&m, "acme") != 3 || m.News(p.now)[0].Account != "acme" {
+	p.posts(&m, "one more", "u")
+	if len(m.kinds) >= MaxKinds || p.stopped(&m, "acme") != 3 || m.News(p.now)[0].Account != "acme" {
 		t.Errorf("%d kinds are remembered, and of acme %+v", len(m.kinds), m.Stopped(p.now, "acme"))
 	}
 }

@@ -31,7 +31,8 @@ func TestRecorder_longWindows(t *testing.T) {
 			}
 		}
 		last := attempts(r, "a", tt.window)
-		if c.pass(time.Second); last != 1 || attempts(r, "a", tt.window) != 0 {
+		c.pass(time.Second)
+		if last != 1 || attempts(r, "a", tt.window) != 0 {
 			t.Errorf("%s: %d attempts at its limit, %d beyond", tt.window, last, attempts(r, "a", tt.window))
 		}
 	}
@@ -62,7 +63,8 @@ func TestRecorder_usage(t *testing.T) {
 	}
 	r.Forget("a", "")
 	c.pass(day)
-	if r.t.fold(); r.t.bytes != empty {
+	r.t.fold()
+	if r.t.bytes != empty {
 		t.Errorf("%d bytes are left, want %d", r.t.bytes, empty)
 	}
 }

@@ -58,7 +58,8 @@ func (r *Recorder) Usage(account string, first, last time.Time) iter.Seq[event.U
 	within := span{byDay, byDay.period(first), byDay.period(last)}
 	return func(yield func(event.UsageDay) bool) {
 		names := []string{account}
-		if r.t.fold(); account == event.AnyAccount {
+		r.t.fold()
+		if account == event.AnyAccount {
 			names = slices.Sorted(slices.Values(r.t.names()))
 		}
 		for _, name := range names {

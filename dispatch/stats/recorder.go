@@ -156,7 +156,8 @@ func (t *table) deliveries(account, profileID string, status event.Status, n int
 	}
 	t.count(account, profileID, func(d *delta, now micros) {
 		add := uint32(n) //nolint:gosec // deliveries of one command are few
-		if d.figures[at] += add; billed {
+		d.figures[at] += add
+		if billed {
 			d.billed[at] += add
 		}
 		if at == atDelivered && !billed {

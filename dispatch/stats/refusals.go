@@ -47,7 +47,8 @@ func (f *refusals) sweep(now time.Time) {
 func (f *refusals) forgetRejections(over func(event.Rejection) bool) {
 	for account, all := range f.rejected {
 		left := slices.DeleteFunc(all, over)
-		if f.kinds -= len(all) - len(left); len(left) == 0 {
+		f.kinds -= len(all) - len(left)
+		if len(left) == 0 {
 			delete(f.rejected, account)
 		} else {
 			f.rejected[account] = left

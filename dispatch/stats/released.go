@@ -90,7 +90,8 @@ func (r *Recorder) Changes(known Versions) (all []Changes) {
 	})
 	room := MaxChanges
 	for _, l := range lacks {
-		if shorten(l, room); len(l.Slots) > 0 {
+		shorten(l, room)
+		if len(l.Slots) > 0 {
 			all, room = append(all, *l), room-len(l.Slots)
 		}
 	}
@@ -151,7 +152,8 @@ func (r *Recorder) Keep(ch Changes) {
 	}
 	// Of any other run, the hours and days are still to be fetched.
 	run := t.runs[place]
-	if run.minutes = max(run.minutes, ch.Version); released {
+	run.minutes = max(run.minutes, ch.Version)
+	if released {
 		run.version = max(run.version, ch.Version)
 	}
 }

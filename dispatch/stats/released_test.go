@@ -45,7 +45,8 @@ func TestCopies_follow(t *testing.T) {
 	if got, want := b.Absent(nil)[0].Series("acme", "", Window), a.Series("acme", "", Window); !reflect.DeepEqual(got, want) {
 		t.Errorf("the copy has %+v, want %+v", got, want)
 	}
-	if b.Forget("acme", "p"); len(b.Latest("acme")) > 0 {
+	b.Forget("acme", "p")
+	if len(b.Latest("acme")) > 0 {
 		t.Error("the copy has a profile that was forgotten")
 	}
 	now = now.Add(Window + time.Minute)
@@ -76,7 +77,8 @@ func TestRefusals_limits(t *testing.T) {
 	if n, others := len(r.Refusals()), r.refusals.of[""].Requests; n != MaxRefused+1 || others != 2 {
 		t.Errorf("%d entries, %d requests of other accounts", n, others)
 	}
-	if now = now.Add(time.Second); len(r.Refusals()) > 0 {
+	now = now.Add(time.Second)
+	if len(r.Refusals()) > 0 {
 		t.Error("refusals outlast their window")
 	}
 }

@@ -112,7 +112,8 @@ func (t *table) tick() {
 // visit calls f with an account, or with each for "", after a fold. It locks account by
 // account, so that others do not wait for all of them.
 func (t *table) visit(account string, f func(*held)) {
-	if t.fold(); account != "" {
+	t.fold()
+	if account != "" {
 		t.with(account, f)
 		return
 	}
@@ -197,7 +198,8 @@ func (t *table) newPair(h *held, profile string, created uint64) *pair {
 		t.pairs = append(t.pairs, nil)
 	}
 	t.pairs[p.place], h.pairs[profile] = p, p
-	if t.grow(h, pairBytes+len(profile)); profile != ofAccount {
+	t.grow(h, pairBytes+len(profile))
+	if profile != ofAccount {
 		t.profiles++
 	}
 	return p
@@ -232,7 +234,8 @@ func (t *table) setCells(p *pair, tier tier, cs cells) {
 func (t *table) put(p *pair, tier tier, at spot, c cell) {
 	t.encoded = t.encoded[:0].append(c)
 	t.setCells(p, tier, p.cells[tier].put(at, t.encoded))
-	if p.changed = t.clock; c.period < firstCurrent(tier, t.clock) {
+	p.changed = t.clock
+	if c.period < firstCurrent(tier, t.clock) {
 		p.late = t.clock
 	}
 	if r, start := t.runs[c.run], tier.start(c.period); start.After(r.newest) {

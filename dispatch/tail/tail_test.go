@@ -181,7 +181,8 @@ func TestRing_idle(t *testing.T) {
 		r.Append("acme", entry("1"))
 		a.want(0, "1")
 		time.Sleep(time.Minute)
-		if synctest.Wait(); r.followed.Load() != 0 {
+		synctest.Wait()
+		if r.followed.Load() != 0 {
 			t.Error("the entries of an account that has fallen silent are kept")
 		}
 	})

@@ -99,7 +99,8 @@ func Open(ctx context.Context, o Options) (*Tracer, error) {
 func (t *Tracer) Close(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, closeTimeout)
 	defer cancel()
-	if err := t.provider.Shutdown(ctx); ctx.Err() == nil {
+	err := t.provider.Shutdown(ctx)
+	if ctx.Err() == nil {
 		return err
 	}
 	return nil

@@ -98,7 +98,8 @@ func TestTestConnection_request(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 	d.UserAgent = "Acme/1.0"
-	if s.TestConnection(t.Context(), d); r.Next(t).Header.Get("User-Agent") != d.UserAgent {
+	s.TestConnection(t.Context(), d)
+	if r.Next(t).Header.Get("User-Agent") != d.UserAgent {
 		t.Error("the test lacks the user agent of the profile")
 	}
 }

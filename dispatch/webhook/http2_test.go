@@ -249,7 +249,8 @@ func TestExchange_http2Endings(t *testing.T) {
 					if tt.name == "sends more than it announced" {
 						d.ResponseBodyRegex = "^ok$"
 					}
-					if res := s.Send(t.Context(), request(d)); i < tt.sent-1 || tt.err == "" {
+					res := s.Send(t.Context(), request(d))
+					if i < tt.sent-1 || tt.err == "" {
 						wantClass(t, res, ClassOK)
 					} else {
 						wantError(t, res, ClassTemporary, tt.err)

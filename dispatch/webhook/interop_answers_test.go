@@ -89,7 +89,8 @@ listen app
 				}
 			}
 			wantOK(t, s.Send(t.Context(), &webhook.Request{Destination: d, WebhookID: "again", Body: []byte("{}"), LookUp: true, Fresh: fresh}))
-			if wantOK(t, send(t, s, d, "after")); len(green.Arrivals()) != 2 {
+			wantOK(t, send(t, s, d, "after"))
+			if len(green.Arrivals()) != 2 {
 				t.Errorf("the new server has got %d requests", len(green.Arrivals()))
 			}
 		})

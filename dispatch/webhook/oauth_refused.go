@@ -165,7 +165,8 @@ func (r *refusals) took(h refuser, token issued, helped bool) {
 	if !known {
 		return
 	}
-	if it.took = token.access; helped && it.times > 0 {
+	it.took = token.access
+	if helped && it.times > 0 {
 		it.times, it.until = 0, time.Now().Add(helpedWait)
 	}
 	r.items.Add(h, it)

@@ -64,10 +64,12 @@ func (n *node) Begin(context.Context, *Destination) (model.Secret, error) {
 func (n *node) End(_ context.Context, _ *Destination, used, next model.Secret) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.ends++; n.endErr != nil {
+	n.ends++
+	if n.endErr != nil {
 		return n.endErr
 	}
-	if n.using = false; !next.IsZero() && n.stored == used.Reveal() {
+	n.using = false
+	if !next.IsZero() && n.stored == used.Reveal() {
 		n.stored = next.Reveal()
 	}
 	return nil

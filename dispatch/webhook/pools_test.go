@@ -91,7 +91,8 @@ func (m *moving) untilRenewed(tb testing.TB) time.Duration {
 	for began := time.Now(); ; {
 		time.Sleep(time.Second)
 		res := send(tb, m.Sender, m.to)
-		if wantClass(tb, res, ClassOK); !res.Timing.Reused || time.Since(began) > connpool.MaxAge {
+		wantClass(tb, res, ClassOK)
+		if !res.Timing.Reused || time.Since(began) > connpool.MaxAge {
 			return time.Since(began)
 		}
 	}
@@ -174,7 +175,8 @@ func TestPools_unmoved(t *testing.T) {
 			after   time.Duration
 			lookups int32
 		}{{0, 1}, {0, 2}, {connpool.LookUpPause - 1, 2}, {1, 3}, {connpool.LookUpPause, 4}} {
-			if time.Sleep(step.after); i == 4 {
+			time.Sleep(step.after)
+			if i == 4 {
 				m.leadsTo.Store(nil)
 			}
 			res := send(t, m.Sender, m.to)

@@ -189,12 +189,14 @@ func TestProxy_outage(t *testing.T) {
 			r := dispatchtest.New(t, dispatchtest.Options{})
 			var log strings.Builder
 			s := through(t, p, func(o *SenderOptions) {
-				if o.Logger = hclog.New(&hclog.LoggerOptions{Output: &log}); name != "untrusted" {
+				o.Logger = hclog.New(&hclog.LoggerOptions{Output: &log})
+				if name != "untrusted" {
 					o.Proxy.RootCAs = ca.Pool
 				}
 			})
 			d := destination(r)
-			if p.Behave(tt.manner); name == "stopped" {
+			p.Behave(tt.manner)
+			if name == "stopped" {
 				p.Stop()
 			} else if name == "frozen" {
 				d.ConnectTimeout = 50 * time.Millisecond
@@ -210,7 +212,8 @@ func TestProxy_outage(t *testing.T) {
 				t.Fatalf("check: %v; %d requests arrived", err, r.Unread())
 			}
 
-			if p.Behave(manner{}); name == "stopped" {
+			p.Behave(manner{})
+			if name == "stopped" {
 				p.Start()
 			}
 			s.UseProxyAccess(model.NewSecret(proxyCredentials), ca.Pool)
@@ -418,7 +421,8 @@ func TestProxy_tokens(t *testing.T) {
 	recovered(t, senders[0])
 	wantClass(t, send(t, senders[0], plain), ClassOK) // without the wait after a failed token request
 	wantClass(t, send(t, senders[0], rotating), ClassOK)
-	if n.want(t, 2, 2, "t1"); n.stored != "r1" {
+	n.want(t, 2, 2, "t1")
+	if n.stored != "r1" {
 		t.Errorf("the refresh token is %s", n.stored)
 	}
 

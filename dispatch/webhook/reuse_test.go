@@ -40,7 +40,8 @@ func TestSend_reuse(t *testing.T) {
 	roots := x509.NewCertPool()
 	for i := range 12 {
 		host := httptest.NewUnstartedServer(http.HandlerFunc(mirror))
-		if host.EnableHTTP2 = i%4 == 1; i%4 == 0 {
+		host.EnableHTTP2 = i%4 == 1
+		if i%4 == 0 {
 			host.Start()
 		} else {
 			host.StartTLS()
@@ -74,7 +75,8 @@ func TestSend_reuse(t *testing.T) {
 			}
 		})
 	}
-	if all.Wait(); released.Load() < 8*100/2 {
+	all.Wait()
+	if released.Load() < 8*100/2 {
 		t.Errorf("only %d requests were released", released.Load())
 	}
 }

@@ -92,7 +92,8 @@ func (s *source) Dial(ctx context.Context, sessions tls.ClientSessionCache, want
 		return raw.dialed(raw), nil
 	}
 	cfg := tlsConfig(s.key, s.certificate, s.dialer.trusted(s.authorities))
-	if cfg.ClientSessionCache = sessions; s.certRequests != nil {
+	cfg.ClientSessionCache = sessions
+	if s.certRequests != nil {
 		s.certRequests.install(cfg)
 	}
 	return s.connectTLS(ctx, cfg, wanted)

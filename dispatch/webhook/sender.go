@@ -390,7 +390,8 @@ func (s *Sender) post(ctx context.Context, r *Request, p plan, bearer model.Secr
 	if res.Timing != nil { // else nothing was sent
 		s.showHeaders(&res, r, h, a.header, m)
 	}
-	if res.Released = a.over; a.over {
+	res.Released = a.over
+	if a.over {
 		clear(h)
 		s.headers.Put(h)
 	}

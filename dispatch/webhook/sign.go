@@ -51,7 +51,8 @@ func bodySignature(a model.HMACAlgorithm, encoding string, secret model.Secret, 
 	}
 	mac := hmac.New(newHash, []byte(secret.Reveal()))
 	mac.Write(body)
-	switch sum := mac.Sum(nil); encoding {
+	sum := mac.Sum(nil)
+	switch encoding {
 	case encodingHex:
 		return name + "=" + hex.EncodeToString(sum), nil
 	case encodingBase64:

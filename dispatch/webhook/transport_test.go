@@ -444,7 +444,8 @@ func TestTransport_keepAlive(t *testing.T) {
 				s := newSender(t, r)
 				conn := 1
 				for _, wait := range []time.Duration{0, tt.keeps - 1, tt.keeps - 1, tt.keeps + 1, tt.keeps - 1} {
-					if time.Sleep(wait); wait > tt.keeps {
+					time.Sleep(wait)
+					if wait > tt.keeps {
 						conn++
 					}
 					synctest.Wait()

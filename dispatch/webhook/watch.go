@@ -54,7 +54,8 @@ func (w *watch) start(ctx context.Context, gap time.Duration, ends time.Time) {
 	defer w.mu.Unlock()
 	w.gap, w.ends = gap, ends
 	w.heard.Store(-1)
-	if w.ctx, w.cancel = context.WithCancelCause(ctx); w.timer != nil {
+	w.ctx, w.cancel = context.WithCancelCause(ctx)
+	if w.timer != nil {
 		w.timer.Reset(w.within(gap))
 	} else {
 		w.hooks = httptrace.ClientTrace{WroteRequest: w.wroteRequest, GotFirstResponseByte: w.firstByte}
@@ -136,7 +137,8 @@ func (w *watch) timing() *event.Timing {
 		return nil
 	}
 	t := &event.Timing{Reused: w.reused}
-	if c := w.conn; !w.reused {
+	c := w.conn
+	if !w.reused {
 		t.DNSMs, t.ConnectMs, t.TLSMs = millis(c.resolving), millis(c.connecting), millis(c.handshake)
 	}
 	// A receiver may answer before it has read everything: then there was no

@@ -17,7 +17,8 @@ func TestAbandoned(t *testing.T) {
 		"resumed":   func(p *Profile) { p.ResumedAt = time.Unix(1, 0) },
 	} {
 		p := Profile{URL: a.URL}
-		if change(&p); a.Is(&p) != (name == "") {
+		change(&p)
+		if a.Is(&p) != (name == "") {
 			t.Errorf("%q: Is = %v", name, a.Is(&p))
 		}
 	}

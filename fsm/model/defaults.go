@@ -30,7 +30,8 @@ type ProfileDefaults struct {
 
 // FormStyle is the style of forms that are sent without a profile; empty: scheme.FormBrackets.
 func (d ProfileDefaults) FormStyle() string {
-	if row, _ := d.Signing.Row(); d.SchemeForms {
+	row, _ := d.Signing.Row()
+	if d.SchemeForms {
 		return row.FormStyle
 	}
 	return ""
@@ -75,7 +76,8 @@ func (d ProfileDefaults) fill(p *Profile) {
 func (d ProfileDefaults) SigningOwner(a Account) SigningOwner {
 	o := a.SigningOwner()
 	var unfit Violations
-	if a.SigningSecret.CheckFit(d.Signing, "", &unfit); unfit.Empty() {
+	a.SigningSecret.CheckFit(d.Signing, "", &unfit)
+	if unfit.Empty() {
 		o.Signature = d.Signing
 	}
 	return o

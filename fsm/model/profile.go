@@ -259,7 +259,8 @@ type fieldDefault struct {
 // fieldDefaults has the defaults of profileFields, because finding a field by its name is slow.
 var fieldDefaults = func() (all []fieldDefault) {
 	for _, f := range profileFields {
-		if field, _ := reflect.TypeFor[Profile]().FieldByName(f.goName); f.Default != 0 {
+		field, _ := reflect.TypeFor[Profile]().FieldByName(f.goName)
+		if f.Default != 0 {
 			all = append(all, fieldDefault{field.Index[0], int64(f.Default)})
 		}
 	}
@@ -298,7 +299,8 @@ func (c ProfilePatch) Apply(p Profile) Profile {
 	if c.SigningSecret.Value.CurrentAt(p.Version()) {
 		c.SigningSecret = Opt[SuppliedSecret]{}
 	}
-	if c.SigningSecret.Value.SameAt = 0; c.SigningSecret.Set {
+	c.SigningSecret.Value.SameAt = 0
+	if c.SigningSecret.Set {
 		p.PreviousSigningSecret, p.Signing.PreviousUntil, p.Signing.PreviousRotatedAt = nil, time.Time{}, time.Time{}
 	}
 	if IsForm(p.ContentType) {

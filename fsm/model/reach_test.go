@@ -89,7 +89,8 @@ func TestReach_Widens(t *testing.T) {
 		{"no end", func(r *Reach) { r.ExpiresAt = time.Time{} }, true},
 	} {
 		after := before
-		if tt.with(&after); after.Widens(before) != tt.want {
+		tt.with(&after)
+		if after.Widens(before) != tt.want {
 			t.Errorf("%s: %t", tt.name, !tt.want)
 		}
 	}

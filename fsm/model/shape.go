@@ -143,7 +143,8 @@ func (v *Violations) shape(p path, pr Profile) {
 		}
 	}
 	at, names := p.of("computedHeaders"), slices.Sorted(maps.Keys(pr.ComputedHeaders))
-	if v.headers(at, names, func(string) (string, bool) { return "", false }); len(names) > MaxHeaders {
+	v.headers(at, names, func(string) (string, bool) { return "", false })
+	if len(names) > MaxHeaders {
 		return
 	}
 	for _, name := range names {

@@ -67,7 +67,8 @@ func TestCustomers_confined(t *testing.T) {
 		for _, auth := range []string{"App " + keyCustomers, h.Authorization(t, apitest.Sample{Token: true}, keyCustomers)} {
 			switched := map[string]string{"Authorization": auth, apitest.HeaderAccount: apitest.Acme}
 			apitest.WantRefusal(t, name+" with the header", h.Do(t, apitest.Scenario{Method: r.Method, URL: all[name].URL, Body: all[name].Body, Header: switched}), 403)
-			switch res := h.Send(t, &r, all[name], auth, ""); {
+			res := h.Send(t, &r, all[name], auth, "")
+			switch {
 			case r.Scope == rest.ScopeCaller && r.Account == apitest.ByPath:
 				apitest.WantRefusal(t, name, res, 404)
 			case r.Scope != rest.ScopeCaller && name != "POST "+apitest.AccountsPath:

@@ -36,7 +36,8 @@ func (f *FakeConfig) UpdateAccount(_ context.Context, by model.Actor, id string,
 		if p.PayloadRetention.Set {
 			a.PayloadRetention = p.PayloadRetention.Pointer()
 		}
-		if p.Disabled.ApplyTo(&a.Disabled); a.Disabled {
+		p.Disabled.ApplyTo(&a.Disabled)
+		if a.Disabled {
 			a.TokensEnded = m.UpdatedIndex
 		}
 		a.UpdatedAt, a.UpdatedIndex = m.UpdatedAt, m.UpdatedIndex
@@ -88,7 +89,8 @@ func (f *FakeConfig) UpdateKey(_ context.Context, by model.Actor, account, id st
 		p.Disabled.ApplyTo(&k.Disabled)
 		granted := k.Rate().Granted
 		p.RequestRate.ApplyTo(&k.RequestRate)
-		if k.GrantedRate = &granted; p.RequestRate.Set && model.ScopeAdminAccounts.Allows(f.Keys[strings.TrimPrefix(by.Name, "key:")].Scopes) {
+		k.GrantedRate = &granted
+		if p.RequestRate.Set && model.ScopeAdminAccounts.Allows(f.Keys[strings.TrimPrefix(by.Name, "key:")].Scopes) {
 			k.GrantedRate = nil
 		}
 		if p.ExpiresMs.Set {

@@ -32,7 +32,8 @@ type FakeEventHealth struct{ Refusals []string }
 
 // Health implements api.EventHealth.
 func (*FakeEventHealth) Health(account string, _ int) (h event.Health, err error) {
-	if at := time.Unix(1, 0).UTC(); account == Acme || account == "" {
+	at := time.Unix(1, 0).UTC()
+	if account == Acme || account == "" {
 		h.Webhooks = []event.WebhookHealth{{Account: Acme, AccountName: "Acme", ProfileID: "hook.acme.example", Trouble: event.TroubleFailing, WaitingSince: at, LastSuccessAt: at, Channel: "SMS", Event: "DELIVERY"}}
 		h.Refusals = []event.Refusal{{Account: Acme, AccountName: "Acme"}}
 	}

@@ -42,7 +42,8 @@ func (f *FakeConfig) SetQuotas(_ context.Context, by model.Actor, account string
 			f.StoredQuotas[account] = model.Quotas{}
 		}
 		for q, n := range p {
-			if f.StoredQuotas[account][q] = n.Value; n.Null {
+			f.StoredQuotas[account][q] = n.Value
+			if n.Null {
 				delete(f.StoredQuotas[account], q)
 			}
 		}

@@ -20,7 +20,8 @@ func TokenForm(pairs ...string) string {
 	id, _ := api.HashKey(KeyManage)
 	f := url.Values{"grant_type": {"client_credentials"}, "client_id": {id}, "client_secret": {KeyManage}}
 	for i := 0; i < len(pairs); i += 2 {
-		if f.Set(pairs[i], pairs[i+1]); pairs[i+1] == "" {
+		f.Set(pairs[i], pairs[i+1])
+		if pairs[i+1] == "" {
 			f.Del(pairs[i])
 		}
 	}

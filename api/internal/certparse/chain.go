@@ -25,7 +25,8 @@ func identify(certs []*x509.Certificate, key any, now time.Time) (Identity, erro
 		return Identity{}, refuse("contains a private key that does not match any of the certificates: %s was issued for another key; use the key from its signing request", named(likelyLeaf(certs)))
 	}
 	id := Identity{Key: signer, Others: slices.DeleteFunc(slices.Clone(certs), leaf.Equal)}
-	if id.follow(leaf, now); len(id.Chain) > maxChain {
+	id.follow(leaf, now)
+	if len(id.Chain) > maxChain {
 		return Identity{}, refuse("contains more than %d issuers of the certificate %s: at most %d certificates are sent", maxChain-1, named(leaf), maxChain)
 	}
 	for _, c := range id.Others {

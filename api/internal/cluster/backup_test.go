@@ -114,7 +114,8 @@ func TestBackup_breaks(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if _ = again.Body.Close(); again.StatusCode != http.StatusOK {
+			_ = again.Body.Close()
+			if again.StatusCode != http.StatusOK {
 				t.Errorf("the next backup is answered %d", again.StatusCode)
 			}
 		})

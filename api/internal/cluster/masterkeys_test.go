@@ -58,7 +58,8 @@ func TestToken_keys(t *testing.T) {
 	if !counts(old) || !counts(fresh) {
 		t.Error("a token was refused though its key counts")
 	}
-	if keys = [][]byte{two}; counts(old) || !counts(fresh) {
+	keys = [][]byte{two}
+	if counts(old) || !counts(fresh) {
 		t.Error("a token counts without its key, or not with it")
 	}
 }

@@ -42,7 +42,8 @@ func TestCatchUp_scopesAndAudit(t *testing.T) {
 		t.Errorf("recorded %q", trail.Records)
 	}
 	trail.Err = model.Errorf(model.CodeUnavailable, "no quorum")
-	if h.Must(t, "POST", apitest.ReplaysPath, apitest.KeyFull, catchUpBody, 503); len(archive.Jobs[apitest.Acme]) != 1 {
+	h.Must(t, "POST", apitest.ReplaysPath, apitest.KeyFull, catchUpBody, 503)
+	if len(archive.Jobs[apitest.Acme]) != 1 {
 		t.Error("a catch-up has started without a record")
 	}
 }

@@ -94,7 +94,8 @@ func (in erasureIn) draft(account string) (d model.ErasureDraft, err error) {
 		if in.Searches == nil {
 			field = "values"
 		}
-		if given = append(given, field); terms.Count() > model.MaxErasureTerms {
+		given = append(given, field)
+		if terms.Count() > model.MaxErasureTerms {
 			return d, model.Invalid(field, "is too long: an erasure has at most %d searches and values together, so send several requests", model.MaxErasureTerms)
 		}
 	}

@@ -178,12 +178,14 @@ func TestReaders_declaredTypes(t *testing.T) {
 		"channel=BILLING&event=old":    {Channel: "BILLING", Name: "old"},
 		"channel=DELETED&event=erased": {Channel: "DELETED", Name: "erased"},
 	} {
-		if h.Must(t, "GET", apitest.EventsPath+"?"+query, apitest.KeyFull, "", 200); archive.Asked.Filter != want {
+		h.Must(t, "GET", apitest.EventsPath+"?"+query, apitest.KeyFull, "", 200)
+		if archive.Asked.Filter != want {
 			t.Errorf("%s: searched for %+v", query, archive.Asked.Filter)
 		}
 		h.Must(t, "GET", "/events/1/dead-letters?"+query, apitest.KeyFull, "", 200)
 	}
-	if h.Must(t, "POST", apitest.MatchPath, apitest.KeyFull, `{"event":"invoice.checked"}`, 200); watcher.Matched.Channel != "BILLING" {
+	h.Must(t, "POST", apitest.MatchPath, apitest.KeyFull, `{"event":"invoice.checked"}`, 200)
+	if watcher.Matched.Channel != "BILLING" {
 		t.Errorf("matched %+v", watcher.Matched)
 	}
 	h.Must(t, "POST", apitest.MatchPath, apitest.KeyFull, `{"event":"invoice.checked","payload":{}}`, 400)

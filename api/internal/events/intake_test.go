@@ -9,7 +9,8 @@ import (
 func TestIntakeTurn_countsNewDeliveries(t *testing.T) {
 	t.Parallel()
 	turn := intakeTurn{}
-	if turn.count([]event.Receipt{{Status: event.Accepted, Deliveries: 2}, {Status: event.Duplicate, Deliveries: 5}}); turn.deliveries != 2 {
+	turn.count([]event.Receipt{{Status: event.Accepted, Deliveries: 2}, {Status: event.Duplicate, Deliveries: 5}})
+	if turn.deliveries != 2 {
 		t.Errorf("%d deliveries count as new", turn.deliveries)
 	}
 }

@@ -244,7 +244,8 @@ func TestLenient_asking(t *testing.T) {
 		{`handling="`, "", 400},
 	} {
 		sc := lenientPost(apitest.KeyFull, apitest.TypeJSON, "{}")
-		if sc.URL, sc.Header["Prefer"], sc.Status = apitest.EventsPath+tt.query, tt.prefer, tt.status; tt.status != 202 {
+		sc.URL, sc.Header["Prefer"], sc.Status = apitest.EventsPath+tt.query, tt.prefer, tt.status
+		if tt.status != 202 {
 			sc.Headers = map[string]string{apitest.HeaderPreferenceApplied: ""}
 		}
 		sc.On(t, h)
@@ -389,7 +390,8 @@ func TestLenient_temporary(t *testing.T) {
 	b.Fail = nil
 	post(strings.Replace(apitest.SmallestEvent, "SMS", model.ChannelInstagram, 1), 503, "/2/channel")
 	post(smsWith(`"webhook":{"url":"https://a.example/","contentType":"`+model.ContentTypeForm+`"}`), 503, "/2/webhook/contentType")
-	if b.want(t, 0, 0); len(b.Events) > 0 {
+	b.want(t, 0, 0)
+	if len(b.Events) > 0 {
 		t.Errorf("accepted: %v", b.Events)
 	}
 }

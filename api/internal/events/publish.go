@@ -109,7 +109,8 @@ func (h *eventHandler) publishEvents(r *rest.Request) error {
 	}
 	turn.count(receipts)
 	rejected := len(in.Faults) // the publisher has counted conflicts
-	if receipts = in.Settle(receipts, r.Post.Lenient); len(in.Faults) > 0 {
+	receipts = in.Settle(receipts, r.Post.Lenient)
+	if len(in.Faults) > 0 {
 		r.ReportRejections(in.Batch, rejected, 0)
 	}
 	if r.Post.Lenient {
@@ -169,7 +170,8 @@ func (h *eventHandler) read(r *rest.Request, turn *intakeTurn) (submission.Post,
 		buf = new(bytes.Buffer)
 	}
 	defer func() { // INV event-holds-no-body
-		if buf.Reset(); buf.Cap() <= maxReusedBody {
+		buf.Reset()
+		if buf.Cap() <= maxReusedBody {
 			h.buffers.Put(buf)
 		}
 	}()
@@ -206,7 +208,8 @@ func (h *eventHandler) options(r *rest.Request) event.Options {
 func (h *eventHandler) checkStrictly(r *rest.Request, in *submission.Post, body []byte) (err error) {
 	o := h.options(r)
 	in.Events, err = decodeCurrent(r, func(c *model.Catalogue) ([]*event.Event, error) {
-		if o.Catalogue = c; in.Binary {
+		o.Catalogue = c
+		if in.Binary {
 			return event.DecodeBinary(r.HTTP.Header, body, o)
 		}
 		return event.Decode(body, in.Form, o)
@@ -270,7 +273,8 @@ func (h *eventHandler) checkLeniently(r *rest.Request, in *submission.Post, body
 func (h *eventHandler) checkEach(look *rest.AccountLookup, in *submission.Post, body []byte) (err error) {
 	r := look.Request
 	o := h.options(r)
-	if o.Catalogue = r.Catalogue(); in.Binary {
+	o.Catalogue = r.Catalogue()
+	if in.Binary {
 		in.Batch = event.DecodeEachBinary(r.HTTP.Header, body, o)
 	} else if in.Batch, err = event.DecodeEach(body, in.Form, o); err != nil {
 		return eventError(err)

@@ -35,7 +35,8 @@ func BenchmarkPublish(b *testing.B) {
 				req.Header.Set("Content-Type", apitest.TypeJSON)
 				req.Header.Set("Authorization", "App "+apitest.KeyFull)
 				res := httptest.NewRecorder()
-				if h.ServeHTTP(res, req); res.Code != http.StatusAccepted {
+				h.ServeHTTP(res, req)
+				if res.Code != http.StatusAccepted {
 					b.Fatalf("%d\n%s", res.Code, res.Body)
 				}
 			}

@@ -199,7 +199,8 @@ func (h *replayHandler) readRecovery(r *rest.Request) (in replayIn, _ error) {
 		v.Add("from", "is required: set the time since when events were missed")
 	}
 	rest.CheckRange(body.From, body.To, "", &v)
-	if in.checkRate(&v); v.Err() != nil {
+	in.checkRate(&v)
+	if v.Err() != nil {
 		return in, v.Err()
 	}
 	if model.CheckID(in.Filter.ProfileID) != "" {
@@ -212,7 +213,8 @@ func (h *replayHandler) readRecovery(r *rest.Request) (in replayIn, _ error) {
 	if err != nil {
 		return in, rest.NotFoundAs(err, rest.ProfileNotFound())
 	}
-	if in.sinceCreation = body.SinceCreation; body.SinceCreation && body.From.Before(p.CreatedAt) {
+	in.sinceCreation = body.SinceCreation
+	if body.SinceCreation && body.From.Before(p.CreatedAt) {
 		in.Filter.From = p.CreatedAt.UTC()
 	}
 	return in, nil

@@ -72,7 +72,8 @@ func TestSearch_whiteSpace(t *testing.T) {
 	h.Must(t, "GET", apitest.SearchPath+"?q=%20%0A", apitest.KeyFull, "", 400)
 	h.Must(t, "GET", apitest.SearchPath+"?q=%E2%80%8B", apitest.KeyFull, "", 200)
 	for query, want := range map[string]string{pasted: "\u200bSTOP \r\n", "%20%0A": ""} {
-		if h.Must(t, "GET", apitest.EventsPath+"?search="+query, apitest.KeyFull, "", 200); archive.Asked.Filter.Search != want {
+		h.Must(t, "GET", apitest.EventsPath+"?search="+query, apitest.KeyFull, "", 200)
+		if archive.Asked.Filter.Search != want {
 			t.Errorf("%s: the events were searched for %q", query, archive.Asked.Filter.Search)
 		}
 	}

@@ -93,7 +93,8 @@ func (h *usageHandler) exportUsage(r *rest.Request) error {
 		if next == nil {
 			u = h.meter.Usage(ctx, account, first, last)
 			next, stop = iter.Pull(u.Days)
-			if part.Unreachable = u.Unreachable; !u.IncompleteBefore.IsZero() {
+			part.Unreachable = u.Unreachable
+			if !u.IncompleteBefore.IsZero() {
 				part.Lacks = "usage before " + rest.TimeCell(u.IncompleteBefore) + " may be missing"
 			}
 		}

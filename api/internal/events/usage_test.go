@@ -42,7 +42,8 @@ func TestStats_allAccounts(t *testing.T) {
 		h.Must(t, "GET", path+"?allAccounts=true", apitest.KeyFull, "", 403)
 		h.Must(t, "GET", path+"?allAccounts=true&accountId=acme", apitest.KeyAdmin, "", 400)
 		h.Must(t, "GET", path+"?allAccounts=true&profileId=p", apitest.KeyAdmin, "", 400)
-		if h.Must(t, "GET", path+"?allAccounts=true", apitest.KeyAdmin, "", 200); watcher.Account != event.AnyAccount {
+		h.Must(t, "GET", path+"?allAccounts=true", apitest.KeyAdmin, "", 200)
+		if watcher.Account != event.AnyAccount {
 			t.Errorf("%s is of %s", path, watcher.Account)
 		}
 	}

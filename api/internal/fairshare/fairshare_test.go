@@ -77,7 +77,8 @@ func TestSlots_released(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if release(); s.Len() > 0 || len(s.taken) > 0 {
+	release()
+	if s.Len() > 0 || len(s.taken) > 0 {
 		t.Errorf("%d slots of %d keys are left", s.Len(), len(s.taken))
 	}
 }

@@ -71,7 +71,8 @@ func TestPasswords_greedyAccount(t *testing.T) {
 		for range QueueSize {
 			go func() {
 				done, err := c.Acquire(t.Context(), "greedy")
-				if refused <- err; err == nil {
+				refused <- err
+				if err == nil {
 					done()
 				}
 			}()
@@ -116,7 +117,8 @@ func TestPasswords_remembered(t *testing.T) {
 	if !c.cached(c.cacheKey("1")) {
 		t.Error("a full cache has lost more than its oldest entry")
 	}
-	if now = now.Add(1); c.cached(last) {
+	now = now.Add(1)
+	if c.cached(last) {
 		t.Error("the last is never forgotten")
 	}
 	if c.cacheKey("a", "bc") == c.cacheKey("ab", "c") {

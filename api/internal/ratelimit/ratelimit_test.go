@@ -25,11 +25,13 @@ func TestBuckets_bounded(t *testing.T) {
 		t.Error("a caller that keeps coming got a new bucket")
 	}
 	now = now.Add(2 * time.Second)
-	if b.Take("new"); b.of.Len() != 10 {
+	b.Take("new")
+	if b.of.Len() != 10 {
 		t.Errorf("%d buckets are kept: those that have only just refilled must stay", b.of.Len())
 	}
 	now = now.Add(2*time.Second + idle)
-	if b.Take("newer"); b.of.Len() != 1 {
+	b.Take("newer")
+	if b.of.Len() != 1 {
 		t.Errorf("%d buckets are kept, though all but one are idle", b.of.Len())
 	}
 }

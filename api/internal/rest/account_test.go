@@ -389,7 +389,8 @@ func TestViews_accountCreatedAgain(t *testing.T) {
 	for range 2 {
 		h.Must(t, "POST", apitest.AccountsPath, apitest.KeyAdmin, `{"accountId":"again"}`, 201)
 		before := looksAt(h, "again")
-		if h.Must(t, "GET", apitest.AccountsPath+"/again/keys", apitest.KeyAdmin, "", 200); looksAt(h, "again") != before+1 {
+		h.Must(t, "GET", apitest.AccountsPath+"/again/keys", apitest.KeyAdmin, "", 200)
+		if looksAt(h, "again") != before+1 {
 			t.Error("the look is not recorded")
 		}
 		h.Must(t, "DELETE", apitest.AccountsPath+"/again", apitest.KeyAdmin, "", 204)

@@ -183,7 +183,8 @@ func TestConsistency(t *testing.T) {
 		at := func(q string) string { return op.URL + "?consistency=" + q }
 		n := h.Cluster.Linearized
 		if op.Path == apitest.EndpointPath && !read { // its changes follow from what is stored
-			if h.Must(t, op.Method, op.URL, apitest.KeyManage, op.Body, op.Status); h.Cluster.Linearized == n {
+			h.Must(t, op.Method, op.URL, apitest.KeyManage, op.Body, op.Status)
+			if h.Cluster.Linearized == n {
 				t.Errorf("%s %s plans from a copy that may be stale", op.Method, op.Path)
 			}
 			continue

@@ -104,7 +104,8 @@ func (r *Request) ReportRejections(b event.Batch, rejected, refused int) {
 			shown[e.Account] = r.ReachesAllAccounts() && !r.Named.Selects && r.HasAccount(e.Account)
 		}
 		if !shown[e.Account] {
-			if x.Account = r.Caller.OwnAccount(); model.CheckID(e.Account) == "" {
+			x.Account = r.Caller.OwnAccount()
+			if model.CheckID(e.Account) == "" {
 				x.PostedFor = e.Account
 			}
 		}
@@ -113,7 +114,8 @@ func (r *Request) ReportRejections(b event.Batch, rejected, refused int) {
 			k, at[x.Kind()] = len(all), len(all)
 			all, ids = append(all, event.Rejection{}), append(ids, "")
 		}
-		if all[k], ids[k] = all[k].Plus(x), ""; e.GivenID {
+		all[k], ids[k] = all[k].Plus(x), ""
+		if e.GivenID {
 			ids[k] = e.ID
 		}
 	}
@@ -121,7 +123,8 @@ func (r *Request) ReportRejections(b event.Batch, rejected, refused int) {
 		r.reportRejection(x, x.Reason, "event_id", ids[k], "valid_events_refused", refused)
 	}
 	if batches := r.router.o.Batches; batches != nil {
-		if batches.Count(rejected, refused); refused > 0 {
+		batches.Count(rejected, refused)
+		if refused > 0 {
 			batches.Rejected(event.Rejection{Account: r.poster(), Reason: RejectedWithOthers, Events: refused})
 		}
 	}
@@ -176,7 +179,8 @@ func (r *Request) ReportRejectedRequest(e *model.Error) {
 // reportRejection writes one line a minute for each account that posts and each kind of reason, with the
 // number of events left out. Field names and accounts of events are the sender's choice, and add none.
 func (r *Request) reportRejection(x event.Rejection, kind string, more ...any) {
-	if r.Post.Reported = true; r.router.o.Batches != nil {
+	r.Post.Reported = true
+	if r.router.o.Batches != nil {
 		r.router.o.Batches.Rejected(x)
 	}
 	leftOut, ok := r.router.refusals.Turn(refusedFor{r.Caller.OwnAccount(), r.routePath(), model.CodeInvalid, kind}, x.Events, r.router.o.Now())

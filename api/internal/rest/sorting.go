@@ -102,7 +102,8 @@ func (ls *Lister) troublesOf(account string) (troubles map[string]event.Trouble,
 	h, err := ls.health.Health(account, MaxSearch)
 	troubles = map[string]event.Trouble{}
 	for _, w := range h.Webhooks {
-		if troubles[w.ProfileID] = w.Trouble; w.DisabledReason != "" { // disabled because it failed
+		troubles[w.ProfileID] = w.Trouble
+		if w.DisabledReason != "" { // disabled because it failed
 			troubles[w.ProfileID] = event.TroubleFailing
 		}
 	}

@@ -61,7 +61,8 @@ func TestCatalogue_channels(t *testing.T) {
 			h := apitest.New(t)
 			declareBilling(t, h)
 			before := h.Config.Catalogue.Load()
-			if sc.On(t, h); sc.Status != 200 && h.Config.Catalogue.Load() != before {
+			sc.On(t, h)
+			if sc.Status != 200 && h.Config.Catalogue.Load() != before {
 				t.Error("a rejected request changed the catalogue")
 			}
 		})
@@ -167,7 +168,8 @@ func TestCatalogue_responsesInFlight(t *testing.T) {
 	while := func(meanwhile func()) {
 		r, w := httptest.NewRequestWithContext(t.Context(), "GET", apitest.BillingPath, http.NoBody), stalledWriter{httptest.NewRecorder(), meanwhile}
 		r.Header.Set("Authorization", "App "+apitest.KeyAdmin)
-		if h.ServeHTTP(w, r); w.Code != http.StatusOK {
+		h.ServeHTTP(w, r)
+		if w.Code != http.StatusOK {
 			t.Errorf("a response within the limit: %d", w.Code)
 		}
 	}

@@ -21,7 +21,8 @@ func TestContract_everyOperation(t *testing.T) {
 			before := h.Config.Changes()
 			refused := func(status int, messageID, field string, sc apitest.Scenario) {
 				t.Helper()
-				if sc.Method = op.Method; sc.Key == "" {
+				sc.Method = op.Method
+				if sc.Key == "" {
 					sc.Key = apitest.KeyManage
 				}
 				sc.Status = status
@@ -80,7 +81,8 @@ func TestContract_tableIsComplete(t *testing.T) {
 	t.Parallel()
 	covered, ours := map[string]bool{}, 0
 	for _, op := range apitest.ContractOps() {
-		if covered[op.Method+" "+op.Path] = true; op.Ours {
+		covered[op.Method+" "+op.Path] = true
+		if op.Ours {
 			ours++
 		}
 	}
@@ -89,7 +91,8 @@ func TestContract_tableIsComplete(t *testing.T) {
 		if r.Surface != rest.SurfaceContract {
 			continue
 		}
-		if n++; !covered[r.Method+" "+r.Path] {
+		n++
+		if !covered[r.Method+" "+r.Path] {
 			t.Errorf("%s %s has no row", r.Method, r.Path)
 		}
 	}

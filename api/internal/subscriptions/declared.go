@@ -216,7 +216,8 @@ func keepDefaults(p *model.ProfilePatch, old model.Profile) {
 		}
 	}
 	without := *p
-	if without.FormStyle = (model.Opt[string]{}); without.Apply(old).Effective().FormStyle == p.Apply(old).Effective().FormStyle {
+	without.FormStyle = (model.Opt[string]{})
+	if without.Apply(old).Effective().FormStyle == p.Apply(old).Effective().FormStyle {
 		*p = without
 	}
 }
@@ -277,7 +278,8 @@ func (d *declared) subscription(at string, in declaredSubscriptionIn) {
 		// What this configuration archives is still open to its own subscriptions.
 		stored, _ := r.Catalogue().Channel(in.Channel)
 		c.AllowArchived = addsArchived(channel, x, old) && (in.AllowArchived || !addsArchived(stored, x, old))
-		if c.Subscription = &x; exists {
+		c.Subscription = &x
+		if exists {
 			c.Seen = old.Version()
 		}
 	})
@@ -343,7 +345,8 @@ func addsArchived(c model.Channel, s, old model.Subscription) bool {
 
 // routing sets the account's routing; empty: it stays.
 func (d *declared) routing(to model.Routing) {
-	if to.Validate(kindRouting, &d.v); to == "" || !d.v.Empty() {
+	to.Validate(kindRouting, &d.v)
+	if to == "" || !d.v.Empty() {
 		return
 	}
 	switch a, err := d.h.reader.Account(d.r.Caller.Account); {

@@ -72,7 +72,8 @@ func (d *declared) channel(at string, in declaredChannel) {
 		t.Example, t.Schema = unlessNull(t.Example), unlessNull(t.Schema)
 		c.Events = append(c.Events, t)
 	}
-	if old.Declared.Name = in.Name; exists && !old.TakenOverBy(c) && sameJSON(old.Declared, c.Apply(old.Declared)) || !d.mayChangePlatform("channel "+in.Name) {
+	old.Declared.Name = in.Name
+	if exists && !old.TakenOverBy(c) && sameJSON(old.Declared, c.Apply(old.Declared)) || !d.mayChangePlatform("channel "+in.Name) {
 		return
 	}
 	d.inside(at, func(v *model.Violations) { c = channelChange(d.catalogue, c, in.Events, v) })

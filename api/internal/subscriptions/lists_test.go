@@ -138,7 +138,8 @@ func TestLists_filterLimits(t *testing.T) {
 		for name := range e.Errors {
 			got = append(got, name)
 		}
-		if slices.Sort(got); !slices.Equal(got, fields) {
+		slices.Sort(got)
+		if !slices.Equal(got, fields) {
 			t.Errorf("%.60s names %v, want %v", query, got, fields)
 		}
 	}

@@ -303,7 +303,8 @@ func (dr *drafter) profileMembers(r *rest.Request, in profileIn, prefix string, 
 	if in.Transform.Set {
 		p.Transform = emptyIsNull(model.Some(storedExpression(dr, r, in.Transform.Value, expr.NewTransform, prefix+"transform", v)))
 	}
-	if p.ComputedHeaders = in.ComputedHeaders; len(in.ComputedHeaders.Value) <= model.MaxHeaders { // more are rejected with the profile
+	p.ComputedHeaders = in.ComputedHeaders
+	if len(in.ComputedHeaders.Value) <= model.MaxHeaders { // more are rejected with the profile
 		for _, name := range slices.Sorted(maps.Keys(in.ComputedHeaders.Value)) {
 			if source := in.ComputedHeaders.Value[name]; len(source) <= model.MaxExpressionLength { // and so is a longer one
 				rest.CheckedExpression(dr.processors, r, source, expr.NewHeader, strictjson.Join(prefix+"computedHeaders", name), v)

@@ -154,7 +154,8 @@ func signingMembers(in model.Opt[schemeIn], prefix string, p *model.ProfilePatch
 		return
 	}
 	sig := model.SigningScheme{Scheme: in.Value.Scheme, Header: in.Value.Header}
-	if p.Signature = model.Some(sig); sig.Scheme != "" { // without one, Apply knows it
+	p.Signature = model.Some(sig)
+	if sig.Scheme != "" { // without one, Apply knows it
 		model.CheckSigningScheme(sig, prefix, v)
 	}
 	if in.Value.Secret == model.Some("") { // a variable that a script has not set

@@ -129,7 +129,8 @@ func (c *Clock) median(others []Reading) (_ time.Time, known bool) {
 		if r.At.IsZero() {
 			continue
 		}
-		if reported++; r.UnixNano != 0 {
+		reported++
+		if r.UnixNano != 0 {
 			offsets = append(offsets, r.Ahead(own, now))
 		}
 	}

@@ -75,7 +75,8 @@ func (d *Detector) Check(now time.Time, s Symptoms) Reason {
 		d.pause, d.responding = 0, 0
 	}
 	d.hadFastLinks = d.hadFastLinks || d.healthyRun >= slowChecks && s.Trip < SlowLatency && s.CommitIndex == s.LastIndex
-	if d.slowTripRun++; s.Trip < SlowLatency {
+	d.slowTripRun++
+	if s.Trip < SlowLatency {
 		d.slowTripRun = 0
 	}
 	// A voter that is back may be the successor that was missing, and links that were fast
@@ -96,13 +97,16 @@ func (d *Detector) diagnose(s Symptoms) Reason {
 		d.term, d.commits, d.slowRun, d.fasterPeerRun, d.healthyRun = s.Term, commitTracker{}, 0, 0, 0
 	}
 	late, hung := d.commits.check(s.LastIndex, s.CommitIndex), s.Writing >= slowWrite
-	if d.slowRun++; !s.FasterPeer && !s.SlowInbound {
+	d.slowRun++
+	if !s.FasterPeer && !s.SlowInbound {
 		d.slowRun = 0
 	}
-	if d.fasterPeerRun++; !s.FasterPeer {
+	d.fasterPeerRun++
+	if !s.FasterPeer {
 		d.fasterPeerRun = 0
 	}
-	if d.healthyRun++; late || hung || d.slowRun > 0 {
+	d.healthyRun++
+	if late || hung || d.slowRun > 0 {
 		d.healthyRun = 0
 	}
 	switch {

@@ -307,7 +307,8 @@ func (r *run) addCluster(ctx context.Context, name string, o Options, roots stri
 	if err != nil {
 		return err
 	}
-	if b.roots = roots; !o.Keep {
+	b.roots = roots
+	if !o.Keep {
 		r.undo = append(r.undo, func() error { return b.cleanUp(context.WithoutCancel(ctx)) })
 	}
 	if err := b.setUp(ctx); err != nil {

@@ -173,7 +173,8 @@ func TestFigures_hosts(t *testing.T) {
 			all, rows = append(all, r), rows+"\n"+fleetRow(name, r)
 		})
 	}
-	if fmt.Println(rows); len(all) == 3 {
+	fmt.Println(rows)
+	if len(all) == 3 {
 		usual, resumed, many := all[0], all[1], all[2]
 		price := (cpuOf(resumed) - cpuOf(usual)) * 100 / (resumed.HandshakesPer100 - usual.HandshakesPer100)
 		fmt.Printf("ten times the hosts cost %.0f µs more per event; a resumed handshake costs %.0f µs (%s)\n", cpuOf(many)-cpuOf(usual), price, aim(cpuOf(many)-cpuOf(usual) <= price))

@@ -106,7 +106,8 @@ func measure(t *testing.T, o Options) *Report {
 	if r.Reference != nil {
 		line += fmt.Sprintf("| %s | ratio %.2f", show(r.Reference), r.Ratio)
 	}
-	if fmt.Println(line); r.Belfry.Lost > 0 {
+	fmt.Println(line)
+	if r.Belfry.Lost > 0 {
 		t.Errorf("%d deliveries were lost", r.Belfry.Lost)
 	}
 	return r

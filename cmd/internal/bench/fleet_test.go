@@ -65,7 +65,8 @@ func TestFleet_hosts(t *testing.T) {
 				}
 				resp.Body.Close()
 				got := resp.Proto
-				if origins[req.URL.Host] = true; resp.TLS != nil {
+				origins[req.URL.Host] = true
+				if resp.TLS != nil {
 					secure++
 					if chain := resp.TLS.VerifiedChains[0]; len(chain) == 3 && chain[0].PublicKeyAlgorithm == chain[2].PublicKeyAlgorithm {
 						got += " " + chain[0].PublicKeyAlgorithm.String()

@@ -85,7 +85,8 @@ func (s site) listen(ctx context.Context, n int) (net.Listener, string, error) {
 	} else if err != nil {
 		return nil, "", fmt.Errorf("--listen: %w", err)
 	}
-	if port = l.Addr().(*net.TCPAddr).Port; s.namedPort != 0 {
+	port = l.Addr().(*net.TCPAddr).Port
+	if s.namedPort != 0 {
 		port = s.namedPort + n
 	}
 	return l, strconv.Itoa(port), nil
@@ -118,7 +119,8 @@ func listenAsFleet(ctx context.Context, listen, advertise string, f Fleet, a *Au
 		if l, ports[n], err = s.listen(ctx, n); err != nil {
 			return nil, err
 		}
-		if l = (watchedListener{l, &r.unaccepted}); configs[n%len(kinds)] != nil {
+		l = (watchedListener{l, &r.unaccepted})
+		if configs[n%len(kinds)] != nil {
 			l = tls.NewListener(l, configs[n%len(kinds)])
 		}
 		r.serve(n%len(kinds), l)
@@ -151,7 +153,8 @@ func (r *receiver) tlsConfig(k kind, s site, a *Authority) *tls.Config {
 			return nil, errors.New("no such host")
 		},
 		VerifyConnection: func(state tls.ConnectionState) error {
-			if r.handshakes.Add(1); state.DidResume {
+			r.handshakes.Add(1)
+			if state.DidResume {
 				r.resumed.Add(1)
 			}
 			return nil

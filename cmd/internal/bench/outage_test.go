@@ -32,7 +32,8 @@ func (c *retrier) RoundTrip(req *http.Request) (*http.Response, error) {
 	send = func() {
 		ctx, cancel := context.WithTimeout(req.Context(), time.Second)
 		defer cancel()
-		if c.receiver.ServeHTTP(httptest.NewRecorder(), httptest.NewRequestWithContext(ctx, http.MethodPost, path, bytes.NewReader(body))); ctx.Err() != nil && c.retry > 0 {
+		c.receiver.ServeHTTP(httptest.NewRecorder(), httptest.NewRequestWithContext(ctx, http.MethodPost, path, bytes.NewReader(body)))
+		if ctx.Err() != nil && c.retry > 0 {
 			time.AfterFunc(c.retry, send)
 		}
 	}

@@ -53,9 +53,11 @@ func (b *bench) poll(ctx context.Context, i int) error {
 	path := "/events/1/profiles/" + s.Profile.ProfileID + "/poll?limit=" + strconv.Itoa(event.MaxPollEvents)
 	for {
 		var page []byte
-		if err := c.Do(ctx, http.MethodGet, path, nil, &page); ctx.Err() != nil {
+		err := c.Do(ctx, http.MethodGet, path, nil, &page)
+		if ctx.Err() != nil {
 			return nil //nolint:nilerr // the round is over
-		} else if err != nil {
+		}
+		if err != nil {
 			return err
 		}
 		countEvents(b.receiver.tracker.Load(), page, i%b.FanOut)

@@ -91,8 +91,10 @@ func (r *receiver) count(tr *tracker) { r.tracker.Store(tr) }
 // ServeHTTP is every webhook.
 func (r *receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	path := req.URL.Path
-	if tr := r.tracker.Load(); path == outagePath {
-		if path = healthyPath; tr != nil && tr.outage.covers(tr.now()) {
+	tr := r.tracker.Load()
+	if path == outagePath {
+		path = healthyPath
+		if tr != nil && tr.outage.covers(tr.now()) {
 			path = hangPath
 		}
 	}

@@ -192,7 +192,8 @@ type Report struct {
 func newReport(l Load, subjects []*subject) *Report {
 	r := &Report{Load: l, Belfry: resultOf(subjects[0].rounds, subjects[0].rounds[1:])}
 	for _, s := range subjects[1:] {
-		if res := resultOf(s.rounds, s.rounds[1:]); s.pulls {
+		res := resultOf(s.rounds, s.rounds[1:])
+		if s.pulls {
 			r.Pull, r.PullRatio = res, res.over(r.Belfry)
 		} else {
 			r.Reference, r.Ratio = res, r.Belfry.over(res)
@@ -300,7 +301,8 @@ func writeTable(w io.Writer, name string, b *Result, baseName string, base *Resu
 		if base == nil {
 			continue
 		}
-		if other := *base.figures()[i].value; f.value == &b.DeliveredPerSecond {
+		other := *base.figures()[i].value
+		if f.value == &b.DeliveredPerSecond {
 			fmt.Fprintf(w, "\t"+f.format+"\t%.2f", other, ratio)
 		} else if other > 0 {
 			fmt.Fprintf(w, "\t"+f.format+"\t%.2f", other, *f.value/other)

@@ -69,7 +69,8 @@ func (s *subject) measure(ctx context.Context, p plan) error {
 func (b *bench) round(ctx context.Context, s *subject, p plan) (Round, error) {
 	before, patience := s.sample(ctx), b.Patience
 	tr := newTracker(b.next, b.Batch, b.FanOut)
-	if tr.leadIn = p.leadIn; b.Fleet.Hosts > 0 {
+	tr.leadIn = p.leadIn
+	if b.Fleet.Hosts > 0 {
 		tr.expects = func(event int) bool {
 			return b.Fleet.path(b.traffic.host(event)) == healthyPath || b.inOutageShare(event)
 		}
@@ -133,7 +134,8 @@ func (b *bench) postFor(ctx, posting context.Context, tr *tracker, url string, p
 			return
 		}
 		if wait > 0 {
-			if pause(posting, wait); posting.Err() != nil {
+			pause(posting, wait)
+			if posting.Err() != nil {
 				tr.drop(request)
 				return
 			}
@@ -146,7 +148,8 @@ func (b *bench) postFor(ctx, posting context.Context, tr *tracker, url string, p
 			authorization = "App " + b.Key.Reveal()
 		}
 		err := b.post(ctx, url, authorization, b.body(resource, first, b.Batch, b.traffic))
-		if tr.answered(request, err); err != nil {
+		tr.answered(request, err)
+		if err != nil {
 			pause(ctx, refusalPause)
 		}
 	}

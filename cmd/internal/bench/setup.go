@@ -68,7 +68,8 @@ func (b *bench) subscription(i int) (*client.Client, client.Subscription) {
 	switch healthy := b.Accounts * b.Destinations; {
 	case i < healthy:
 		owner, resource = i/b.Destinations, strconv.Itoa(i%b.Destinations/b.FanOut)
-		if p.Webhook.NotifyURL = b.receiver.webhook(i % b.FanOut); b.Fleet.Hosts > 0 {
+		p.Webhook.NotifyURL = b.receiver.webhook(i % b.FanOut)
+		if b.Fleet.Hosts > 0 {
 			p.Webhook.NotifyURL = b.receiver.hosts[i]
 		}
 	case i < healthy+b.Hanging:

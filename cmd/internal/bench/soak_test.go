@@ -149,7 +149,8 @@ func (s *soak) search() {
 	id, a := s.recent()
 	list, errID := a.client.SearchEvents(s.t.Context(), event.Filter{EventID: id}, client.Part{})
 	_, errNumber := a.client.SearchEvents(s.t.Context(), event.Filter{Search: "+447700900123"}, client.Part{})
-	if s.searches++; errID == nil && errNumber == nil && len(list.Events) == 1 {
+	s.searches++
+	if errID == nil && errNumber == nil && len(list.Events) == 1 {
 		s.found++
 	}
 }
@@ -171,7 +172,8 @@ func (s *soak) checkGrowth() {
 		for f, name := range soakFigures {
 			third, fourth, grows := growth(s.samples[i][f])
 			grows = grows && (name != logSegments || fourth > third+1)
-			if fmt.Printf("%s: %.0f %s in the third quarter, %.0f in the fourth\n", n.ID(), third, name, fourth); grows || third == 0 {
+			fmt.Printf("%s: %.0f %s in the third quarter, %.0f in the fourth\n", n.ID(), third, name, fourth)
+			if grows || third == 0 {
 				s.t.Errorf("%s has gone from %.0f to %.0f %s", n.ID(), third, fourth, name)
 			}
 		}
@@ -202,7 +204,8 @@ func (s *soak) checkChores() {
 	erased := 0
 	for id, c := range s.erasures {
 		job := must(c.Erasure(s.t.Context(), id))
-		if erased += job.Events; job.State != client.ErasureDone && time.Since(job.CreatedAt) > 2*eraseEvery {
+		erased += job.Events
+		if job.State != client.ErasureDone && time.Since(job.CreatedAt) > 2*eraseEvery {
 			s.t.Errorf("an erasure has not finished: %+v", job)
 		}
 	}

@@ -125,7 +125,8 @@ func (tr *tracker) arrived(event, webhook int) {
 		tr.repeated++
 	default:
 		tr.last = tr.now()
-		if tr.arrivals[i] = tr.last; tr.requests[event/tr.batch].accepted {
+		tr.arrivals[i] = tr.last
+		if tr.requests[event/tr.batch].accepted {
 			tr.missing--
 		}
 	}
@@ -191,7 +192,8 @@ func (tr *tracker) round() Round {
 		if !q.accepted {
 			continue
 		}
-		if r.Accepted += tr.batch; q.sent >= tr.leadIn {
+		r.Accepted += tr.batch
+		if q.sent >= tr.leadIn {
 			answers = append(answers, q.answered-q.sent)
 		}
 		for i, at := range tr.arrivalsOf(n) {
@@ -199,7 +201,8 @@ func (tr *tracker) round() Round {
 				continue
 			}
 			r.Delivered++
-			if r.BySecond[at/time.Second]++; q.sent >= tr.leadIn && tr.outage.unaffected(tr.eventOf(n, i)) {
+			r.BySecond[at/time.Second]++
+			if q.sent >= tr.leadIn && tr.outage.unaffected(tr.eventOf(n, i)) {
 				arrivals = append(arrivals, at-q.sent)
 			}
 		}

@@ -37,7 +37,8 @@ func TestBucket_Put_refused(t *testing.T) {
 			s := serve(t, func(w http.ResponseWriter, _ *http.Request, _ string) { refuse(w, tt.status, tt.code, "") })
 			environment(t, s.URL)
 			err := mustOpen(t, "s3://history?sse=aws:kms").Put(t.Context(), "a", nil)
-			if expectError(t, err, tt.want); errors.Is(err, fs.ErrPermission) != tt.permission {
+			expectError(t, err, tt.want)
+			if errors.Is(err, fs.ErrPermission) != tt.permission {
 				t.Errorf("%v: want fs.ErrPermission to be %t", err, tt.permission)
 			}
 			s.expect(t, tt.requests...)
@@ -200,7 +201,8 @@ func TestBucket_Create_responseLost(t *testing.T) {
 			})
 			environment(t, s.URL)
 			err := mustOpen(t, "s3://history/a").Create(t.Context(), tt.name, bytes.NewReader(make([]byte, tt.size)), tt.size)
-			if expectError(t, err, tt.want); errors.Is(err, fs.ErrExist) != (tt.file == other) {
+			expectError(t, err, tt.want)
+			if errors.Is(err, fs.ErrExist) != (tt.file == other) {
 				t.Errorf("got %v", err)
 			}
 		})
@@ -252,11 +254,13 @@ func TestBucket_List(t *testing.T) {
 		var names []string
 		var last error
 		for file, err := range mustOpen(t, tt.url).List(t.Context(), "b-") {
-			if last = err; err == nil {
+			last = err
+			if err == nil {
 				names = append(names, file.Name)
 			}
 		}
-		if expectError(t, last, tt.want); len(names) != maxPages || names[maxPages-1] != "b-999" {
+		expectError(t, last, tt.want)
+		if len(names) != maxPages || names[maxPages-1] != "b-999" {
 			t.Errorf("got %d names", len(names))
 		}
 	}

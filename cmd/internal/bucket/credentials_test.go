@@ -26,7 +26,8 @@ const processKeys = `{"Version":1,"AccessKeyId":"from-process","SecretAccessKey"
 // issuer answers as STS, SSO and the credentials service of a container do, and as a bucket.
 func issuer(w http.ResponseWriter, r *http.Request, body string) {
 	const expiry = "2100-01-01T00:00:00Z"
-	switch action, _, _ := strings.Cut(strings.TrimPrefix(body, "Action="), "&"); {
+	action, _, _ := strings.Cut(strings.TrimPrefix(body, "Action="), "&")
+	switch {
 	case strings.Contains(body, "forbidden"):
 		w.WriteHeader(http.StatusForbidden)
 		fmt.Fprintf(w, "<ErrorResponse><Error><Code>AccessDenied</Code><Message>%s</Message></Error></ErrorResponse>", canary)

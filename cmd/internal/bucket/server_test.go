@@ -204,7 +204,8 @@ func TestBucket_hangs(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	err := mustOpen(t, "s3://history").Put(ctx, "a", nil)
-	if expectError(t, err, s.URL+" does not respond"); !errors.Is(err, context.DeadlineExceeded) {
+	expectError(t, err, s.URL+" does not respond")
+	if !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -64,7 +64,8 @@ func readSettings() (s *settings, err error) {
 	}
 	// The SDK rejects a profile as a whole, also for lines that have no effect.
 	for _, stray := range strayLines {
-		if s.text = stray.ReplaceAll(s.text, nil); s.load() == nil && s.profile.RoleARN == "" {
+		s.text = stray.ReplaceAll(s.text, nil)
+		if s.load() == nil && s.profile.RoleARN == "" {
 			return s, nil
 		}
 	}

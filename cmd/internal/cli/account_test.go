@@ -17,14 +17,16 @@ func TestAccount_ofConfiguration(t *testing.T) {
 	for _, command := range []string{"get profiles", "export", "api /subscriptions/1/profiles", "api PUT /accounts/1/quotas", "api /search/1/results?q=x"} {
 		var calls atomic.Int32
 		node := clitest.NodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if calls.Add(1); r.Header.Get("Belfry-Account") != "acme" {
+			calls.Add(1)
+			if r.Header.Get("Belfry-Account") != "acme" {
 				t.Errorf("%s asks for %s in the key's own account", command, r.URL)
 			}
 			_, _ = io.WriteString(w, `{"results":[]}`)
 		}))
 		env := []string{cmdutil.EnvURL + "=" + node.URL, cmdutil.EnvAPIKey + "=key-of-the-operator"}
 		clitest.Run(t, "", env, strings.Fields(command+" --account acme --output json")...).Expect(t, cli.ExitOK, "")
-		if node.Close(); calls.Load() == 0 {
+		node.Close()
+		if calls.Load() == 0 {
 			t.Errorf("%s asks for nothing", command)
 		}
 	}

@@ -35,7 +35,8 @@ func TestHistory_exitCodes(t *testing.T) {
 		{"event e-1", cli.ExitIncomplete, "erased, on request", "has expired"},
 	} {
 		got := clitest.Run(t, "", env, append(strings.Fields(c.args), "--utc")...)
-		if got.Expect(t, c.code, c.err); !strings.Contains(got.Out, c.out) {
+		got.Expect(t, c.code, c.err)
+		if !strings.Contains(got.Out, c.out) {
 			t.Errorf("%s printed %s", c.args, got.Out)
 		}
 	}

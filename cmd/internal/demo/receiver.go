@@ -182,7 +182,8 @@ func (r *receiver) take(channel string, payload json.RawMessage, now time.Time) 
 	if len(as) == 0 {
 		return "", 0, false
 	}
-	if r.open[k] = as[1:]; len(as) == 1 {
+	r.open[k] = as[1:]
+	if len(as) == 1 {
 		delete(r.open, k)
 	}
 	return as[0].event, now.Sub(as[0].posted), true

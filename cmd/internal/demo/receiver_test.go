@@ -34,7 +34,8 @@ func TestReceiver_completeAfterLastLine(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Cleanup(r.close)
-		if late.of = r; leftOver {
+		late.of = r
+		if leftOver {
 			r.arrived("SMS", "old", "ok", []byte(`{}`))
 		}
 		ss := make([]Sample, 100)

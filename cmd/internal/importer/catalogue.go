@@ -121,7 +121,8 @@ func (c *catalogues) copyChannel(ctx context.Context, ch model.Channel) error {
 	change := model.ChannelChange{Name: ch.Name}
 	var different, added []string
 	if exists && has.Replaceable() { // its name was free in earlier releases
-		if change.BuiltIn = model.Some(!ch.Own); ch.Own {
+		change.BuiltIn = model.Some(!ch.Own)
+		if ch.Own {
 			has, exists = model.Channel{}, false
 		}
 	}
@@ -131,7 +132,8 @@ func (c *catalogues) copyChannel(ctx context.Context, ch model.Channel) error {
 		c.report.warnf("the catalogue will differ: channel %s is built in or archived on only one of the servers", ch.Name)
 	}
 	for _, t := range want.Events {
-		if old, _ := has.Type(t.Name); !has.Has(t.Name) || has.BuiltIn(t.Name) && model.AddedAtLevelFour(ch.Name, t.Name) {
+		old, _ := has.Type(t.Name)
+		if !has.Has(t.Name) || has.BuiltIn(t.Name) && model.AddedAtLevelFour(ch.Name, t.Name) {
 			change.Events, added = append(change.Events, t), append(added, t.Name)
 		} else if !reflect.DeepEqual(old, t) {
 			different = append(different, t.Name)
@@ -166,7 +168,8 @@ func (c *catalogues) declare(ctx context.Context, change model.ChannelChange) (r
 			names = append(names, model.EventType{Name: t.Name})
 		}
 		planned := map[string]any{"name": change.Name, "merge": true, "events": names}
-		if c.planned[change.Name] = planned; change.BuiltIn.Set {
+		c.planned[change.Name] = planned
+		if change.BuiltIn.Set {
 			planned["builtIn"] = change.BuiltIn.Value
 		}
 		return "", nil

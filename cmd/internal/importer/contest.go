@@ -117,7 +117,8 @@ func (c contest) suspects(rerouted bool, visit func(int, iter.Seq[routing.Overla
 		visit(i, imported.Contests(i))
 	}
 	for _, i := range entrants {
-		if visit(i, own.Contests(i)); rerouted && c.subs[i].GroupID == ungrouped {
+		visit(i, own.Contests(i))
+		if rerouted && c.subs[i].GroupID == ungrouped {
 			visit(i, imported.Contests(i))
 		}
 	}

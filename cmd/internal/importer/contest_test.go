@@ -87,7 +87,8 @@ func TestRouter_asPairwise(t *testing.T) {
 		pairs := len(r.result.Overlaps) + len(r.result.Conflicts)
 		for _, limit := range []int{0, max(0, pairs-1), pairs} {
 			cut := again()
-			if cut.judge(c, limit); cut.result.OmittedMore != (limit < pairs) || len(cut.refused) != len(want.refused) {
+			cut.judge(c, limit)
+			if cut.result.OmittedMore != (limit < pairs) || len(cut.refused) != len(want.refused) {
 				t.Fatalf("seed %d, %d of %d pairs: more %t, refused %v, want %v", seed, limit, pairs, cut.result.OmittedMore, cut.refused, want.refused)
 			}
 		}
@@ -103,7 +104,8 @@ func TestRouter_asPairwise(t *testing.T) {
 			if got, _, _ := strings.Cut(reason, ","); got != why {
 				t.Fatalf("seed %d: %s is held by %q, want %q", seed, s.ID, got, why)
 			}
-			if states[state] = true; state == "" && rng.IntN(8) > 0 {
+			states[state] = true
+			if state == "" && rng.IntN(8) > 0 {
 				l.written[s.ID] = map[string]any{}
 			}
 		}
@@ -131,7 +133,8 @@ func TestContest_firstOfOwnAsPairwise(t *testing.T) {
 			s := draw(one("own", "own", "other", "imported", "imported")[0])
 			for range 1 + rng.IntN(16) {
 				s.ID = strconv.Itoa(len(c.subs))
-				if c.subs = append(c.subs, s); s.ProfileID == "imported" {
+				c.subs = append(c.subs, s)
+				if s.ProfileID == "imported" {
 					c.entrants[s.ID] = entrant{}
 				}
 			}
@@ -164,10 +167,12 @@ func BenchmarkPlan(b *testing.B) {
 					case "patterns":
 						s.Events = []model.EventRef{{Event: s.ID + ".*"}}
 					case "ownWin", "missing", "reversed": // each of the first half beats each of the second
-						if s.Users = []string{s.ID}; firstHalf {
+						s.Users = []string{s.ID}
+						if firstHalf {
 							s.Resources, s.Users = s.Users, nil
 						}
-						if e.blocked = shape == "missing" && firstHalf; shape == "reversed" {
+						e.blocked = shape == "missing" && firstHalf
+						if shape == "reversed" {
 							e.age = i
 						}
 					case "swapped": // with its neighbour

@@ -213,7 +213,8 @@ func (k *kind) change(wanted, current map[string]any) map[string]any {
 	if k == subscriptions { // a PUT replaces the whole subscription
 		out = k.whole(wanted, current)
 	}
-	if delete(out, k.id); k == subscriptions {
+	delete(out, k.id)
+	if k == subscriptions {
 		return out
 	}
 	for name := range current {

@@ -104,7 +104,8 @@ func (m *importer) run(ctx context.Context) error {
 	}
 	for _, profile := range lists[profiles] {
 		fields, _ := profiles.flatten(profile)
-		if id, _ := fields[profiles.id].(string); m.report.Foreign && fields["temporary"] == true {
+		if m.report.Foreign && fields["temporary"] == true {
+			id, _ := fields[profiles.id].(string)
 			m.temporary[id] = true
 		}
 		for k, name := range references[profiles] {
@@ -144,7 +145,8 @@ func (m *importer) detectServers(ctx context.Context) error {
 	m.report.Foreign, m.temporary, m.validator.to = !toBelfry, map[string]bool{}, m.to
 	switch {
 	case !toBelfry:
-		if m.to.limiter = m.from.limiter; m.fromBelfry { // --rate is for servers that are not belfry
+		m.to.limiter = m.from.limiter
+		if m.fromBelfry { // --rate is for servers that are not belfry
 			m.from.limiter = rate.NewLimiter(rate.Inf, 1)
 		}
 		m.validator.unavailable = "only belfry can validate changes without applying them"
@@ -195,7 +197,8 @@ func (m *importer) importObject(ctx context.Context, l *list, it Object, source 
 	m.report.warn(&it, wanted)
 	m.report.ignore(k, unknown)
 	events := unknownEvents(m.catalogues.target, it.Channel, wanted)
-	if m.report.ignore(k, events); len(events) > 0 && !m.acceptUnknown {
+	m.report.ignore(k, events)
+	if len(events) > 0 && !m.acceptUnknown {
 		m.report.Incomplete++
 	}
 	current, _ := k.flatten(target)

@@ -104,11 +104,13 @@ func TestImport_routing(t *testing.T) {
 			if tc.option != nil {
 				options = append(options, tc.option)
 			}
-			if move(t, tc.from, tc.to, tc.fails, append(options, dryRun)...); len(tc.to.changes) > 0 {
+			move(t, tc.from, tc.to, tc.fails, append(options, dryRun)...)
+			if len(tc.to.changes) > 0 {
 				t.Errorf("the dry run made %q", tc.to.changes)
 			}
 			for range 2 {
-				if move(t, tc.from, tc.to, tc.fails, options...); tc.to.routingChanges() != tc.changes {
+				move(t, tc.from, tc.to, tc.fails, options...)
+				if tc.to.routingChanges() != tc.changes {
 					t.Errorf("made %q, want %q", tc.to.routingChanges(), tc.changes)
 				}
 			}

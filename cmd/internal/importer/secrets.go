@@ -128,7 +128,8 @@ func (m *importer) reveal(k *kind, id string, wanted, current map[string]any) []
 		if !hidden[name] {
 			continue
 		}
-		if delete(wanted, name); current[name] != nil {
+		delete(wanted, name)
+		if current[name] != nil {
 			wanted[name] = current[name] // belfry resolves its own mask to the stored secret
 		} else if len(current) == 0 || k != certificates {
 			missing = append(missing, name)

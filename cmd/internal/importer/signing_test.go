@@ -24,7 +24,8 @@ func TestImport_keepsForms(t *testing.T) {
 		m := &importer{to: &server{}}
 		m.to.me.Routing = c.routing
 		wanted := map[string]any{"webhook.contentType": c.contentType, fieldScheme: c.scheme, fieldFormStyle: c.shown}
-		if m.keepForms(wanted); wanted[fieldFormStyle] != c.want {
+		m.keepForms(wanted)
+		if wanted[fieldFormStyle] != c.want {
 			t.Errorf("%+v: got %v", c, wanted[fieldFormStyle])
 		}
 	}

@@ -97,7 +97,8 @@ func (m *importer) contests(lists []*list, overwrite bool) (all []contest) {
 				subscriptions.forContract(wanted, current)
 			}
 			e := entrant{age: i}
-			switch state, _ := m.blocked(subscriptions, wanted); {
+			state, _ := m.blocked(subscriptions, wanted)
+			switch {
 			case m.temporary[fmt.Sprint(wanted["profile.profileId"])]:
 				continue
 			case l.current[id] == nil:
@@ -163,7 +164,8 @@ func (k *kind) knownItems(at string, items []any) (out []any) {
 				_, known := k.fields[at+"[]."+name]
 				return !known || isEmpty(value)
 			})
-			if item = o; len(o) == 1 && o["event"] != nil {
+			item = o
+			if len(o) == 1 && o["event"] != nil {
 				item = o["event"]
 			}
 		}

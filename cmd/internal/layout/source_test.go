@@ -29,11 +29,17 @@ func sources(tb testing.TB) []parsed {
 	return once("sources", func() []parsed { return parseSources(tb) })
 }
 
-func parseSources(tb testing.TB) []parsed {
+// taggedSources is sources with the files of all test suites that need a build tag.
+func taggedSources(tb testing.TB) []parsed {
+	tb.Helper()
+	return parseSources(tb, "-tags", "drill,chaos,interop,browser")
+}
+
+func parseSources(tb testing.TB, flags ...string) []parsed {
 	tb.Helper()
 	dir := rootDir(tb)
 	var out []parsed
-	for _, p := range list(tb, "./...") {
+	for _, p := range list(tb, append(flags, "./...")...) {
 		for _, name := range slices.Concat(p.GoFiles, p.TestGoFiles, p.XTestGoFiles) {
 			path := filepath.Join(p.Dir, name)
 			fset := token.NewFileSet()
@@ -104,7 +110,7 @@ func TestSource_noClockInFSM(t *testing.T) {
 // to the operator's bucket by the history archive.
 func TestSource_whoDials(t *testing.T) {
 	t.Parallel()
-	allowed := []string{"dispatch/webhook", "cluster/transport", "cluster/clustertest", "dispatch/dispatchtest/proxy.go", "api/client", "cmd/internal/bench", "cmd/internal/cli/listen_forward.go", "cmd/internal/bucket", "chaos"}
+	allowed := []string{"dispatch/webhook", "cluster/transport", "cluster/clustertest", "dispatch/dispatchtest/proxy.go", "api/client", "cmd/internal/bench", "cmd/internal/cli/internal/events/listen_forward.go", "cmd/internal/node/internal/nodetest", "cmd/internal/bucket", "chaos"}
 	dialers := map[string][]string{
 		"net/http":   {"Client", "Transport", "DefaultClient", "DefaultTransport", "Get", "Post", "PostForm", "Head"},
 		"net":        {"Dialer", "Dial", "DialTimeout", "DialTCP", "DialUDP", "DialIP", "Resolver", "LookupHost", "LookupIP"},

@@ -104,7 +104,8 @@ func (m members) down() []string {
 	var ids []string
 	led := false
 	for _, x := range m.cluster.Members() {
-		if led = led || x.Leader && x.Live; !x.Live {
+		led = led || x.Leader && x.Live
+		if !x.Live {
 			ids = append(ids, x.NodeID)
 		}
 	}

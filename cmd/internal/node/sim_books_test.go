@@ -206,7 +206,8 @@ func trafficLog(t *testing.T, debug hclog.Logger) func(string) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if f.Close(); t.Failed() {
+		f.Close()
+		if t.Failed() {
 			t.Logf("all requests and answers are in %s", f.Name())
 		} else if err := os.Remove(f.Name()); err != nil {
 			t.Error(err)

@@ -251,7 +251,8 @@ func TestSim_takeover(t *testing.T) {
 		if err := c.Node(leader).SetDrained(c.t.Context(), victim, true); err != nil {
 			c.t.Fatal(err)
 		}
-		if c.waitMoved(victim); time.Since(begin) > margin {
+		c.waitMoved(victim)
+		if time.Since(begin) > margin {
 			c.t.Errorf("a confirmed handover took %v", time.Since(begin))
 		}
 	})

@@ -80,7 +80,8 @@ func (w *insider) started(in *history.Arrived, s sighting) (told func(webhook.Cl
 	if s.strange {
 		// A node may start requests until it hears of the revocation, no longer than
 		// its lease lasts, and never beside the next owner (INV partition-one-sender).
-		if w.starts++; !s.revoked || s.since > w.lease {
+		w.starts++
+		if !s.revoked || s.since > w.lease {
 			w.violated("INV cluster-lease-on-current-state: %s starts %s of %s, which it lost %v ago", s.node, in.WebhookID, in.Dest, s.since)
 		}
 	}

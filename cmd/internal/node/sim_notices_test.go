@@ -79,7 +79,8 @@ func (s *noticeSim) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if s.heard[r.URL.Path] == nil {
 		s.heard[r.URL.Path] = map[string]heardNotice{}
 	}
-	if s.heard[r.URL.Path][r.Header.Get("Webhook-Id")] = n; s.refuses[r.URL.Path] != 0 {
+	s.heard[r.URL.Path][r.Header.Get("Webhook-Id")] = n
+	if s.refuses[r.URL.Path] != 0 {
 		w.WriteHeader(s.refuses[r.URL.Path])
 	}
 }

@@ -100,7 +100,8 @@ func (s *recoverySim) recovers(profileID string, want event.Recovery) []string {
 		s.t.Errorf("counted %+v, %v, want %+v", n, err, want)
 	}
 	job, err := s.api.Recover(ctx, profileID, since)
-	if time.Sleep(2 * time.Second); err == nil {
+	time.Sleep(2 * time.Second)
+	if err == nil {
 		job, err = s.api.Replay(ctx, job.ID)
 	}
 	if err != nil || job.State != event.ReplayDone || job.Recovered != want {

@@ -141,7 +141,8 @@ func describe(name string, o types.Object) []string {
 			closed = closed || !m.Exported()
 			methods = append(methods, m.Name()+strings.TrimPrefix(typeText(m.Type()), "func"))
 		}
-		if slices.Sort(methods); !closed {
+		slices.Sort(methods)
+		if !closed {
 			lines = append(lines, fmt.Sprintf("%s asks for %s", name, strings.Join(methods, "; ")))
 		}
 	default:

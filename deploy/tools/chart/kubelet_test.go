@@ -85,7 +85,8 @@ func newKubelet(t *testing.T) *kubelet {
 		}
 		logs, _ := filepath.Glob(filepath.Join(k.dir, "*.log"))
 		for _, name := range logs {
-			if b, _ := os.ReadFile(name); t.Failed() {
+			b, _ := os.ReadFile(name)
+			if t.Failed() {
 				t.Logf("%s:\n%s", filepath.Base(name), b[max(0, len(b)-4<<10):])
 			}
 		}

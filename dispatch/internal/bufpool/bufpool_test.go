@@ -24,7 +24,8 @@ func TestLists(t *testing.T) {
 			old := make([]int, size)
 			l.Put(old)
 			got := l.Get(n)
-			if reused = reused || &got[:n][0] == &old[0]; len(got) != 0 {
+			reused = reused || &got[:n][0] == &old[0]
+			if len(got) != 0 {
 				t.Fatalf("got %v", got)
 			}
 		}

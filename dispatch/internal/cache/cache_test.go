@@ -21,7 +21,8 @@ func TestExpiring_size(t *testing.T) {
 		if _, ok := m.Get(0); !ok {
 			t.Fatalf("the value in use was forgotten for number %d", k)
 		}
-		if m.Add(k, k); m.Len() > 10 {
+		m.Add(k, k)
+		if m.Len() > 10 {
 			t.Fatalf("%d values, the limit is 10", m.Len())
 		}
 	}
@@ -45,7 +46,8 @@ func TestExpiring_idle(t *testing.T) {
 				t.Errorf("%d values, want the one in use", m.Len())
 			}
 			time.Sleep(2 * time.Minute)
-			if synctest.Wait(); m.Len() != 0 {
+			synctest.Wait()
+			if m.Len() != 0 {
 				t.Errorf("%d values outlive their use", m.Len())
 			}
 		}

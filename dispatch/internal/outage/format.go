@@ -105,11 +105,13 @@ func ReadChange(r *codec.Reader, settlements int) (c Change) {
 		s := Observation{Subject: readSubject(r), Kind: Kind(r.Byte()), At: r.Time(), Failure: readFailure(r), Settlement: r.Int(settlements)}
 		if s.Kind&extended != 0 {
 			s.Kind &^= extended
-			if s.Delivery, s.Reading = readExtension(r); !s.extended() {
+			s.Delivery, s.Reading = readExtension(r)
+			if !s.extended() {
 				r.Fail()
 			}
 		}
-		if c.Signs = append(c.Signs, s); s.Kind >= kinds {
+		c.Signs = append(c.Signs, s)
+		if s.Kind >= kinds {
 			r.Fail()
 		}
 	}
@@ -137,7 +139,8 @@ func appendRun(b []byte, r *Run) []byte {
 
 func readRun(r *codec.Reader) Run {
 	run := Run{Subject: readSubject(r), Since: r.Time(), At: r.Time(), Failure: readFailure(r), failures: r.Int(blipFailures + 1), confirmed: r.Bool()}
-	if run.reported[toPlatform] = r.Bool(); r.More() {
+	run.reported[toPlatform] = r.Bool()
+	if r.More() {
 		run.Delivery, run.reading = readExtension(r)
 		run.Last, run.counted, run.reported[toAccounts] = r.Time(), readTicks(r), r.Bool()
 	}

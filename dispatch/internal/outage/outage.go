@@ -312,7 +312,8 @@ func (t *Tracker) report(q *Queue, r *Run) {
 
 func (t *Tracker) remove(k Key) {
 	delete(t.runs, k)
-	if delete(t.confirmed[k.Account], k); len(t.confirmed[k.Account]) == 0 {
+	delete(t.confirmed[k.Account], k)
+	if len(t.confirmed[k.Account]) == 0 {
 		delete(t.confirmed, k.Account)
 	}
 	for _, q := range t.queues() {

@@ -70,7 +70,8 @@ func TestLedger_rule(t *testing.T) {
 				continue
 			}
 			due, before := l.Due(epoch.Add(st.at)), l.Backlog()
-			if l.ask(st.at); due != (l.Backlog() != before) {
+			l.ask(st.at)
+			if due != (l.Backlog() != before) {
 				t.Errorf("%s: Due was %v at %v", name, due, st.at)
 			}
 		}
@@ -108,7 +109,8 @@ func TestLedger_limits(t *testing.T) {
 		t.Errorf("%d runs, want %d", n, l.maxRuns)
 	}
 	for _, want := range []Backlog{{Last: MaxStep}, {Told: 1, Last: MaxStep + 1, Dropped: 1}} {
-		if l.ask(Grace); l.Backlog() != want {
+		l.ask(Grace)
+		if l.Backlog() != want {
 			t.Errorf("%+v, want %+v", l.Backlog(), want)
 		}
 	}
@@ -143,7 +145,8 @@ func TestLedger_model(t *testing.T) {
 				if since, is := failing[n.Key]; n.Number != seen+1 || n.Recovered != is || is && !since.Equal(n.Since) {
 					t.Fatalf("seed %d: %+v after notice %d and %v", seed, n, seen, failing)
 				}
-				if seen, failing[n.Key] = n.Number, n.Since; n.Recovered {
+				seen, failing[n.Key] = n.Number, n.Since
+				if n.Recovered {
 					delete(failing, n.Key)
 				}
 			}
@@ -165,7 +168,8 @@ func TestLedger_model(t *testing.T) {
 func reopen(t *testing.T, l *Tracker, rows map[string][]byte) *Tracker {
 	t.Helper()
 	l.Capture(func(k, v []byte) {
-		if rows[string(k)] = v; v == nil {
+		rows[string(k)] = v
+		if v == nil {
 			delete(rows, string(k))
 		}
 	})

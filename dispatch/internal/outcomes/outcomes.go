@@ -110,7 +110,8 @@ func (r *Recorder) RecordEnds(ends []End, t outbox.Transitions) {
 		end := &ends[i]
 		e := end.Entry
 		if len(t.Ends) == 0 || t.Ends[0].ID != end.Of.ID {
-			if e.Status = event.StatusPending; e.Attempt != nil {
+			e.Status = event.StatusPending
+			if e.Attempt != nil {
 				r.RecordEntry(end.Of, e)
 			}
 			continue
@@ -122,7 +123,8 @@ func (r *Recorder) RecordEnds(ends []End, t outbox.Transitions) {
 			r.writeHistory(end.Of, e)
 			continue
 		}
-		if r.RecordEntry(end.Of, e); !end.Replaced {
+		r.RecordEntry(end.Of, e)
+		if !end.Replaced {
 			c.add(counterKey{applied.Account, end.Of.Target.ProfileID, applied.Status})
 		}
 		if r.Ended != nil {

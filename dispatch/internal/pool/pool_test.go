@@ -58,14 +58,17 @@ func TestPool_saving(t *testing.T) {
 	var busy, quiet Account[int]
 	large := &Ticket{Needs: Cost{Bytes: 50}}
 	p.Acquire(&busy, &Cost{Bytes: 80})
-	if p.Enqueue(&quiet, large, 1); p.Next() != 0 {
+	p.Enqueue(&quiet, large, 1)
+	if p.Next() != 0 {
 		t.Error("a request exceeds the size")
 	}
 	p.Release(&busy, &Cost{Bytes: 30})
-	if p.Served(large); p.Room(&busy) != 0 || p.Next() != 1 || p.Room(&busy) != 0 {
+	p.Served(large)
+	if p.Room(&busy) != 0 || p.Next() != 1 || p.Room(&busy) != 0 {
 		t.Error("what came free is not left for the request that waits")
 	}
-	if p.Served(large); p.Room(&busy) == 0 {
+	p.Served(large)
+	if p.Room(&busy) == 0 {
 		t.Error("bytes are saved after its turn")
 	}
 }

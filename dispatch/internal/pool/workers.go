@@ -62,7 +62,8 @@ func (w *Workers[T]) Start(job *T) {
 
 func (w *Workers[T]) work(job *T) {
 	for next := make(chan *T, 1); job != nil; job = <-next {
-		if w.do(job); !w.rest(next) {
+		w.do(job)
+		if !w.rest(next) {
 			return
 		}
 	}

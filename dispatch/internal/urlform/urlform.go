@@ -64,7 +64,8 @@ func below(name []byte, key string) []byte {
 // members writes the fields of the top-level object in the given style.
 func (f *form) members(object gjson.Result, style string) (err error) {
 	for member, value := range object.ForEach {
-		if name := append(f.name[:0], url.QueryEscape(member.Str)...); style == scheme.FormRepeated {
+		name := append(f.name[:0], url.QueryEscape(member.Str)...)
+		if style == scheme.FormRepeated {
 			err = f.repeat(name, value)
 		} else {
 			err = f.add(name, value, 1)

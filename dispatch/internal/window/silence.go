@@ -20,7 +20,8 @@ func (s *Silence) Begin(now time.Time) { s.since = now }
 
 // End records a response and its response time.
 func (s *Silence) End(now time.Time, took time.Duration) {
-	if s.since = now; s.usual == 0 {
+	s.since = now
+	if s.usual == 0 {
 		s.usual = took
 	}
 	s.usual += (took - s.usual) / 4

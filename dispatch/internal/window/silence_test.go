@@ -21,10 +21,12 @@ func TestSilence(t *testing.T) {
 		for _, took := range tt.took {
 			s.End(now.Add(-time.Hour), took)
 		}
-		if s.Begin(now); s.Long(now.Add(tt.long-1)) || !s.Long(now.Add(tt.long)) {
+		s.Begin(now)
+		if s.Long(now.Add(tt.long-1)) || !s.Long(now.Add(tt.long)) {
 			t.Errorf("after responses in %v, a silence is not long from %s on", tt.took, tt.long)
 		}
-		if s.End(now.Add(tt.long), 0); s.Long(now.Add(tt.long)) {
+		s.End(now.Add(tt.long), 0)
+		if s.Long(now.Add(tt.long)) {
 			t.Error("a response has not ended it")
 		}
 	}

@@ -30,7 +30,8 @@ func firstWord(text, plain []byte) []byte {
 	// The usual word is short, of ASCII letters and digits, and needs only this pass.
 	n := 0
 	for ; n < min(len(text), len(plain)) && alphanumeric(rune(text[n])); n++ {
-		if plain[n] = text[n]; text[n] >= 'a' {
+		plain[n] = text[n]
+		if text[n] >= 'a' {
 			plain[n] -= 'a' - 'A'
 		}
 	}

@@ -106,7 +106,8 @@ func (b *bucket) add(r *candidate) {
 	m := member{candidate: r}
 	if n := len(b.members); n > 0 {
 		last := b.members[n-1]
-		if m.run = last.run; last.ProfileID != r.ProfileID {
+		m.run = last.run
+		if last.ProfileID != r.ProfileID {
 			m.run++
 		}
 	}

@@ -152,7 +152,8 @@ func TestSnippets(t *testing.T) {
 			if !strings.Contains(x.Code, `"x-other"`) || strings.Contains(x.Code, "$") || strings.Contains(x.Code, secret) || strings.Contains(strings.ToLower(x.Code), "belfry") {
 				t.Errorf("%s in %s:\n%s", name, x.Title, x.Code)
 			}
-			if code := "package p\n\n" + x.Code + "\n"; x.Language == "go" {
+			code := "package p\n\n" + x.Code + "\n"
+			if x.Language == "go" {
 				if tidy, err := format.Source([]byte(code)); err != nil || string(tidy) != code {
 					t.Errorf("%s: %v\n%s", name, err, code)
 				}
@@ -168,14 +169,16 @@ func FuzzVerify(f *testing.F) {
 	f.Fuzz(func(t *testing.T, value, body string, form bool) {
 		for _, s := range All() {
 			m := message()
-			if m.Body = []byte(body); form {
+			m.Body = []byte(body)
+			if form {
 				m.ContentType = formURL
 			}
 			h, sent := signed(t, s, m, secret)
 			if err := s.Verify(h, sent, keyOf(t, s, secret), at); err != nil {
 				t.Errorf("%s: %v", s.Name, err)
 			}
-			if h.Set(s.Header(), value); s.Verify(h, sent, []byte("another key"), at) == nil {
+			h.Set(s.Header(), value)
+			if s.Verify(h, sent, []byte("another key"), at) == nil {
 				t.Errorf("%s takes %q", s.Name, value)
 			}
 		}

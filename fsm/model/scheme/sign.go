@@ -90,7 +90,8 @@ func (m *Message) appendText(b []byte, template string) (_ []byte, body bool, re
 		var text, name string
 		text, template, _ = strings.Cut(template, "{")
 		name, template, _ = strings.Cut(template, "}")
-		switch b = append(b, text...); name {
+		b = append(b, text...)
+		switch name {
 		case "":
 		case "id":
 			b = append(b, m.ID...)
@@ -135,11 +136,13 @@ func (s Scheme) appendSignature(dst []byte, g *Signature, m *Message, key []byte
 	for template := s.Text; template != ""; {
 		var body bool
 		b, body, template = m.appendText(b[:0], template)
-		if mac.Write(b); body {
+		mac.Write(b)
+		if body {
 			mac.Write(m.Body)
 		}
 	}
-	if dst = append(dst, g.Prefix...); g.Encoding == inHex {
+	dst = append(dst, g.Prefix...)
+	if g.Encoding == inHex {
 		return hex.AppendEncode(dst, mac.Sum(b[:0]))
 	}
 	return base64.StdEncoding.AppendEncode(dst, mac.Sum(b[:0]))

@@ -115,7 +115,8 @@ var metaschema = sync.OnceValues(func() (*payloadschema.Schema, error) {
 
 func newDocument(doc []byte) (*document, error) {
 	root := &node{Result: gjson.ParseBytes(doc)}
-	if root.dialect = draft2020.with(root.Get("jsonSchemaDialect").Str); root.Get("swagger").Exists() || strings.HasPrefix(strings.Trim(root.Get("openapi").Raw, `"`), "3.0") {
+	root.dialect = draft2020.with(root.Get("jsonSchemaDialect").Str)
+	if root.Get("swagger").Exists() || strings.HasPrefix(strings.Trim(root.Get("openapi").Raw, `"`), "3.0") {
 		root.dialect = openAPI30
 	}
 	meta, err := metaschema()

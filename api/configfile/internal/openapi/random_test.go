@@ -61,7 +61,8 @@ func (d drawer) schema(depth int) (written, plain obj) {
 		case "pattern":
 			set(k, d.pattern())
 		case "$ref":
-			if set(k, pick(d, "#/components/schemas/A", "#/components/schemas/B")); d.lossy && d.IntN(2) == 0 {
+			set(k, pick(d, "#/components/schemas/A", "#/components/schemas/B"))
+			if d.lossy && d.IntN(2) == 0 {
 				set(k, "far.json")
 			}
 		case "allOf", "anyOf", "oneOf", "prefixItems":
@@ -80,7 +81,8 @@ func (d drawer) schema(depth int) (written, plain obj) {
 				written[k], plain[k] = d.schema(depth - 1)
 			}
 		default:
-			if written[k], plain[k] = d.schema(depth - 1); k == "contains" {
+			written[k], plain[k] = d.schema(depth - 1)
+			if k == "contains" {
 				set(pick(d, "maxContains", "minContains"), d.IntN(3))
 			} else if d.IntN(2) == 0 {
 				set(k, false)

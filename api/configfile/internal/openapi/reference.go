@@ -259,7 +259,8 @@ func (r *resolver) walk(n *node, follows func(keyword string) bool, visit func(*
 		if n = queue[0]; n == nil || seen[n] {
 			continue
 		}
-		if seen[n] = true; !visit(n) {
+		seen[n] = true
+		if !visit(n) {
 			continue
 		}
 		for _, m := range n.members() {

@@ -168,7 +168,8 @@ func (c *converter) read(n *node, s scope) *convertedSchema {
 func (c *converter) fill(r *convertedSchema, s scope) {
 	n := r.at
 	if !n.IsObject() {
-		if r.literal = strconv.FormatBool(n.Type != gjson.False); !n.IsBool() {
+		r.literal = strconv.FormatBool(n.Type != gjson.False)
+		if !n.IsBool() {
 			r.lose(lost(n, "a schema is neither an object nor a boolean, so any value is accepted there"), true)
 		}
 		return
@@ -303,7 +304,8 @@ func (c *converter) definition(n *node, outer scope) *convertedSchema {
 	if len(outer.open) > 0 {
 		visited := 0
 		c.refs.walk(n, inPlace, func(part *node) bool {
-			if visited++; len(s.open) > 0 && c.workLeft < 0 {
+			visited++
+			if len(s.open) > 0 && c.workLeft < 0 {
 				return false
 			}
 			if slices.Contains(outer.open, part) {
@@ -454,7 +456,8 @@ func (r *convertedSchema) nullable() {
 			items = append(items, item.Raw)
 		}
 		if !slices.Contains(items, null) {
-			if items = append(items, null); m.name == "enum" || r.at.dialect != openAPI30 {
+			items = append(items, null)
+			if m.name == "enum" || r.at.dialect != openAPI30 {
 				r.loosen(false)
 			}
 		}

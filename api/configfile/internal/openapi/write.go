@@ -88,7 +88,8 @@ func (c *converter) standalone(n *node) (schema json.RawMessage, root *converted
 	var out object
 	for seen := map[*convertedSchema]bool{}; len(queue) > 0; queue = queue[1:] {
 		if def := queue[0]; !seen[def] {
-			if seen[def] = true; def.text == "" {
+			seen[def] = true
+			if def.text == "" {
 				def.text = c.write(def, &def.uses)
 			}
 			out.add(def.name, def.text)

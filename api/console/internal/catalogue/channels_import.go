@@ -102,7 +102,8 @@ func importTypes(v *web.Visit) (*web.Answer, error) {
 func uploadedTypes(r *http.Request, f *web.Form) (types []client.EventType, warnings []string, err error) {
 	names := f.Text("names")
 	if names == "field" {
-		if names += ":" + f.Text("field"); f.Text("field") == "" {
+		names += ":" + f.Text("field")
+		if f.Text("field") == "" {
 			return nil, nil, model.Invalid("field", "enter the field that has the name, such as type")
 		}
 	}
@@ -142,7 +143,8 @@ func previewImport(v *web.Visit, f *web.Form, channel string) (*importPlan, erro
 		plan.Warnings = append(plan.Warnings, text)
 	}
 	types = plan.compare(stored.Spec().Events, types)
-	if checkImport(cat, f, plan, types); f.Failed() {
+	checkImport(cat, f, plan, types)
+	if f.Failed() {
 		return nil, web.ErrNotSent
 	}
 	if plan.Packed, err = packTypes(types); err == nil && len(plan.Packed) > maxDocument {

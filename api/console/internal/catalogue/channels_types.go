@@ -52,7 +52,8 @@ func (t typeForm) refused(v *web.Visit, err error) (*web.Answer, error) {
 func fillType(f *web.Form, t model.EventType) {
 	f.Set("description", t.Description)
 	for name, raw := range map[string]json.RawMessage{"example": t.Example, "schema": t.Schema} {
-		if f.Set(name, web.PrettyJSON(raw)); len(f.Value(name)) > maxIndented {
+		f.Set(name, web.PrettyJSON(raw))
+		if len(f.Value(name)) > maxIndented {
 			f.Set(name, string(raw))
 		}
 	}

@@ -133,7 +133,8 @@ func eventTypePage(v *web.Visit) (*eventTypeView, error) {
 		view.Example, view.Batched = sample.Example(c.Name, name), model.Batches(c.Name, name)
 	}
 	view.Name, view.Archived = name, c.Archived(name)
-	if view.ByID = true; v.Can(model.ScopeEventsTest) && v.Can(model.ScopeSubscriptionsRead) {
+	view.ByID = true
+	if v.Can(model.ScopeEventsTest) && v.Can(model.ScopeSubscriptionsRead) {
 		page, err := v.API.Profiles(v.Ctx(), client.ProfileFilter{}, client.Read{Size: model.MaxPageSize})
 		view.ByID = err != nil || page.Paging.TotalPages > 1 // an ID can be typed
 		for _, p := range page.Results {

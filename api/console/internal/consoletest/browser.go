@@ -86,7 +86,8 @@ func (b *Browser) Show(h http.Handler) { b.handler.Store(&h) }
 func (b *Browser) showFixture(tb testing.TB, f Fixture) {
 	tb.Helper()
 	api := f.api()
-	if b.base = web.Prefix; f.Portal {
+	b.base = web.Prefix
+	if f.Portal {
 		b.base = Portal
 		api.AsCustomer()
 	}

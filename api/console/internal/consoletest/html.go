@@ -126,7 +126,8 @@ func checkLink(tb testing.TB, c http.Handler, n *html.Node, raw string) {
 	if strings.HasPrefix(u.Path, web.Prefix+"/static/") {
 		// Only a file of the current version may be cached.
 		w := httptest.NewRecorder()
-		if c.ServeHTTP(w, r); w.Code != http.StatusOK || !strings.Contains(w.Header().Get("Cache-Control"), "immutable") {
+		c.ServeHTTP(w, r)
+		if w.Code != http.StatusOK || !strings.Contains(w.Header().Get("Cache-Control"), "immutable") {
 			tb.Errorf("there is no file %s", u.Path)
 		}
 		return

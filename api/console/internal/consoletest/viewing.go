@@ -59,7 +59,8 @@ func leavesAccount(n *html.Node) string {
 		return ""
 	}
 	var b strings.Builder
-	if _ = html.Render(&b, n); !strings.Contains(b.String(), `method="post"`) && strings.Count(b.String(), `name="account"`) != 1 {
+	_ = html.Render(&b, n)
+	if !strings.Contains(b.String(), `method="post"`) && strings.Count(b.String(), `name="account"`) != 1 {
 		return "does not have exactly one field for the account"
 	}
 	return ""

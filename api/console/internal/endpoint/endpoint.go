@@ -146,7 +146,8 @@ func (e Endpoint) Takes(channels []model.Channel) (out []eventtree.Type) {
 		for _, s := range e.on(c.Name) {
 			entries = append(entries, Entries(s)...)
 		}
-		if covers := eventtree.Covers(entries); len(entries) > 0 {
+		covers := eventtree.Covers(entries)
+		if len(entries) > 0 {
 			out = append(out, slices.DeleteFunc(eventtree.Types(c), func(t eventtree.Type) bool { return !covers(t.Name) })...)
 		}
 	}
@@ -268,7 +269,8 @@ func (ed Editor) newID() string {
 // with is s with other events. Those that stay keep their formats.
 func (ed Editor) with(s client.ChannelSubscription, c model.Channel, entries []string) client.ChannelSubscription {
 	if !c.Own && slices.Contains(entries, eventtree.All) { // a built-in channel takes no pattern
-		if entries = nil; hasFormats(s) {
+		entries = nil
+		if hasFormats(s) {
 			for _, t := range eventtree.Types(c) {
 				entries = append(entries, t.Name)
 			}

@@ -137,7 +137,8 @@ func TestEditor_ownGroups(t *testing.T) {
 	if shop.SubscriptionGroupID != "" || sms.SubscriptionGroupID != "p" || Conditional(sms) {
 		t.Errorf("%+v", plan)
 	}
-	if shop.Keywords, sms.SubscriptionGroupID = []string{"HELP"}, "shared"; !Conditional(shop) || !Conditional(sms) {
+	shop.Keywords, sms.SubscriptionGroupID = []string{"HELP"}, "shared"
+	if !Conditional(shop) || !Conditional(sms) {
 		t.Error("keywords or a shared group could be deleted unnoticed")
 	}
 }

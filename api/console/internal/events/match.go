@@ -56,8 +56,11 @@ func askMatch(v *web.Visit, f *web.Form) (*matchReport, error) {
 		if e.Payload, err = web.SamplePayload(v, e.Channel, e.Event); err != nil {
 			return nil, err
 		}
-	} else if e.Payload = json.RawMessage(typed); !json.Valid([]byte(typed)) {
-		return nil, model.Invalid("payload", "is not valid JSON")
+	} else {
+		e.Payload = json.RawMessage(typed)
+		if !json.Valid([]byte(typed)) {
+			return nil, model.Invalid("payload", "is not valid JSON")
+		}
 	}
 	rep, err := v.API.Match(v.Ctx(), e)
 	if err != nil {

@@ -46,7 +46,8 @@ func (s signatureView) with(signing *client.ProfileSigning, w *wireRequest, sent
 	if value == "" {
 		return s
 	}
-	if s.Scheme, s.Header = row.Name, value; row.SignsURL() {
+	s.Scheme, s.Header = row.Name, value
+	if row.SignsURL() {
 		w.URL = row.Address(scheme.Message{URL: w.URL, ContentType: w.contentType, Body: []byte(w.Body)})
 		s.URL, w.Curl = w.URL, w.curl()
 	}

@@ -57,7 +57,8 @@ func showCatalogue(v *web.Visit) (*web.Answer, error) {
 				row.Events = append(row.Events, e)
 			}
 		}
-		if view.Found += len(row.Events); len(row.Events) > 0 {
+		view.Found += len(row.Events)
+		if len(row.Events) > 0 {
 			row.More = max(0, len(row.Events)-testableMost)
 			row.Events = row.Events[:len(row.Events)-row.More]
 			view.Channels = append(view.Channels, row)

@@ -90,7 +90,8 @@ func FuzzBuild_keepsSelection(f *testing.F) {
 			}
 			nodes = append(nodes[1:], nodes[0].Children...)
 		}
-		if slices.Sort(checked); !slices.Equal(checked, selected.Values()) {
+		slices.Sort(checked)
+		if !slices.Equal(checked, selected.Values()) {
 			t.Errorf("checked %q, selected %q", checked, selected.Values())
 		}
 	})

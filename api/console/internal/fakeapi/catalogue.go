@@ -30,7 +30,8 @@ func channelAnswer(c model.Channel, summary bool, only []string) client.Channel 
 	out := client.Channel{Name: c.Name, Description: d.Description, Hidden: d.Hidden, Archived: d.Archived, BuiltIn: !c.Own, Events: []client.EventType{}}
 	for _, name := range c.Events {
 		t, declared := c.Type(name)
-		if t.Name = name; summary {
+		t.Name = name
+		if summary {
 			t.Example, t.Schema = nil, nil
 		}
 		if len(only) == 0 || slices.Contains(only, name) {

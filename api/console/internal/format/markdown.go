@@ -105,7 +105,8 @@ func plain(root ast.Node, source []byte) string {
 		}
 		switch n := node.(type) {
 		case *ast.Text:
-			if b.WriteString(n.Value.Value(source)); n.SoftLineBreak() || n.HardLineBreak() {
+			b.WriteString(n.Value.Value(source))
+			if n.SoftLineBreak() || n.HardLineBreak() {
 				b.WriteByte('\n')
 			}
 		case *ast.CodeSpan:

@@ -96,7 +96,8 @@ func rejectionRow(v *web.Visit, r event.Rejection) attentionRow {
 	if v.InPortal() {
 		return row
 	}
-	if row.Reason = format.Sentence(r.Why()); r.Latest() != "" {
+	row.Reason = format.Sentence(r.Why())
+	if r.Latest() != "" {
 		row.Reason += ". Last event: " + r.Latest()
 	}
 	return row

@@ -124,7 +124,8 @@ func EndpointStatistics(v *web.Visit, id string) (s *Statistics, missing []strin
 	if len(st.Unreachable) > 0 {
 		missing = append(missing, v.Unreached("statistics", len(st.Unreachable)))
 	}
-	if p := s.AddProfile(v, st, id); failed != nil {
+	p := s.AddProfile(v, st, id)
+	if failed != nil {
 		missing = append(missing, "chart data: "+failed.Error())
 	} else if p.Attempts+p.Delivered > 0 {
 		s.Charts = chartsOf(points, false)

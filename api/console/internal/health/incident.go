@@ -55,7 +55,8 @@ func readIncidents(v *web.Visit, account string, profileIDs ...string) (cards []
 			states = append(states, st.Destinations[i])
 		}
 	}
-	if cards, missing = cardsOf(v, account, states); len(st.Unreachable) > 0 && len(states) < len(ids) {
+	cards, missing = cardsOf(v, account, states)
+	if len(st.Unreachable) > 0 && len(states) < len(ids) {
 		missing = "the status of some webhooks, so failures may be missing"
 	}
 	return cards, missing
@@ -105,7 +106,8 @@ func recallIncident(v *web.Visit, api *client.Client, profileID string) (*event.
 		if d.ProfileID != profileID {
 			continue
 		}
-		if in.URL = d.URL; len(d.Attempts) > 0 {
+		in.URL = d.URL
+		if len(d.Attempts) > 0 {
 			in = event.IncidentOf(d.URL, &d.Attempts[len(d.Attempts)-1])
 		}
 	}

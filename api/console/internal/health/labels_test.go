@@ -20,7 +20,8 @@ func TestAccepted_rate(t *testing.T) {
 		}
 		series.To, series.Points[60].Accepted = series.To.Add(time.Duration(seconds)*time.Second), seconds
 		s := Statistics{Period: periods[0]}
-		if s.addAccepted(series); s.Tiles[0].Value != "1.00 /s" {
+		s.addAccepted(series)
+		if s.Tiles[0].Value != "1.00 /s" {
 			t.Errorf("%d s into the minute: %+v", seconds, s.Tiles[0])
 		}
 	}

@@ -58,7 +58,8 @@ func showPlatform(v *web.Visit) (*web.Answer, error) {
 	if err != nil {
 		return v.BadFilter(&view, f, web.MoveErrors(err, "search", "q"), "q")
 	}
-	if view.addTotal(v, st, st.Total); failed == nil {
+	view.addTotal(v, st, st.Total)
+	if failed == nil {
 		view.addAccepted(points)
 	} else {
 		view.ChartsError = failed.Error()
@@ -87,7 +88,8 @@ func usageLinks(all bool) (links []web.ExportLink) {
 
 func exportUsage(v *web.Visit) (*web.Answer, error) {
 	f := client.UsageFilter{AllAccounts: v.Query("all") == "true"}
-	if now := v.Now().UTC(); v.Query("month") == "last" {
+	now := v.Now().UTC()
+	if v.Query("month") == "last" {
 		first := time.Date(now.Year(), now.Month(), 1, 0, 0, 0, 0, time.UTC)
 		f.From, f.To = first.AddDate(0, -1, 0), first.Add(-format.Day)
 	}

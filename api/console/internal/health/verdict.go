@@ -32,7 +32,8 @@ func wordsOf(w event.WebhookHealth) troubleWord {
 	case w.Trouble == event.TroublePaused && w.Pending > 0: // the time that follows is not that of the pause
 		t.what = "Deliveries pending"
 	case w.DisabledReason != "":
-		if t.tone, t.what, t.why = "bad", "Disabled automatically", format.Sentence(w.DisabledReason)+"."; !w.DisabledAt.IsZero() { // zero if a version that keeps no events disabled it
+		t.tone, t.what, t.why = "bad", "Disabled automatically", format.Sentence(w.DisabledReason)+"."
+		if !w.DisabledAt.IsZero() { // zero if a version that keeps no events disabled it
 			t.why += " " + advice.KeepsEvents
 		}
 	case w.DisabledBy != "":

@@ -97,7 +97,8 @@ func (view *endpointForm) Tree() []eventtree.Node {
 }
 
 func (view *endpointForm) under(a *web.Answer) *web.Answer {
-	if a.Under("Endpoints", web.At("/endpoints")); view.Cancel != "" {
+	a.Under("Endpoints", web.At("/endpoints"))
+	if view.Cancel != "" {
 		a.Under(web.EndpointName(view.editor.Profile), view.Cancel)
 	}
 	return a

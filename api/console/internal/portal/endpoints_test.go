@@ -201,7 +201,8 @@ func TestEndpoint_save(t *testing.T) {
 				return map[string]any{"changes": []client.ConfigurationChange{tt.pending}}
 			}
 			body, _ := io.ReadAll(r.Body)
-			if writes = append(writes, r.Header.Get("If-Match")+string(body)); tt.refusal != nil {
+			writes = append(writes, r.Header.Get("If-Match")+string(body))
+			if tt.refusal != nil {
 				return tt.refusal
 			}
 			return struct{}{}

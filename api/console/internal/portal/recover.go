@@ -153,7 +153,8 @@ func openRecovery(v *web.Visit, f *web.Form) (*recoverView, error) {
 	}
 	view := &recoverView{endpointRow: rowOf(endpoint.Endpoint{Profile: p}), Form: f, Span: f.Text(fieldSince), Older: f.Has(fieldOlder, "true")}
 	view.Wakes = view.State != "enabled" && v.Can(model.ScopeSubscriptionsManage)
-	if view.From = web.TimeField(f, fieldFrom).Truncate(time.Minute); f.Text(fieldFrom) != "" {
+	view.From = web.TimeField(f, fieldFrom).Truncate(time.Minute)
+	if f.Text(fieldFrom) != "" {
 		return view, nil
 	}
 	find := func(s span) bool { return s.Value == view.Span }

@@ -41,7 +41,8 @@ func repaired(change func(*client.Profile)) func(*fakeapi.API) {
 	return func(f *fakeapi.API) {
 		working(f)
 		died(f, 3, time.Hour)
-		if p := live(); change != nil {
+		p := live()
+		if change != nil {
 			change(&p)
 			serve(f, p)
 		}
@@ -184,7 +185,8 @@ func TestRecover_closedTab(t *testing.T) {
 	tab, closeTab := context.WithCancel(t.Context())
 	defer closeTab()
 	c := consoletest.New(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if api.ServeHTTP(w, r); r.Method != http.MethodGet {
+		api.ServeHTTP(w, r)
+		if r.Method != http.MethodGet {
 			closeTab()
 		}
 	}))

@@ -47,7 +47,8 @@ func Of(ctx context.Context, api API, mode model.Routing, s client.ChannelSubscr
 	}
 	slices.Reverse(g.subs) // lists are newest first
 	if g.own = g.find(own.ID); g.own < 0 {
-		if g.own = len(g.subs); saved { // before all that were read
+		g.own = len(g.subs)
+		if saved { // before all that were read
 			g.own = 0
 		}
 		g.subs = slices.Insert(g.subs, g.own, own)
@@ -86,7 +87,8 @@ func (g Group) Outcome(e client.Event, now client.MatchReport) (o Outcome) {
 		matches[u.SubscriptionID] = u.LostTo != ""
 	}
 	for _, m := range now.Matched {
-		if matches[m.SubscriptionID] = true; g.find(m.SubscriptionID) < 0 {
+		matches[m.SubscriptionID] = true
+		if g.find(m.SubscriptionID) < 0 {
 			o.Others = append(o.Others, m)
 		} else if m.SubscriptionID != own {
 			o.TakesFrom = m.SubscriptionID

@@ -43,7 +43,8 @@ type Doc struct {
 func Of(schema json.RawMessage) Doc {
 	r := reader{left: MaxFields}
 	d := json.NewDecoder(bytes.NewReader(schema))
-	if d.UseNumber(); d.Decode(&r.root) != nil {
+	d.UseNumber()
+	if d.Decode(&r.root) != nil {
 		return Doc{}
 	}
 	fields := r.field([]any{r.root}, []string{"#"}, 0).Fields
@@ -180,7 +181,8 @@ func (r *reader) follow(s *shape, ref string) {
 			return
 		}
 	}
-	if o, _ := target.(map[string]any); slices.Contains(s.refs, ref) {
+	o, _ := target.(map[string]any)
+	if slices.Contains(s.refs, ref) {
 		target = map[string]any{"type": o["type"]}
 	}
 	s.refs = append(s.refs, ref)

@@ -56,7 +56,8 @@ func calmUnused(v *web.Visit, rows []certificateRow) {
 
 // calmed returns the row marked as unused, so that its expiry is not shown as a warning.
 func (r certificateRow) calmed() certificateRow {
-	if r.Unused = true; r.Life.Tone != "ok" {
+	r.Unused = true
+	if r.Life.Tone != "ok" {
 		r.Life.Tone = ""
 	}
 	return r

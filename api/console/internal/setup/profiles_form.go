@@ -72,7 +72,8 @@ func (p profileFields) Policies(inPortal bool) []web.Option {
 		builtIn[0].Label, builtIn[1].Label = "Default ("+builtInRetries+")", builtInRetries
 	}
 	if p.Form.Value(p.N("retry.policy")) != "" && !p.OfDefaults {
-		if builtIn[0].Label = "Default"; !p.Edit {
+		builtIn[0].Label = "Default"
+		if !p.Edit {
 			builtIn = builtIn[1:]
 		}
 	}
@@ -261,7 +262,8 @@ func profileChange(f *web.Form) client.ProfileUpdate {
 			field.Update(&u).Set(reflect.ValueOf(web.OrNull(v.String())))
 		}
 	}
-	if u.Delivery = web.OrNull(p.Delivery); !p.Pulls() {
+	u.Delivery = web.OrNull(p.Delivery)
+	if !p.Pulls() {
 		u.Temporary = model.Null[bool]()
 	}
 	if p.Security != nil {

@@ -93,7 +93,8 @@ func offers(f *web.Form, prefix, name string) bool {
 	if f.Text(prefix+"type") != string(model.CredentialsOAuth) {
 		return true
 	}
-	switch grant := f.Text(prefix + "credentials.grantType"); name {
+	grant := f.Text(prefix + "credentials.grantType")
+	switch name {
 	case "username", "password":
 		return grant == model.GrantPassword
 	case "refreshToken":

@@ -117,7 +117,8 @@ func rotateSigningPage(v *web.Visit, f *web.Form) signingView {
 		d, _ := v.API.Catalogue().Defaults(v.Ctx(), client.Read{})
 		signing = d.Signing
 	} else if p, err := v.API.Profile(v.Ctx(), view.Name, client.Read{}); err == nil {
-		if signing = p.Signing; view.OfEndpoint {
+		signing = p.Signing
+		if view.OfEndpoint {
 			view.Title = cmp.Or(web.WebhookURL(p), view.Name)
 		}
 	}

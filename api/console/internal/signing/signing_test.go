@@ -74,7 +74,8 @@ func TestSigningSecret_scheme(t *testing.T) {
 		t.Errorf("the secret is not shown with its scheme:\n%s", body)
 	}
 	body := consoletest.Get(t, c, page+"/rotate").Body.String()
-	if consoletest.CheckPage(t, c, body); strings.Contains(body, `name="overlap"`) || !strings.Contains(body, "stops working immediately") {
+	consoletest.CheckPage(t, c, body)
+	if strings.Contains(body, `name="overlap"`) || !strings.Contains(body, "stops working immediately") {
 		t.Errorf("an overlap is offered:\n%s", body)
 	}
 	consoletest.Post(t, c, page+"/rotate", url.Values{"secretKey": {"next"}})

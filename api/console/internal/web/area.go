@@ -62,7 +62,8 @@ func NewPages(areas ...Area) (*Pages, error) {
 			if seen[file] {
 				return nil, fmt.Errorf("console: two templates are named %s: rename one", file)
 			}
-			if seen[file] = true; path.Dir(name) == "templates" {
+			seen[file] = true
+			if path.Dir(name) == "templates" {
 				p.byFile[file], p.ofPortal[file] = area.lazy(base, name, false), area.lazy(base, name, true)
 			} else if err := area.parse(base, name); err != nil {
 				return nil, err

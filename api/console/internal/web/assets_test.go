@@ -76,7 +76,8 @@ func TestAssets_weight(t *testing.T) {
 			}
 		}
 	}
-	if t.Logf("JavaScript and CSS: %d bytes compressed", sum); sum > most {
+	t.Logf("JavaScript and CSS: %d bytes compressed", sum)
+	if sum > most {
 		t.Errorf("JavaScript and CSS have %d bytes compressed, at most %d", sum, most)
 	}
 }

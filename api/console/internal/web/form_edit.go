@@ -192,7 +192,8 @@ func (f *Form) Number(name string) int {
 // SetNumber sets a field to n. For 0 the field is present but empty, so that a conflict shows a number
 // that was cleared.
 func (f *Form) SetNumber(name string, n int) {
-	if f.Set(name); n != 0 {
+	f.Set(name)
+	if n != 0 {
 		f.Set(name, strconv.Itoa(n))
 	}
 }

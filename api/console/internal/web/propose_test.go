@@ -26,7 +26,8 @@ func TestPropose_findsAFreeID(t *testing.T) {
 		Propose(f, "id", "a", func(id string, _ client.Read) (any, error) {
 			reads++
 			n := 1
-			if _, _ = fmt.Sscanf(id, "a-%d", &n); n > taken {
+			_, _ = fmt.Sscanf(id, "a-%d", &n)
+			if n > taken {
 				return nil, model.Errorf(model.CodeNotFound, "free")
 			}
 			return id, nil

@@ -265,7 +265,8 @@ func (v *Visit) ClusterHealth() (client.ClusterHealth, error) {
 	f := &v.c.fleet
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if v.fleetErr = err; err == nil {
+	v.fleetErr = err
+	if err == nil {
 		f.at, f.health = v.Now(), h
 	}
 	return h, err

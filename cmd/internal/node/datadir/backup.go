@@ -155,7 +155,8 @@ func (p *partReader) Read(b []byte) (int, error) {
 		return 0, io.EOF
 	}
 	n, err := p.r.Read(b[:min(len(b), p.left)])
-	if p.left -= n; errors.Is(err, io.EOF) {
+	p.left -= n
+	if errors.Is(err, io.EOF) {
 		err = errPart
 		if p.left == 0 && n > 0 {
 			err = nil // the next piece tells
@@ -277,7 +278,8 @@ func readBackup(ctx context.Context, path, dir string, see func(model.WideView) 
 		if !ok {
 			return fmt.Errorf("check the backup: a %T does not tell its feature level and event groups", v)
 		}
-		if c.Level = wide.FeatureLevel(); groups > wide.EventGroups().Count() {
+		c.Level = wide.FeatureLevel()
+		if groups > wide.EventGroups().Count() {
 			return errPart
 		}
 		first, _ := v.Account(model.DefaultAccount) // as old as the cluster

@@ -134,7 +134,8 @@ func benchOneAccount(b *testing.B, store *fsm.Store, table *index.Index, n int) 
 			r := httptest.NewRequestWithContext(b.Context(), http.MethodGet, path, http.NoBody)
 			r.Header.Set("Authorization", "App "+key(i))
 			w := httptest.NewRecorder()
-			if srv.ServeHTTP(w, r); w.Code != http.StatusOK {
+			srv.ServeHTTP(w, r)
+			if w.Code != http.StatusOK {
 				return fmt.Errorf("%s: %d %s", path, w.Code, w.Body)
 			}
 			return nil

@@ -281,7 +281,8 @@ func TestFiles_hideBuiltIn(t *testing.T) {
 	s.run("update channel --built-in --hidden=false", 0)
 	s.run("export", 0, "!hid")
 	counted, changes := s.counting()
-	if counted.run("update channel --built-in --hidden", 0); changes.Load() != 1 {
+	counted.run("update channel --built-in --hidden", 0)
+	if changes.Load() != 1 {
 		t.Errorf("hiding took %d changes, want 1", changes.Load())
 	}
 	s.run("export", 0, "hideBuiltInChannels: true", "!channels:")

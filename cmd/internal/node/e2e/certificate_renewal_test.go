@@ -120,7 +120,8 @@ func TestCluster_renewalUnderLoad(t *testing.T) {
 	for _, tn := range c.Nodes {
 		for line := range strings.Lines(string(c.Must(tn, http.MethodGet, "/metrics", nil).Body)) {
 			if strings.HasPrefix(line, "belfry_dispatch_attempts_total{") && !strings.HasSuffix(line, " 0\n") {
-				if working++; !strings.Contains(line, `"ok"`) {
+				working++
+				if !strings.Contains(line, `"ok"`) {
 					t.Errorf("%s: %s", tn.Config.NodeID, line)
 				}
 			}

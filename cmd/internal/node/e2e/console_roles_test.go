@@ -193,7 +193,8 @@ func (w *walker) get(address string) (status int) {
 	var palette struct {
 		Results []struct{ Kind, Label, Detail, Href string }
 	}
-	if w.at, w.body = res.Request.URL, string(b); res.Header.Get("Content-Disposition") != "" {
+	w.at, w.body = res.Request.URL, string(b)
+	if res.Header.Get("Content-Disposition") != "" {
 		w.body = res.Header.Get("Content-Disposition") // its data is the API's
 	} else if json.Unmarshal(b, &palette) == nil {
 		w.body = ""
@@ -260,7 +261,8 @@ func (w *walker) follow(to *url.URL) {
 	address, q := strings.TrimPrefix(to.RequestURI(), w.base), to.Query()
 	path := strings.TrimPrefix(to.Path, w.base)
 	kind, most := variablePart.ReplaceAllString(path, "*")+fmt.Sprint(q["account"], slices.Sorted(maps.Keys(q))), alikeMost
-	if delete(q, "account"); len(q) > 0 {
+	delete(q, "account")
+	if len(q) > 0 {
 		most = 1
 	}
 	if w.seen[address] || w.kinds[kind] >= most && (!w.thorough || !strings.HasPrefix(path, "event-catalogue") && !strings.Contains(path, "BELFRY")) {
@@ -386,7 +388,8 @@ func TestPortal_unbranded(t *testing.T) {
 		{"endpoints/deleted", "", nil},
 		{"nowhere", "", nil},
 	} {
-		if w.open(w.base+tc.page, nil); tc.action != "" {
+		w.open(w.base+tc.page, nil)
+		if tc.action != "" {
 			w.submit(tc.action, tc.changes)
 		}
 		w.checkTexts()

@@ -154,7 +154,8 @@ func TestBrowser_dailyWork(t *testing.T) {
 	for _, list := range []string{"profiles", "subscriptions"} {
 		u.menu(list)
 		rows, err := chromedp.Run(u.tab.Ctx, chromedp.Evaluate[int](`[...document.querySelectorAll("#list tbody tr")].filter(r => r.getBoundingClientRect().bottom + scrollY <= 900).length`))
-		if t.Logf("%s: %d rows", list, rows); err != nil || rows < 25 {
+		t.Logf("%s: %d rows", list, rows)
+		if err != nil || rows < 25 {
 			t.Errorf("%s: %d rows in 900 px, want 25 (%v)", list, rows, err)
 		}
 		u.Until(`(e => e.scrollWidth === e.clientWidth)(document.querySelector("#list .scroll"))`)

@@ -25,7 +25,8 @@ func TestCluster_destinations(t *testing.T) {
 		c.Eventually("the breaker is open", func() bool {
 			// More attempts: how many events share a request, and whether another
 			// node knows the subscription already, is a matter of time.
-			if n++; i == 0 {
+			n++
+			if i == 0 {
 				c.Must(c.Nodes[0], http.MethodPost, "/events/1/events", nodetest.SMSReport(fmt.Sprint("e", n)))
 			}
 			var st event.DestinationStates

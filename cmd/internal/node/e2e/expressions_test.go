@@ -103,7 +103,8 @@ func TestNode_expressionsTakeTurns(t *testing.T) {
 		t.Helper()
 		before := seconds()
 		c.Must(n, method, path, body)
-		if then(); seconds() == before {
+		then()
+		if seconds() == before {
 			t.Errorf("%s %s took no turn", method, path)
 		}
 	}

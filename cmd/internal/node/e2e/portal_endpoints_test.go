@@ -249,7 +249,8 @@ func TestPortal_enableAndRecover(t *testing.T) {
 	u.sees("All events are on their way")
 	mu.Lock()
 	defer mu.Unlock()
-	if slices.Sort(received); !slices.Equal(received, []string{"m-1", "m-2", "m-3"}) {
+	slices.Sort(received)
+	if !slices.Equal(received, []string{"m-1", "m-2", "m-3"}) {
 		t.Errorf("the endpoint got %v", received)
 	}
 }

@@ -88,7 +88,8 @@ func TestNode_recoverEvents(t *testing.T) {
 	}
 	mu.Lock()
 	defer mu.Unlock()
-	if slices.Sort(took); !slices.Equal(took, []string{"dead", "delivered", "orphan", "skipped", "waiting"}) {
+	slices.Sort(took)
+	if !slices.Equal(took, []string{"dead", "delivered", "orphan", "skipped", "waiting"}) {
 		t.Errorf("the endpoint took %q", took)
 	}
 }

@@ -122,7 +122,8 @@ func (m *objectMaker) draw(s *openapi3.Schema, at string) any {
 		object := map[string]any{}
 		for range m.IntN(4) {
 			name := oneOfThese(m, oneOfThese(m, awkwardTexts...), oneOfThese(m, "X-Tenant", "x-a.b", "X-Api-Key", "env", "urn:example:tenant"))
-			if object[name] = m.draw(s.AdditionalProperties.Schema.Value, at+"[]"); at == "credentials.headers" || at != "computedHeaders" && model.SecretHeader(name) {
+			object[name] = m.draw(s.AdditionalProperties.Schema.Value, at+"[]")
+			if at == "credentials.headers" || at != "computedHeaders" && model.SecretHeader(name) {
 				object[name] = m.secret()
 			}
 		}
@@ -162,7 +163,8 @@ func (m *objectMaker) redraw(object map[string]any, s *openapi3.Schema, at, refu
 	if inner, ok := object[name].(map[string]any); ok && m.known[memberAt(at, name)] == nil && m.IntN(8) > 0 && m.redraw(inner, member.Value, memberAt(at, name), rest) {
 		return true
 	}
-	if object[name] = m.draw(member.Value, memberAt(at, name)); m.IntN(6) == 0 {
+	object[name] = m.draw(member.Value, memberAt(at, name))
+	if m.IntN(6) == 0 {
 		delete(object, name)
 	}
 	return true

@@ -127,7 +127,8 @@ func newTripWorld(t *testing.T) *tripWorld {
 		for n := 0; n < tripObjects || len(unseen(written, shown, stored, "")) > 0 && n < tripTries; n++ {
 			o := tripObject{kind: k, id: fmt.Sprintf(oneOfThese(m, "o%d", "0%d", "%d", "1e%d", "2026-01-%02d", "~%d", "A_b.%d"), n+10)}
 			if k.name == "subscription" {
-				if m.channel = oneOfThese(m, model.Channels()...); n%4 == 0 { // the only one with allAccounts
+				m.channel = oneOfThese(m, model.Channels()...)
+				if n%4 == 0 { // the only one with allAccounts
 					m.channel, _ = model.ChannelByName(model.ChannelNotices)
 				}
 				o.channel = m.channel.Name
@@ -414,7 +415,8 @@ func tripByImport(a tripAccount) {
 		}
 	}
 	for _, o := range a.objects {
-		switch into := map[string]any{}; o.kind.name {
+		into := map[string]any{}
+		switch o.kind.name {
 		case "security":
 			secrets["security"][o.id] = into
 			name(into, "", a.get(o, false)["credentials"], a.want[o.path()]["credentials"])
@@ -433,7 +435,8 @@ func tripByImport(a tripAccount) {
 			continue
 		}
 		s, err := a.api.SigningSecret(a.t.Context(), o.id)
-		if a.ok(err); s.InUse {
+		a.ok(err)
+		if s.InUse {
 			signing := map[string]any{"secret": s.SecretKey.Reveal()}
 			had, _ := a.want[o.path()]["signing"].(map[string]any)
 			maps.Copy(signing, had)

@@ -123,7 +123,8 @@ func TestNode_stoppedMatching(t *testing.T) {
 		t.Errorf("without the subscription: %+v", u)
 	}
 	c.Subscribe(tn, "SMS", "again", hook.URL, "DELIVERY")
-	if c.PostMessage(tn, "default", "back", "DELIVERY"); len(unmatched()) > 0 {
+	c.PostMessage(tn, "default", "back", "DELIVERY")
+	if len(unmatched()) > 0 {
 		t.Errorf("with another one: %+v", unmatched())
 	}
 }

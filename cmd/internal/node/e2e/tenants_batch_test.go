@@ -65,7 +65,8 @@ func TestNode_oneBatchForTwoAccounts(t *testing.T) {
 		for got := 0; got < want.n; { // events for the same webhook may come in one request
 			body := string(want.at.Next(t).Body)
 			own := strings.Count(body, fmt.Sprintf(`"of":%q`, want.account))
-			if got += own; own == 0 || own != strings.Count(body, `"of":`) {
+			got += own
+			if own == 0 || own != strings.Count(body, `"of":`) {
 				t.Fatalf("the webhook of %s got %s", want.account, body)
 			}
 		}

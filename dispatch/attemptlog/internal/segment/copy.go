@@ -89,7 +89,8 @@ func (s *Segment) parse(f *os.File, lenient bool) error {
 			s.broken = s.broken || skipped
 			s.addBlock(s.parsed, get16(body), get64(body[2:]), get64(body[10:]))
 		}
-		if s.parsed = next; kind == kindIndex && next == s.sum.Size {
+		s.parsed = next
+		if kind == kindIndex && next == s.sum.Size {
 			s.broken, s.ended = s.broken || skipped, true
 		}
 	}
@@ -120,7 +121,8 @@ func (s *Segment) recover(wasSealed bool) error {
 		s.sum.Size = info.Size()
 		return s.parse(f, true)
 	})
-	if s.broken = s.broken || wasSealed && !s.ended; errors.Is(err, ErrDamaged) {
+	s.broken = s.broken || wasSealed && !s.ended
+	if errors.Is(err, ErrDamaged) {
 		return nil
 	}
 	return err

@@ -168,7 +168,8 @@ func (s *Segment) Block(place int) (b *Block, err error) {
 		return nil, err
 	}
 	if b, err = decodeBlock(body, s.dir.decoder); err == nil {
-		if b.First = first; first <= place && place < b.End() {
+		b.First = first
+		if first <= place && place < b.End() {
 			return b, nil
 		}
 		err = fmt.Errorf("%w: no block has record %d", ErrDamaged, place)

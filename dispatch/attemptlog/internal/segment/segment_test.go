@@ -92,7 +92,8 @@ func TestFind(t *testing.T) {
 		var want []int
 		hash := hashes[rng.IntN(len(hashes))] + rng.Uint32N(2)
 		for i, h := range hashes {
-			if pairs = put16(put32(pairs, int(h)), i); h == hash {
+			pairs = put16(put32(pairs, int(h)), i)
+			if h == hash {
 				want = append(want, i)
 			}
 		}

@@ -74,7 +74,8 @@ func unpercent(text []byte) []byte {
 			end = len(text)
 		}
 		word := text[:end]
-		if text = text[end:]; bytes.IndexByte(word, '%') < 0 {
+		text = text[end:]
+		if bytes.IndexByte(word, '%') < 0 {
 			out = append(out, word...)
 			continue
 		}

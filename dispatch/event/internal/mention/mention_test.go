@@ -108,7 +108,8 @@ func written(r *rand.Rand, digits string) string {
 	text, separator := pick(r, "", "", "+", "00"), pick(r, "", " ", " ", "-", "-", ".", "/")
 	for len(digits) > 4 {
 		n := 1 + r.IntN(4)
-		if text += digits[:n] + separator; r.IntN(8) == 0 {
+		text += digits[:n] + separator
+		if r.IntN(8) == 0 {
 			text += pick(r, " ", "(", ") ", "- ")
 		}
 		digits = digits[n:]
@@ -208,7 +209,8 @@ func TestFind_inGeneratedDocuments(t *testing.T) {
 		payload, _ := json.Marshal(document)
 		got := ix.Find(payload)
 		slices.Sort(got)
-		if slices.Sort(want); !slices.Equal(got, slices.Compact(want)) {
+		slices.Sort(want)
+		if !slices.Equal(got, slices.Compact(want)) {
 			t.Fatalf("%s has %v, want %v", payload, got, want)
 		}
 	}

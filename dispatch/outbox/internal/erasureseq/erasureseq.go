@@ -36,7 +36,8 @@ func (c *Counter) Count() uint64 { return c.count }
 
 // Begin records an erasure of some accounts or, without any, of all.
 func (c *Counter) Begin(accounts []string) {
-	if c.count++; len(accounts) == 0 {
+	c.count++
+	if len(accounts) == 0 {
 		*c = OfAll(c.count)
 	}
 	for _, name := range accounts {

@@ -23,7 +23,8 @@ func TestErasures_limit(t *testing.T) {
 	if first, second, other := read.Last("0"), read.Last("1"), read.Last("bank"); first != 4 || second != 5 || other != 4 {
 		t.Errorf("above the limit, the last erasures are %d, %d and %d", first, second, other)
 	}
-	if read.Begin(nil); read.Last("1") != read.Count() {
+	read.Begin(nil)
+	if read.Last("1") != read.Count() {
 		t.Error("an erasure without accounts does not count for all")
 	}
 }

@@ -11,7 +11,8 @@ func TestSenders_limit(t *testing.T) {
 	if err := s.Read(written.Append(nil)); err != nil || s.Advance(0, 1) || !s.Advance(0, 2) {
 		t.Fatalf("the first of %d senders is not remembered: %v", MaxSenders, err)
 	}
-	if s.Advance(MaxSenders, 1); len(s) != MaxSenders || s.Advance(0, 2) || !s.Advance(1, 1) {
+	s.Advance(MaxSenders, 1)
+	if len(s) != MaxSenders || s.Advance(0, 2) || !s.Advance(1, 1) {
 		t.Error("one more does not displace the one that has been silent longest")
 	}
 }

@@ -49,7 +49,8 @@ type Conn[K comparable, U any] struct {
 
 // start hands a dialled connection to net/http. alone says that it serves one request only.
 func (c *Conn[K, U]) start(ctx context.Context, d Dialed, alone bool) (err error) {
-	if c.Raw, c.addr, c.yield = d.Raw, d.Addr, d.Yield; !alone {
+	c.Raw, c.addr, c.yield = d.Raw, d.Addr, d.Yield
+	if !alone {
 		c.until = time.Now().Add(MaxAge - rand.N(MaxAge/4)) //nolint:gosec // spreads handshakes; no need for secure randomness
 	}
 	c.conn = attachedConn{d.Conn, func() { c.update(c.forget) }}
@@ -120,7 +121,8 @@ func (c *Conn[K, U]) Done(keep time.Duration, o Outcome) {
 		open = c.Ready() && c.park()
 	}
 	c.update(func() {
-		switch c.requests--; {
+		c.requests--
+		switch {
 		case streams > 0:
 			c.limit, c.host.streams = streams, streams
 		case !open:
@@ -213,7 +215,8 @@ func (c *Conn[K, U]) withdraw() {
 
 // retire withdraws it, and closes it unless it has requests.
 func (c *Conn[K, U]) retire() {
-	if c.withdraw(); c.requests == 0 {
+	c.withdraw()
+	if c.requests == 0 {
 		c.discard()
 	}
 }

@@ -92,11 +92,13 @@ func TestH1Client_moves(t *testing.T) {
 		a, b := &server{name: "a"}, &server{name: "b"}
 		only := a.visit(t, p)
 		for _, s := range []*server{b, a, b, a, a} {
-			if time.Sleep(busyIdle); s.visit(t, p) != only || s.dials.Load() != 1 || spares(p) != 1 {
+			time.Sleep(busyIdle)
+			if s.visit(t, p) != only || s.dials.Load() != 1 || spares(p) != 1 {
 				t.Errorf("%s: another h1Client, %d dials or %d spares", s.name, s.dials.Load(), spares(p))
 			}
 		}
-		if time.Sleep(busyIdle - 1); a.visit(t, p) != only || b.visit(t, p) == only {
+		time.Sleep(busyIdle - 1)
+		if a.visit(t, p) != only || b.visit(t, p) == only {
 			t.Error("a busy connection has given up its h1Client")
 		}
 	})
@@ -109,7 +111,8 @@ func TestH1Client_carriesNothing(t *testing.T) {
 		p := newPool(t)
 		liar, other := &server{name: "liar", extra: response("forged")}, &server{name: "other"}
 		for range 20 {
-			if time.Sleep(busyIdle); liar.visit(t, p) == other.visit(t, p) {
+			time.Sleep(busyIdle)
+			if liar.visit(t, p) == other.visit(t, p) {
 				t.Fatal("an h1Client with unread bytes has moved on")
 			}
 		}
@@ -128,13 +131,16 @@ func TestH1Client_closedWhileParked(t *testing.T) {
 		stays.visit(t, p)
 		gone.visit(t, p)
 		gone.hungUp.Store(true)
-		if gone.visit(t, p); gone.dials.Load() != 2 || p.Stats().Open != 2 {
+		gone.visit(t, p)
+		if gone.dials.Load() != 2 || p.Stats().Open != 2 {
 			t.Errorf("%d dials, %+v", gone.dials.Load(), p.Stats())
 		}
-		if time.Sleep(checkInterval + sweepInterval); p.Stats().Open != 1 {
+		time.Sleep(checkInterval + sweepInterval)
+		if p.Stats().Open != 1 {
 			t.Errorf("%+v", p.Stats())
 		}
-		if time.Sleep(IdleTimeout); p.Stats().Open != 0 || spares(p) != 0 {
+		time.Sleep(IdleTimeout)
+		if p.Stats().Open != 0 || spares(p) != 0 {
 			t.Errorf("%+v, %d spares", p.Stats(), spares(p))
 		}
 	})
@@ -151,7 +157,8 @@ func TestH1Client_closedTwice(t *testing.T) {
 		}
 		c.h1.Close()
 		synctest.Wait()
-		if c.Done(IdleTimeout, Rejected); p.Stats().Open != 0 || spares(p) != 0 {
+		c.Done(IdleTimeout, Rejected)
+		if p.Stats().Open != 0 || spares(p) != 0 {
 			t.Errorf("%+v, %d spares", p.Stats(), spares(p))
 		}
 	})
@@ -167,7 +174,8 @@ func TestH1Client_sparesBounded(t *testing.T) {
 			for range n {
 				all.Go(func() { s.visit(t, p) })
 			}
-			if all.Wait(); p.Stats().Open != n || spares(p) != maxSpareClients {
+			all.Wait()
+			if p.Stats().Open != n || spares(p) != maxSpareClients {
 				t.Errorf("after %d requests: %+v, %d spares", n, p.Stats(), spares(p))
 			}
 		})

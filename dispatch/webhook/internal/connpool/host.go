@@ -170,12 +170,14 @@ func (h *host[K, U]) dial(ctx context.Context, w *waiter[K, U]) {
 // arrive hands out the result of w's dial.
 func (h *host[K, U]) arrive(c *Conn[K, U], w *waiter[K, U], err error) {
 	if err != nil {
-		if c.forget(); !w.served {
+		c.forget()
+		if !w.served {
 			w.serve(grant[K, U]{err: err})
 		}
 		return
 	}
-	if c.limit = 1; c.Shared {
+	c.limit = 1
+	if c.Shared {
 		c.limit = max(1, h.streams)
 	}
 	if c.trial {

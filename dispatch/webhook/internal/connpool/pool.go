@@ -213,7 +213,8 @@ func (p *Pool[K, U]) Shed() {
 	defer p.mu.Unlock()
 	for e := p.idle.Front(); e != nil; {
 		c := e.Value.(*Conn[K, U])
-		if e = e.Next(); c.yield == nil {
+		e = e.Next()
+		if c.yield == nil {
 			continue
 		}
 		if !c.yield(true) {
@@ -251,7 +252,8 @@ func (p *Pool[K, U]) expire(now time.Time) (due []*Conn[K, U]) {
 	defer p.mu.Unlock()
 	for e := p.idle.Front(); e != nil; {
 		c := e.Value.(*Conn[K, U])
-		if e = e.Next(); !now.Before(c.expires) {
+		e = e.Next()
+		if !now.Before(c.expires) {
 			c.discard()
 		} else if c.client == nil && now.Sub(c.checked) >= checkInterval {
 			c.checked, due = now, append(due, c)
@@ -305,7 +307,8 @@ func (p *Pool[K, U]) Drop(which func(key K, lastUser U, lastUsed time.Time) bool
 		p.resting.Remove(h.key)
 		for len(h.free) > 0 {
 			c := h.free[len(h.free)-1]
-			if c.withdraw(); c.requests == 0 {
+			c.withdraw()
+			if c.requests == 0 {
 				c.forget()
 				closing.Go(c.close)
 			}

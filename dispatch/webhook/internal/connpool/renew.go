@@ -74,7 +74,8 @@ func (c *Conn[K, U]) recordOutcome(o Outcome) {
 	switch o {
 	case Unknown:
 	case Failed:
-		if r.failed++; c.number < r.suspect {
+		r.failed++
+		if c.number < r.suspect {
 			c.until = time.Time{}
 		}
 		r.streak++

@@ -54,7 +54,8 @@ func (h *health) requestCheck(r *RefusalError) *checkResult {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	f := h.nextCheck()
-	if f.own = true; r != nil {
+	f.own = true
+	if r != nil {
 		f.tryGood, f.vague = true, f.vague || r.vague() || h.streaks[r.Code].worked
 	}
 	return f
@@ -116,7 +117,8 @@ func (h *health) runCheck(f *checkResult) {
 	if !f.tryGood || !h.checkTunnels(f) {
 		h.checkProbe(f)
 	}
-	if f.freed = time.Since(h.freed) < proofAge; f.full {
+	f.freed = time.Since(h.freed) < proofAge
+	if f.full {
 		h.noteFull()
 	}
 }
@@ -144,7 +146,8 @@ func (h *health) checkTunnels(f *checkResult) bool {
 	for to, r := range doubtful {
 		f.full = f.full || busy && r.Kind != Overloaded && f.appliesToAll(r) && h.limiter.hasTunnel(to)
 	}
-	if f.stuck = true; f.full {
+	f.stuck = true
+	if f.full {
 		h.limiter.setFull(f.open)
 	}
 	return false
@@ -181,7 +184,8 @@ func (h *health) freeAndRetry(f *checkResult, works func() bool) (busy bool) {
 		return true
 	}
 	for i, began := 0, time.Now(); i < freeTries && time.Since(began) < silentAfter; i++ {
-		if sleep.For(h.life, freePause); h.openedAfter(began) || works() {
+		sleep.For(h.life, freePause)
+		if h.openedAfter(began) || works() {
 			f.full = true
 			h.limiter.setFull(f.open)
 			return false
@@ -199,7 +203,8 @@ func (h *health) checkProbe(f *checkResult) {
 	err := h.probeAndFree(f, began)
 	o, said := errors.AsType[*OutageError](err)
 	c := h.limiter.stats()
-	if f.open = c.staying; err != nil && !f.full && c.open > 0 && !noSocket(err) && !h.servedAfter(began) && (!said || !o.responds) {
+	f.open = c.staying
+	if err != nil && !f.full && c.open > 0 && !noSocket(err) && !h.servedAfter(began) && (!said || !o.responds) {
 		busy := h.freeAndRetry(f, func() bool {
 			ctx, cancel := context.WithTimeout(h.life, silentAfter)
 			defer cancel()

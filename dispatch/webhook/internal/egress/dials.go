@@ -70,7 +70,8 @@ func (r *limiter) advance(t *Tunnel, to stage) {
 	case t.stage == dialing:
 		add(d.to, at, -1)
 	}
-	if t.stage = to; to == answered {
+	t.stage = to
+	if to == answered {
 		add(d.of, t.to.Account, -1)
 		if t.stalled {
 			r.stalled--
@@ -94,7 +95,8 @@ func (t *Tunnel) stall() {
 func (t *Tunnel) abandon(timedOut bool) (goOn bool) {
 	r := t.limiter
 	r.update(func() {
-		if r.advance(t, abandoned); timedOut {
+		r.advance(t, abandoned)
+		if timedOut {
 			r.dials.silent.Add(t.to.address(), struct{}{})
 		}
 		goOn = r.dials.allowance < maxDials
@@ -213,7 +215,8 @@ func (h *health) hasCapacity(spares int) bool {
 	if errors.Is(ctx.Err(), context.Canceled) { // the proxy rejected a spare connection, and had capacity only later
 		return false
 	}
-	if release(); with == nil || with.Kind.tried() {
+	release()
+	if with == nil || with.Kind.tried() {
 		return true
 	}
 	sleep.For(h.life, freePause)

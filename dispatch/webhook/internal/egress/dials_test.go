@@ -59,10 +59,12 @@ func TestDials_deadHosts(t *testing.T) {
 				w.with(func() { w.places, w.whenFull = places, manner })
 				w.want("b0", sent, false)
 				attempts := w.hang(places+5, 1)
-				if w.wantOthers(limitLife, 2*time.Second); int(attempts.Load()) < places || w.Busy() {
+				w.wantOthers(limitLife, 2*time.Second)
+				if int(attempts.Load()) < places || w.Busy() {
 					t.Errorf("%d attempts; busy: %t", attempts.Load(), w.Busy())
 				}
-				if w.want("a-good", sent, false); !strings.Contains(w.log.String(), "account=a") {
+				w.want("a-good", sent, false)
+				if !strings.Contains(w.log.String(), "account=a") {
 					t.Errorf("log:\n%s", w.log.String())
 				}
 			})
@@ -97,7 +99,8 @@ func TestDials_largeProxy(t *testing.T) {
 			if took := time.Since(began); took > 1100*time.Millisecond || took > time.Millisecond != (hosts >= minDials) {
 				t.Errorf("it took %s", took)
 			}
-			if pass(40 * time.Second); int(attempts.Load()) != hosts {
+			pass(40 * time.Second)
+			if int(attempts.Load()) != hosts {
 				t.Errorf("%d attempts", attempts.Load())
 			}
 		})
@@ -114,7 +117,8 @@ func TestDials_oneAddress(t *testing.T) {
 		pass(time.Second)
 		w.want("b", sent, false)
 		w.with(func() { w.places++ })
-		if pass(30 * time.Second); attempts.Load() != 40 || w.Busy() || w.Limit() != 0 {
+		pass(30 * time.Second)
+		if attempts.Load() != 40 || w.Busy() || w.Limit() != 0 {
 			t.Errorf("%d attempts; busy: %t; limit %d", attempts.Load(), w.Busy(), w.Limit())
 		}
 	})
@@ -136,7 +140,8 @@ func TestDials_afterFreeze(t *testing.T) {
 		for i := range 20 {
 			go w.want(fmt.Sprint("a", i), sent, false)
 		}
-		if pass(2 * time.Second); len(w.idle) != 20 {
+		pass(2 * time.Second)
+		if len(w.idle) != 20 {
 			t.Errorf("%d tunnels", len(w.idle))
 		}
 	})

@@ -85,7 +85,8 @@ func New(life context.Context, o Options) (*Proxy, error) {
 		return nil, errors.New("egress proxy: the scheme must be http, https, socks5 or socks5h")
 	}
 	p.address = net.JoinHostPort(p.host, cmp.Or(u.Port(), port))
-	if p.protocol = (connect{p.address}); strings.HasPrefix(u.Scheme, "socks") {
+	p.protocol = (connect{p.address})
+	if strings.HasPrefix(u.Scheme, "socks") {
 		p.protocol = socks{}
 	}
 	p.Use(o.Access)
@@ -172,7 +173,8 @@ func (p *Proxy) occupy(ctx context.Context, lost func()) {
 	}
 	context.AfterFunc(ctx, func() { _ = c.Close() })
 	go func() {
-		if _, _ = c.Read(make([]byte, 1)); ctx.Err() == nil {
+		_, _ = c.Read(make([]byte, 1))
+		if ctx.Err() == nil {
 			lost()
 		}
 	}()

@@ -145,20 +145,24 @@ func TestHealth_outage(t *testing.T) {
 			}
 			return n
 		}
-		if pass(idleProbe - time.Second); w.probes != 1 || admitted() != 100 {
+		pass(idleProbe - time.Second)
+		if w.probes != 1 || admitted() != 100 {
 			t.Errorf("%d probes of a proxy that works", w.probes)
 		}
 		began := time.Now()
 		w.with(func() { w.frozen = true })
-		if pass(time.Second + probeTimeout); w.Outage() == nil || w.Closed(to) || admitted() != trialBurst || !w.Closed(to) {
+		pass(time.Second + probeTimeout)
+		if w.Outage() == nil || w.Closed(to) || admitted() != trialBurst || !w.Closed(to) {
 			t.Fatal("the outage was not found, or tunnels are not limited")
 		}
-		if pass(trialSpacing); admitted() != 1 {
+		pass(trialSpacing)
+		if admitted() != 1 {
 			t.Error("want one trial")
 		}
 		pass(5*logPause - time.Second)
 		w.with(func() { w.frozen = false })
-		if pass(probeTimeout + downProbe); w.Outage() != nil {
+		pass(probeTimeout + downProbe)
+		if w.Outage() != nil {
 			t.Fatal("the outage has not ended")
 		}
 		if !w.Verify(began, false) || w.Verify(time.Now(), false) {
@@ -174,7 +178,8 @@ func TestHealth_outage(t *testing.T) {
 		w.reply("gone", "502 Bad Gateway")
 		w.want("a", pending, true)
 		w.want("denied", attempt, true)
-		if pass(2 * idleProbe); w.Outage() == nil || w.Verify(time.Now(), false) {
+		pass(2 * idleProbe)
+		if w.Outage() == nil || w.Verify(time.Now(), false) {
 			t.Errorf("outage %v", w.Outage())
 		}
 		w.want("gone", attempt, false)

@@ -222,7 +222,8 @@ func (h *health) conclude(r *RefusalError, f *checkResult, round int) Verdict {
 // undecided records and logs a refusal that cannot be attributed to either side. It neither uses an
 // attempt nor begins an outage.
 func (h *health) undecided(r *RefusalError) {
-	if h.undecidedAt = r.at; h.denialLines.Allow() {
+	h.undecidedAt = r.at
+	if h.denialLines.Allow() {
 		h.log.Warn("the egress proxy refuses all new tunnels; their deliveries stay pending and use no attempts until another opens", "port", r.to.Port, "response", r.Code)
 	}
 }
@@ -231,7 +232,8 @@ func (h *health) undecided(r *RefusalError) {
 // counts as busy unless others is true, which says that it serves other destinations.
 func (h *health) overloaded(r *RefusalError, last refusal, others bool) {
 	last.until = r.at.Add(min(r.wait, maxOverload))
-	if h.refused.Add(r.to.address(), last); !others {
+	h.refused.Add(r.to.address(), last)
+	if !others {
 		h.busy = time.Now()
 	}
 	if h.busyLines.Allow() {

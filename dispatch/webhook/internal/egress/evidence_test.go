@@ -106,7 +106,8 @@ func TestJudge_undecided(t *testing.T) {
 				t.Errorf("the canary was asked for %d times; busy: %t", w.tries, w.Busy())
 			}
 			began := time.Now()
-			if w.want("good", sent, false); time.Since(began) > time.Millisecond {
+			w.want("good", sent, false)
+			if time.Since(began) > time.Millisecond {
 				t.Errorf("another account waited for %s", time.Since(began))
 			}
 			w.want("a0", attempt, false)
@@ -136,7 +137,8 @@ func TestJudge_deniedWithTunnels(t *testing.T) {
 		pass(proofAge)
 		w.with(func() { w.replies = map[string]string{"a": "403 No", "b": "403 No", canaryHost: unresolved} })
 		w.want("a", attempt, false)
-		if w.want("b", attempt, false); w.Limit() != 0 {
+		w.want("b", attempt, false)
+		if w.Limit() != 0 {
 			t.Errorf("limit %d", w.Limit())
 		}
 	})
@@ -195,14 +197,17 @@ func TestJudge_overload(t *testing.T) {
 		began := time.Now()
 		w.want("a2", sent, false)
 		to := Destination{Account: "a", Host: "a", Port: 443}
-		if pass(7*time.Second - 2*time.Millisecond); !w.Closed(to) || w.Busy() {
+		pass(7*time.Second - 2*time.Millisecond)
+		if !w.Closed(to) || w.Busy() {
 			t.Error("Retry-After is ignored, or concerns all")
 		}
-		if pass(time.Millisecond); w.Closed(to) {
+		pass(time.Millisecond)
+		if w.Closed(to) {
 			t.Error("Retry-After has passed")
 		}
 		pass(maxOverload - 8*time.Second - time.Since(began))
-		if w.want("a", pending, false); w.Busy() {
+		w.want("a", pending, false)
+		if w.Busy() {
 			t.Error("one host makes the proxy look busy")
 		}
 		pass(8 * time.Second)

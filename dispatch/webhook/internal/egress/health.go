@@ -218,12 +218,14 @@ func (h *health) record(w goodHost, began time.Time, err error) {
 	defer h.mu.Unlock()
 	now := time.Now()
 	if o, ok := errors.AsType[*OutageError](err); ok {
-		if h.set(o); o.responds {
+		h.set(o)
+		if o.responds {
 			h.refuse(w.Destination, o.Reason, now)
 		}
 	} else if r, ok := errors.AsType[*RefusalError](err); ok {
 		r.to, r.at, r.took = w.Destination, now, now.Sub(began)
-		if h.refuse(r.to, r.Code, now); r.Kind != Closed && r.Code != codeInvalid {
+		h.refuse(r.to, r.Code, now)
+		if r.Kind != Closed && r.Code != codeInvalid {
 			h.responded(began)
 		}
 		if r.Kind.tried() { // so the proxy accepts this node; a denial may come before credentials are checked
@@ -245,7 +247,8 @@ func (h *health) responded(began time.Time) {
 	if began.After(h.served) {
 		h.served = began
 	}
-	if h.heard = time.Now(); h.outage != nil && !h.outage.responds {
+	h.heard = time.Now()
+	if h.outage != nil && !h.outage.responds {
 		h.set(nil)
 	}
 }
@@ -267,7 +270,8 @@ func (h *health) set(o *OutageError) {
 		h.logged = false
 		return
 	}
-	if o.Since = now; old != nil {
+	o.Since = now
+	if old != nil {
 		o.Since = old.Since
 	}
 	if o.responds {

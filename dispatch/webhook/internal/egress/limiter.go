@@ -123,7 +123,8 @@ func (r *limiter) outranks(dial, t *Tunnel) bool {
 func (r *limiter) acquire(ctx context.Context, to Destination, probeCapacity func(account string)) (t *Tunnel, waited bool, err error) {
 	t = &Tunnel{limiter: r, to: to, admitted: make(chan struct{})}
 	r.update(func() {
-		if r.queue = append(r.queue, t); r.mayDial(to) {
+		r.queue = append(r.queue, t)
+		if r.mayDial(to) {
 			r.raiseLimit(max(r.hold, idleHold))
 		}
 	})
@@ -146,7 +147,8 @@ func (r *limiter) acquire(ctx context.Context, to Destination, probeCapacity fun
 			_ = r.escalate(to, probeCapacity)
 		case <-half:
 			err = r.escalate(to, probeCapacity)
-			if t.release(); err != nil {
+			t.release()
+			if err != nil {
 				return nil, true, err
 			}
 			<-ctx.Done() // it shares the timeout of the dials to its address
@@ -207,7 +209,8 @@ func (r *limiter) choose() {
 		if !r.mayDial(t.to) {
 			continue
 		}
-		if r.ready++; r.next == nil || cmp.Or(r.byAccount[t.to.Account]-r.byAccount[r.next.to.Account], r.byDestination[t.to]-r.byDestination[r.next.to]) < 0 {
+		r.ready++
+		if r.next == nil || cmp.Or(r.byAccount[t.to.Account]-r.byAccount[r.next.to.Account], r.byDestination[t.to]-r.byDestination[r.next.to]) < 0 {
 			r.next = t
 		}
 	}
@@ -259,7 +262,8 @@ func (t *Tunnel) release() {
 		}
 		t.hasSlot = false
 		r.advance(t, answered)
-		if r.count(t, -1); t.Conn != nil {
+		r.count(t, -1)
+		if t.Conn != nil {
 			r.open--
 			add(r.openTo, t.to.address(), -1)
 		}

@@ -32,7 +32,8 @@ func TestRoom_full(t *testing.T) {
 				for pass(idleHold); w.Limit() < 40; pass(growPause) {
 					w.wave(40, each)
 				}
-				if pass(limitLife); w.Limit() != 0 {
+				pass(limitLife)
+				if w.Limit() != 0 {
 					t.Errorf("limit %d", w.Limit())
 				}
 			})
@@ -56,7 +57,8 @@ func TestLimiter_withoutDials(t *testing.T) {
 				}
 			}()
 		}
-		if pass(openProbe + downProbe + probeTimeout); served.Load() != 5 || w.Outage() != nil {
+		pass(openProbe + downProbe + probeTimeout)
+		if served.Load() != 5 || w.Outage() != nil {
 			t.Errorf("%d of another node's dials were served; outage: %v", served.Load(), w.Outage())
 		}
 	})
@@ -64,7 +66,8 @@ func TestLimiter_withoutDials(t *testing.T) {
 		t.Helper()
 		w.wave(10, 0)
 		w.with(func() { w.frozen = true })
-		if w.want("a", pending, true); w.Limit() != 0 {
+		w.want("a", pending, true)
+		if w.Limit() != 0 {
 			t.Errorf("limit %d", w.Limit())
 		}
 	})
@@ -86,7 +89,8 @@ func TestLimiter_shares(t *testing.T) {
 			pass(2 * time.Millisecond)
 			if host == "a" && len(tunnels) > 0 {
 				first := <-tunnels
-				if tunnels <- first; first.Yield(false) {
+				tunnels <- first
+				if first.Yield(false) {
 					t.Fatal("a busy tunnel yields to its own destination")
 				}
 			}
@@ -153,7 +157,8 @@ func TestLimiter_filledByOtherNodes(t *testing.T) {
 	} {
 		inWorld(t, name, func(t *testing.T, w *world) {
 			t.Helper()
-			if w.wave(4, 0); tt.limited {
+			w.wave(4, 0)
+			if tt.limited {
 				w.health.limiter.setFull(4)
 			}
 			pass(tt.after)

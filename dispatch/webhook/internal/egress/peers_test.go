@@ -31,7 +31,8 @@ func TestPeers_listOfAllowedHosts(t *testing.T) {
 		w.wave(10, 0)
 		w.with(func() { w.replies = map[string]string{"denied": "403 No", canaryHost: "403 No"} })
 		other := w.join(t)
-		if other.want("denied", attempt, false); len(w.idle) != 10 || w.Limit()+other.Limit() != 0 {
+		other.want("denied", attempt, false)
+		if len(w.idle) != 10 || w.Limit()+other.Limit() != 0 {
 			t.Errorf("%d tunnels are kept; limits %d and %d", len(w.idle), w.Limit(), other.Limit())
 		}
 	})
@@ -76,7 +77,8 @@ func TestPeers_silent(t *testing.T) {
 		}
 		w.reply("*", "403 No")
 		began := time.Now()
-		if w.want("a", attempt, false); time.Since(began) > minStrikes*probeTimeout+time.Second {
+		w.want("a", attempt, false)
+		if time.Since(began) > minStrikes*probeTimeout+time.Second {
 			t.Errorf("it took %s", time.Since(began))
 		}
 	})

@@ -108,7 +108,8 @@ func TestSaturation_strikes(t *testing.T) {
 			tt.before(w)
 			pass(tt.after)
 			w.dials = 0
-			if w.want("a", attempt, false); w.dials != tt.dials {
+			w.want("a", attempt, false)
+			if w.dials != tt.dials {
 				t.Errorf("%d dials, want %d", w.dials, tt.dials)
 			}
 		})

@@ -179,7 +179,8 @@ func (w *world) open(ctx context.Context, to Destination) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	if time.Sleep(time.Millisecond); w.lag != nil {
+	time.Sleep(time.Millisecond)
+	if w.lag != nil {
 		time.Sleep(w.lag())
 	}
 	w.with(func() {
@@ -194,7 +195,8 @@ func (w *world) open(ctx context.Context, to Destination) (net.Conn, error) {
 	}
 	if c != nil && reply == "dead" { // it goes on when its client has left, as squid and tinyproxy do
 		time.AfterFunc(deadFor, func() { c.Close() })
-		if sleep.For(ctx, deadFor); ctx.Err() != nil {
+		sleep.For(ctx, deadFor)
+		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
 		reply = "500 Unable to connect"

@@ -41,7 +41,8 @@ func (g *Gate) Client(ctx context.Context, o Options) (*tls.Conn, error) {
 	c.connect = func() error {
 		c.deadline = time.Now().Add(o.Timeout)
 		raw, err := o.Connect()
-		if unconnected = err; err != nil {
+		unconnected = err
+		if err != nil {
 			return err
 		}
 		c.Conn, stop = raw, context.AfterFunc(ctx, func() { _ = raw.Close() })
@@ -88,7 +89,8 @@ func (c *conn) Write(p []byte) (int, error) {
 	if c.gate == nil {
 		return c.Conn.Write(p)
 	}
-	if c.pause(); c.Conn == nil {
+	c.pause()
+	if c.Conn == nil {
 		if err := c.connect(); err != nil {
 			return 0, err
 		}

@@ -96,7 +96,8 @@ func (g *Gate) leave() {
 		account := g.ring.Pop()
 		q := g.accounts[account]
 		close(q.Pop())
-		if g.waiting--; q.Len() > 0 {
+		g.waiting--
+		if q.Len() > 0 {
 			g.ring.Push(account)
 		} else {
 			delete(g.accounts, account)

@@ -135,7 +135,8 @@ func TestGate_order(t *testing.T) {
 			g.leave()
 		}()
 		cancel()
-		if synctest.Wait(); g.Waiting() != 5 {
+		synctest.Wait()
+		if g.Waiting() != 5 {
 			t.Errorf("%d wait", g.Waiting())
 		}
 		g.leave()

@@ -121,7 +121,8 @@ type bounded struct {
 
 func (w *bounded) Write(p []byte) (int, error) {
 	n := min(len(p), w.room)
-	if w.b, w.room = append(w.b, p[:n]...), w.room-n; n < len(p) {
+	w.b, w.room = append(w.b, p[:n]...), w.room-n
+	if n < len(p) {
 		return n, errFull
 	}
 	return n, nil

@@ -22,7 +22,8 @@ type Completeness struct {
 func (l Completeness) Merge(page Completeness) Completeness {
 	c := page.Given(page.Unreachable)
 	l.Add(c.Gaps...)
-	if l.HistoryFrom = c.HistoryFrom; c.Away() {
+	l.HistoryFrom = c.HistoryFrom
+	if c.Away() {
 		l.Unreachable = slices.Compact(slices.Sorted(slices.Values(slices.Concat(l.Unreachable, page.Unreachable))))
 	}
 	return l

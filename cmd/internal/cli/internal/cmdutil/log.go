@@ -56,7 +56,8 @@ func (o *Options) OpenOutput(level, format string) *NodeOutput {
 	var failed error
 	if out.json && o.OwnLog != nil {
 		own, err := o.OwnLog()
-		if failed = err; err == nil {
+		failed = err
+		if err == nil {
 			to = own
 		}
 	}

@@ -32,7 +32,8 @@ func CatchUpCommand(o *cmdutil.Options) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if f.SubscriptionID = args[0]; f.Channel == "" {
+		f.SubscriptionID = args[0]
+		if f.Channel == "" {
 			if f.Channel, err = objects.SubscriptionChannel(cmd.Context(), o, x.r, args[0]); model.CodeOf(err) == model.CodeForbidden {
 				return cmdutil.Usagef("--channel is required, because this key cannot look up the subscription")
 			} else if err != nil {
@@ -48,7 +49,8 @@ func CatchUpCommand(o *cmdutil.Options) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if run.warned = x.warnOfRepeats(n.MayRepeat); !run.yes {
+			run.warned = x.warnOfRepeats(n.MayRepeat)
+			if !run.yes {
 				if n.Count == 0 && !n.More {
 					return x.showCount(&f, n)
 				}

@@ -54,7 +54,8 @@ func TestCatchUp(t *testing.T) {
 	} {
 		var posted clitest.Buffer
 		srv := clitest.NodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if body, _ := io.ReadAll(r.Body); r.Method == http.MethodPost {
+			body, _ := io.ReadAll(r.Body)
+			if r.Method == http.MethodPost {
 				_, _ = fmt.Fprint(&posted, r.URL.Path, string(body))
 			}
 			w.Header().Set("Content-Type", "application/json")

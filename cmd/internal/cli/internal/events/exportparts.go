@@ -36,7 +36,8 @@ func exportAll(o *cmdutil.Options, to io.Writer, part func(cursor string, w io.W
 			return err
 		}
 		rows += w.lines
-		if lacking = cmp.Or(missing, lacking); next == "" || next == cursor {
+		lacking = cmp.Or(missing, lacking)
+		if next == "" || next == cursor {
 			if lacking != "" || next != "" {
 				return fmt.Errorf("the file is incomplete: %s", cmp.Or(lacking, "the export does not advance"))
 			}

@@ -210,7 +210,8 @@ func (l *listener) greet(ctx context.Context) error {
 	if model.CodeOf(err) == model.CodeForbidden {
 		var p client.Profile
 		p, err = l.api.Profile(ctx, l.profileID, client.Read{})
-		if s.SecretKey = l.secret; p.Signing != nil {
+		s.SecretKey = l.secret
+		if p.Signing != nil {
 			s.Scheme, s.Header = p.Signing.Scheme, p.Signing.Header
 		}
 		if model.CodeOf(err) == model.CodeForbidden { // it may only poll

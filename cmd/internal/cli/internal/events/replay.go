@@ -99,7 +99,8 @@ func (run *replayRun) register(cmd *cobra.Command) {
 }
 
 func (x *runner) startReplay(ctx context.Context, req client.ReplayRequest, run replayRun) error {
-	if req.Rate = run.rate; run.dry {
+	req.Rate = run.rate
+	if run.dry {
 		n, err := x.client.CountReplay(ctx, req)
 		if err != nil {
 			return err

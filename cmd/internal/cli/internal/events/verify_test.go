@@ -26,7 +26,8 @@ func TestVerifySignature(t *testing.T) {
 	}
 	hubLine := strings.Replace(hmacLine, "X-Ib-Hmac", "x-hub", 1)
 	got = clitest.Run(t, jefe, env, "verify-signature", "-H", strings.ToUpper(hubLine))
-	if got.Expect(t, cli.ExitOK, ""); !strings.Contains(got.Out, "X-Hub-Signature: ok\n") {
+	got.Expect(t, cli.ExitOK, "")
+	if !strings.Contains(got.Out, "X-Hub-Signature: ok\n") {
 		t.Errorf("printed %q", got.Out)
 	}
 	clitest.Run(t, jefe, env, "verify-signature", "-H", hmacLine, "-H", strings.Replace(hubLine, "=5", "=6", 1)).Expect(t, cli.ExitFailed, "do not trust the request")
@@ -53,7 +54,8 @@ func TestVerifySignature(t *testing.T) {
 	const hub = "sha256=757107ea0eb2509fc211221cce984b8a37570b6d7586c22c46f4379c8b043e17"
 	env = []string{"BELFRY_WEBHOOK_SECRET=It's a Secret to Everybody"}
 	got = clitest.Run(t, "Hello, World!", env, "verify-signature", "-H", "X-Hub-Signature-256: "+hub)
-	if got.Expect(t, cli.ExitOK, ""); got.Out != "X-Hub-Signature-256: ok\n" {
+	got.Expect(t, cli.ExitOK, "")
+	if got.Out != "X-Hub-Signature-256: ok\n" {
 		t.Errorf("printed %q", got.Out)
 	}
 	clitest.Run(t, "Hello, World!", env, "verify-signature", "-H", "X-Sig: "+hub, "--signing-scheme", "github", "--signing-header", "X-Sig").Expect(t, cli.ExitOK, "")

@@ -27,7 +27,8 @@ func newFileSet(o *cmdutil.Options) *configfile.Set {
 	return &configfile.Set{
 		Env: func(name string) (string, bool) { v := o.Getenv(name); return v, v != "" },
 		ReadFile: func(from, path string) ([]byte, error) {
-			if folder, _ := filepath.Split(from); !filepath.IsAbs(path) {
+			folder, _ := filepath.Split(from)
+			if !filepath.IsAbs(path) {
 				path = folder + path // not cleaned: .. leads elsewhere from a linked folder
 			}
 			return cmdutil.ReadLimited(o, path, maxConfigurationFile)

@@ -44,7 +44,8 @@ func ExportCommand(o *cmdutil.Options) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if objects.Routing = cmp.Or(me.Routing, model.RoutingAll); me.Routing != "" && r.Account != "" && r.Account != me.AccountID {
+		objects.Routing = cmp.Or(me.Routing, model.RoutingAll)
+		if me.Routing != "" && r.Account != "" && r.Account != me.AccountID {
 			a, err := c.Account(cmd.Context(), r.Account, client.Read{})
 			if err != nil {
 				return err

@@ -115,7 +115,8 @@ func (x Option) pairs(f *pflag.FlagSet) (map[string]any, error) {
 		if before, ok := object[name].(string); ok && before != value {
 			return nil, cmdutil.Usagef("--%s has two values for %s: keep one", x.Flag, name)
 		}
-		if object[name] = value; value == "" {
+		object[name] = value
+		if value == "" {
 			object[name] = nil
 		}
 	}

@@ -141,7 +141,8 @@ func writeChanges(w io.Writer, changes []client.ConfigurationChange) {
 			names = append(names, changes[n].ID)
 		}
 		what := configfile.One(c.Kind) + " " + someNames(names)
-		switch changes = changes[n:]; {
+		changes = changes[n:]
+		switch {
 		case n > 1:
 			what = c.Kind + " " + someNames(names)
 		case c.Kind == configfile.Defaults, c.Kind == configfile.Routing, c.Kind == configfile.HideBuiltInChannels:

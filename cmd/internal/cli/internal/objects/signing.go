@@ -36,14 +36,16 @@ func exportSigning(ctx context.Context, o *cmdutil.Options, c *client.Client, ob
 		if !own && p.Security != nil && hmac[p.Security.AuthID] && p.Delivery != model.DeliveryPull {
 			continue // the key of its authentication settings signs
 		}
-		if p.Signing, signing.Secret = &signing, model.SecretMask; !values {
+		p.Signing, signing.Secret = &signing, model.SecretMask
+		if !values {
 			continue
 		}
 		s, err := revealed(ctx, c, p.ProfileID)
 		if err != nil {
 			return fmt.Errorf("cannot read the signing secret of profile %s: %w", p.ProfileID, err)
 		}
-		if signing.Secret = s.SecretKey.Reveal(); !s.PreviousSecretKey.IsZero() {
+		signing.Secret = s.SecretKey.Reveal()
+		if !s.PreviousSecretKey.IsZero() {
 			fmt.Fprintf(o.Stderr, "belfry: warning: profile %s: the previous secret, valid until %s, is not exported\n",
 				cmdutil.Escape(p.ProfileID), s.PreviousSecretKeyValidUntil.Format(time.RFC3339))
 		}

@@ -74,7 +74,8 @@ func BenchCommand(o *cmdutil.Options) *cobra.Command {
 			}
 			b.URL, b.Key, b.RootCAs, b.Progress = r.NodeURL(o), r.ClientOptions.Key, r.ClientOptions.RootCAs, o.Progress
 			report, err := bench.Run(cmd.Context(), b)
-			if o.Progress(""); report == nil {
+			o.Progress("")
+			if report == nil {
 				return err
 			}
 			if report.Lost() > 0 {

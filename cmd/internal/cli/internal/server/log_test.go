@@ -70,10 +70,12 @@ func TestServe_stalledReader(t *testing.T) {
 				}
 				begin := time.Now()
 				time.AfterFunc(tt.reads, func() { close(out.reads) })
-				if <-n.stopping; time.Since(begin) > 0 {
+				<-n.stopping
+				if time.Since(begin) > 0 {
 					t.Error("the stop has waited for the reader")
 				}
-				if <-ended; time.Since(begin) != tt.exits || !strings.Contains(out.String(), tt.want) {
+				<-ended
+				if time.Since(begin) != tt.exits || !strings.Contains(out.String(), tt.want) {
 					t.Errorf("exit after %s; want it after %s, with %q", time.Since(begin), tt.exits, tt.want)
 				}
 				<-out.reads

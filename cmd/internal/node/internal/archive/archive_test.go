@@ -90,7 +90,8 @@ func TestArchive_sinkFails(t *testing.T) {
 					t.Errorf("health: %v", err)
 				}
 				begin := time.Now()
-				if n.stop(); time.Since(begin) > finishTimeout {
+				n.stop()
+				if time.Since(begin) > finishTimeout {
 					t.Errorf("the stop took %s", time.Since(begin))
 				}
 				if warnings := strings.Count(n.log.String(), "will retry"); warnings != 1 {
@@ -558,7 +559,8 @@ func TestArchive_stopWithin(t *testing.T) {
 				w.bucket.set(hanging)
 				n.start().archive.o.StopWithin = within
 				begin := time.Now()
-				if n.stop(); time.Since(begin) != want {
+				n.stop()
+				if time.Since(begin) != want {
 					w.t.Errorf("within %s: the stop took %s", within, time.Since(begin))
 				}
 			})

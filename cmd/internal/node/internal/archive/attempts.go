@@ -69,7 +69,8 @@ func (w *writer) attempts(ctx context.Context, batch []attemptlog.Stored) ([][]e
 			if err != nil {
 				return nil, err
 			}
-			if all[i] = merge(all[i], earlier); !whole(i) {
+			all[i] = merge(all[i], earlier)
+			if !whole(i) {
 				open = append(open, i)
 			}
 		}
@@ -125,7 +126,8 @@ func (l *lookups) earlier(e ending) (found []event.Attempt, err error) {
 			if !e.has(&a) {
 				continue
 			}
-			if a.RequestHeaders, a.ResponseHeaders = nil, nil; !l.o.Payloads {
+			a.RequestHeaders, a.ResponseHeaders = nil, nil
+			if !l.o.Payloads {
 				a.Erase()
 			}
 			found = append(found, a)

@@ -50,7 +50,8 @@ func (b *bucket) Put(ctx context.Context, name string, body []byte) error {
 	if b.keeps && b.files[name] != nil {
 		return fs.ErrPermission
 	}
-	if b.files[name] = body; b.lost > 0 {
+	b.files[name] = body
+	if b.lost > 0 {
 		b.lost--
 		return io.ErrUnexpectedEOF
 	}
@@ -142,7 +143,8 @@ func (w *world) expect(ids ...string) {
 	for _, r := range w.rows() {
 		got = append(got, r.EventID)
 	}
-	if slices.Sort(got); !slices.Equal(got, ids) {
+	slices.Sort(got)
+	if !slices.Equal(got, ids) {
 		w.t.Fatalf("the archive has %v, want %v", got, ids)
 	}
 }
@@ -236,7 +238,8 @@ var errGone = errors.New("the node does not run")
 
 func (n *node) Put(ctx context.Context, name string, body []byte) error {
 	var killed bool
-	if n.locked(func() { killed = n.killed }); killed {
+	n.locked(func() { killed = n.killed })
+	if killed {
 		return errGone
 	}
 	return n.w.bucket.Put(ctx, name, body)

@@ -86,7 +86,8 @@ func (s *segment) succeed(was *segment) (gone int64) {
 	}
 	s.mark, s.Mine, s.Since = was.mark, was.Mine, was.Since
 	if !s.damagedAt.IsZero() {
-		if s.damagedAt = cmp.Or(was.damagedAt, s.damagedAt); s.Own && was.Sealed {
+		s.damagedAt = cmp.Or(was.damagedAt, s.damagedAt)
+		if s.Own && was.Sealed {
 			s.To = was.To
 		}
 	}

@@ -182,7 +182,8 @@ func (s *Schedule) take(ctx context.Context) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.busy = false; err != nil && ctx.Err() == nil {
+	s.busy = false
+	if err != nil && ctx.Err() == nil {
 		s.failure, s.backoff = err, min(max(2*s.backoff, firstBackoff), maxBackoff)
 		s.backoffUntil = time.Now().Add(s.backoff)
 		s.failures.Inc()

@@ -120,7 +120,8 @@ func (c *nodes) metric(id, name string) float64 {
 	c.t.Helper()
 	families, err := c.running[id].reg.Gather()
 	for _, f := range families {
-		if m := f.GetMetric()[0]; f.GetName() == "belfry_backup_"+name {
+		m := f.GetMetric()[0]
+		if f.GetName() == "belfry_backup_"+name {
 			return m.GetGauge().GetValue() + m.GetCounter().GetValue()
 		}
 	}

@@ -163,7 +163,8 @@ func (w *Watch) Run(ctx context.Context) error {
 
 func (w *Watch) add(s *sample) {
 	for _, l := range w.limits {
-		if l.history = l.history << 1 & (1<<samples - 1); l.in(s) {
+		l.history = l.history << 1 & (1<<samples - 1)
+		if l.in(s) {
 			l.history |= 1
 		}
 		switch n := bits.OnesCount64(l.history); {

@@ -78,7 +78,8 @@ func TestWatch(t *testing.T) {
 					if now().evicts {
 						evicted++
 					}
-					if p.Evicted = evicted; now().handshakes {
+					p.Evicted = evicted
+					if now().handshakes {
 						p.WaitingHandshakes = 1
 					}
 					return p

@@ -114,7 +114,8 @@ func (c *Cache) put(key cacheKey, d *webhook.Destination, gen uint64) {
 // removed is called by entries, under the write lock.
 func (c *Cache) removed(key cacheKey, d *webhook.Destination) {
 	group := groupOf(key, d)
-	if delete(c.groups[group], key); len(c.groups[group]) == 0 {
+	delete(c.groups[group], key)
+	if len(c.groups[group]) == 0 {
 		delete(c.groups, group)
 	}
 }

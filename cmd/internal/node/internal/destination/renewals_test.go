@@ -47,7 +47,8 @@ func (o *oneSetting) RenewToken(_ context.Context, _ model.Actor, _, _ string, i
 		return 0, model.Errorf(model.CodeConflict, "changed")
 	}
 	o.s.UpdatedIndex++
-	if o.s.Renewing = node; !next.IsZero() {
+	o.s.Renewing = node
+	if !next.IsZero() {
 		o.give(next.Reveal())
 	}
 	if o.lost {

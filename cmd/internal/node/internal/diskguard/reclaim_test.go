@@ -122,7 +122,8 @@ func TestReclaimer_scarce(t *testing.T) {
 	} {
 		at = at.Add(step.after)
 		f.volume.free, f.cuts = step.free*mib, nil
-		if k.reclaim(at); !slices.Equal(f.cuts, step.want) {
+		k.reclaim(at)
+		if !slices.Equal(f.cuts, step.want) {
 			t.Errorf("with %d MiB free the logs were cut to %v, want %v", step.free, f.cuts, step.want)
 		}
 	}

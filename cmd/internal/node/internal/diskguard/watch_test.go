@@ -54,7 +54,8 @@ func TestWatch_limit(t *testing.T) {
 		disk.volume.free = 0
 		_ = d.Check()
 		now = now.Add(diskInterval)
-		if disk.volume.free = free; (d.Check() != nil) != refuses {
+		disk.volume.free = free
+		if (d.Check() != nil) != refuses {
 			t.Errorf("with %d bytes after it refused events: %v", free, d.Check())
 		}
 	}

@@ -136,7 +136,8 @@ func (o *Options) peers() (all, live []string) {
 		if m.NodeID == o.Cluster.NodeID() {
 			continue
 		}
-		if all = append(all, m.NodeID); m.Live {
+		all = append(all, m.NodeID)
+		if m.Live {
 			live = append(live, m.NodeID)
 		}
 	}

@@ -96,7 +96,8 @@ func (w *world) start(id string, set func(*node)) *node {
 		Histories: []History{history{n}}, Replicas: replicas{n}, RemoveOldFiles: func() error { return nil }, Logger: hclog.NewNullLogger(),
 	})
 	w.change(func() {
-		if w.nodes[id] = n; set != nil {
+		w.nodes[id] = n
+		if set != nil {
 			set(n)
 		}
 	})
@@ -198,7 +199,8 @@ func (h history) each(xs []*event.Erasure, found func(int, event.Ref), erase boo
 	for id, text := range events {
 		e := &event.Event{Account: model.DefaultAccount, ID: id, Payload: []byte(text)}
 		for _, x := range event.NewErasureSet(xs).Covering(e, time.Unix(1, 0)) {
-			if found(x, event.Ref{EventID: id}); erase {
+			found(x, event.Ref{EventID: id})
+			if erase {
 				h.n.w.change(func() { delete(h.n.events, id) })
 			}
 		}
@@ -396,7 +398,8 @@ func TestWorker_Selects_lockedTerm(t *testing.T) {
 				t.Errorf("%s: %v, %v", account, got, err)
 			}
 		}
-		if w.expect("x", 0, "n2cannot decrypt search terms: see its log"); n.Serves(t.Context()) == nil {
+		w.expect("x", 0, "n2cannot decrypt search terms: see its log")
+		if n.Serves(t.Context()) == nil {
 			t.Error("it serves")
 		}
 		w.ring = own
@@ -475,7 +478,8 @@ func TestGate(t *testing.T) {
 		serves("that peer is gone", n, false)
 		n.stop()
 		w.change(func() { n.cut, n.behind = false, false })
-		if serves("it has caught up", n, true); n.hidden != 1 {
+		serves("it has caught up", n, true)
+		if n.hidden != 1 {
 			t.Error("it serves without hiding")
 		}
 	})

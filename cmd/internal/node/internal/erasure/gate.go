@@ -74,7 +74,8 @@ func (g *Gate) ask(ctx context.Context) (newest time.Time, quorum bool) {
 	members, answers := len(peers)+1, 1
 	peers = slices.DeleteFunc(peers, func(id string) bool { return slices.Contains(g.hung, id) })
 	silent := query.Gather(ctx, g.o.Caller, peers, methodNewest, struct{}{}, func(order time.Time) {
-		if answers++; order.After(g.heard) {
+		answers++
+		if order.After(g.heard) {
 			g.heard = order
 		}
 	})

@@ -100,7 +100,8 @@ func (c *collector) ask(ctx context.Context, peers []string) (members []model.Er
 			c.sums[ms].merge(f.Tally)
 			c.sums[ms].unreadable, c.unsaved[ms] = c.sums[ms].unreadable || f.Unreadable, true
 		}
-		if c.heard[id] = r.Erased; r.Ahead != nil {
+		c.heard[id] = r.Erased
+		if r.Ahead != nil {
 			for of, order := range r.Ahead.Erased {
 				c.heard[accountKey(id, of)] = order
 			}

@@ -72,7 +72,8 @@ type batch struct {
 }
 
 func (b *batch) add(t *task) {
-	if b.tasks = append(b.tasks, t); t.rule != nil {
+	b.tasks = append(b.tasks, t)
+	if t.rule != nil {
 		b.rules, b.ruled = append(b.rules, t.rule), append(b.ruled, t)
 	}
 }
@@ -162,7 +163,8 @@ func (pl *planner) build(state fsm.ErasureState, ahead map[string]time.Time, tas
 			p.accounts[t.of] = a
 		}
 		p.add(t)
-		if a.add(t); t.locked != nil {
+		a.add(t)
+		if t.locked != nil {
 			a.locked, p.locked = true, t.why
 		}
 	}
@@ -255,7 +257,8 @@ func (p *plan) doneUpTo(done func(*task) bool) (all time.Time, ahead map[string]
 		switch {
 		case behind[t.of]:
 		case !done(t):
-			if behind[t.of] = true; len(behind) == 1 {
+			behind[t.of] = true
+			if len(behind) == 1 {
 				all = t.order.Add(-time.Millisecond)
 			}
 		case len(behind) > 0:

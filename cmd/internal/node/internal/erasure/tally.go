@@ -68,7 +68,8 @@ func (t *tally) merge(b []byte) {
 }
 
 func (t *tally) outcome() model.ErasureOutcome {
-	if t.compact(); t.sorted <= t.exact() {
+	t.compact()
+	if t.sorted <= t.exact() {
 		return model.ErasureOutcome{Events: t.sorted}
 	}
 	return model.ErasureOutcome{Events: max(t.sorted, int(float64(t.exact())*(math.MaxUint64/float64(t.hashes[t.exact()])))), Estimated: true}

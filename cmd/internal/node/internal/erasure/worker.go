@@ -112,7 +112,8 @@ func (w *Worker) noteProblem(ctx context.Context, l lane, err error) {
 	now, _ := errors.AsType[stepError](err)
 	w.mu.Lock()
 	news := now.step != "" && !slices.Contains(slices.Collect(maps.Values(w.problems)), now.step)
-	if w.problems[l] = now.step; now.step == "" {
+	w.problems[l] = now.step
+	if now.step == "" {
 		delete(w.problems, l)
 	}
 	w.mu.Unlock()

@@ -82,7 +82,8 @@ func (l *fakeLog) seal(restart bool) {
 	for _, f := range l.files {
 		if !f.Sealed && (f.Own || restart) {
 			f.add([]byte("end\n"))
-			if f.Sealed = true; restart {
+			f.Sealed = true
+			if restart {
 				f.Version = rand.Uint64()
 			}
 		}
@@ -156,7 +157,8 @@ func (l *fakeLog) Import(c attemptlog.Chunk) error {
 	}
 	f := l.files[i]
 	f.add(c.Data)
-	if f.Sealed = c.End; c.End {
+	f.Sealed = c.End
+	if c.End {
 		l.files = slices.DeleteFunc(l.files, func(x *fakeFile) bool { return x.ID == c.ID && (x != f || l.trims) })
 	}
 	return nil

@@ -192,7 +192,8 @@ func (c *Copies) Health() api.HistoryHealth {
 			h.State = api.HistoryCopying
 		}
 	}
-	if slices.Sort(h.WaitingFor); len(h.WaitingFor) > 0 {
+	slices.Sort(h.WaitingFor)
+	if len(h.WaitingFor) > 0 {
 		h.State, h.WaitingFor = api.HistoryWaiting, slices.Compact(h.WaitingFor)
 	}
 	return h

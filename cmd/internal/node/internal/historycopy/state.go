@@ -120,7 +120,8 @@ func (c *copier) save(due bool) bool {
 	c.mu.Lock()
 	l := savedState{Format: stateFormat, Self: c.self, Peers: map[string]holdings{}, Former: slices.Clone(c.former), Active: map[string]time.Time{}}
 	for id, p := range c.peers {
-		if l.Peers[id] = p.holdings; !p.unrepairedFrom.IsZero() {
+		l.Peers[id] = p.holdings
+		if !p.unrepairedFrom.IsZero() {
 			l.Active[id] = p.unrepairedFrom
 		} else if p.recentlyActive() {
 			l.Active[id] = c.o.Now().Add(-time.Since(p.active) - Promise).Truncate(activePrecision).UTC()
@@ -221,7 +222,8 @@ func (c *copier) settle() {
 	}
 	// INV historycopy-unrecalled-is-lost: a log that is gone before this process has heard from it may have taken
 	// records along that only the previous process knew of, unless another node has recreated them.
-	if from := f.UnrepairedFrom; !repaired {
+	if !repaired {
+		from := f.UnrepairedFrom
 		for _, s := range f.Segments {
 			if oldest := time.Unix(0, s.Oldest).UTC(); s.growing() && s.Oldest != 0 && oldest.Before(from) {
 				from = oldest

@@ -172,7 +172,8 @@ func (b *Buffer) keep(r *endList) {
 	newer := b.lists[r.source]
 	delete(b.lists, r.source)
 	kept := b.add(r.source, r.ends)
-	if kept.checked, kept.away = true, r.away; newer != nil {
+	kept.checked, kept.away = true, r.away
+	if newer != nil {
 		b.add(r.source, newer.ends)
 	}
 }
@@ -319,7 +320,8 @@ func (b *Buffer) checkAll(ctx context.Context, away []string, all bool) {
 				"node", r.owner, "added", recorded, "lost", lost)
 		}
 		b.mu.Lock()
-		switch b.checked = time.Now(); {
+		b.checked = time.Now()
+		switch {
 		case len(r.ends) == 0, r.checked && time.Since(r.touched) >= Quiet:
 		case b.claims != claims || ctx.Err() != nil: // a node may have restarted since its answer, or the reader gave up
 			b.queued = slices.Insert(b.queued, 0, r)
@@ -393,7 +395,8 @@ func (c *check) checkEnds(ctx context.Context, r *endList) (recorded, lost int, 
 		return recorded, 0, nil
 	}
 	slices.SortStableFunc(missing, func(a, b outbox.Ended) int { return a.At.Compare(b.At) })
-	if r.ends = missing; !whole { // a node that is away may have them
+	r.ends = missing
+	if !whole { // a node that is away may have them
 		return recorded, 0, nil
 	}
 	for i := range missing {
@@ -408,7 +411,8 @@ func lossOf(e *outbox.Ended) attemptlog.Loss {
 	gap := event.Gap{Reason: event.GapLost, To: e.At.UTC()}
 	if id, err := uuid.Parse(e.ID); err == nil && (id.Version() == 7 || id.Version() == 8) { // 8 is of a catch-up
 		made := time.UnixMilli(int64(binary.BigEndian.Uint64(id[:]) >> 16)).UTC()
-		if gap.From = made.Add(-idSkew); made.Add(idSkew).Before(gap.To) {
+		gap.From = made.Add(-idSkew)
+		if made.Add(idSkew).Before(gap.To) {
 			gap.To = made.Add(idSkew)
 		}
 	}

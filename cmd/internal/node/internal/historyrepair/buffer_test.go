@@ -181,11 +181,13 @@ func TestBuffer_recordsWhatDiedWithTheOwner(t *testing.T) {
 		r.deliver(10*batch, true)
 		r.deliver(batch+2, false)
 		r.flush()
-		if r.want(0, 0); r.asked > 0 {
+		r.want(0, 0)
+		if r.asked > 0 {
 			r.t.Errorf("%d were looked up while the owner lives", r.asked)
 		}
 		r.takeOver()
-		if r.want(batch+2, 0); r.asked != 3*batch || !slices.Contains(r.added, fmt.Sprint(r.next)) {
+		r.want(batch+2, 0)
+		if r.asked != 3*batch || !slices.Contains(r.added, fmt.Sprint(r.next)) {
 			r.t.Errorf("%d were looked up, and added were %s", r.asked, strings.Join(r.added, " "))
 		}
 	})
@@ -204,7 +206,8 @@ func TestBuffer_checksAnOwnerThatIsAwayOrQuiet(t *testing.T) {
 		time.Sleep(Quiet - 1)
 		r.want(1, 0)
 		time.Sleep(interval)
-		if r.want(2, 0); len(r.lists)+len(r.queued)+len(r.deferred) > 0 {
+		r.want(2, 0)
+		if len(r.lists)+len(r.queued)+len(r.deferred) > 0 {
 			r.t.Error("events are still in memory")
 		}
 	})
@@ -234,7 +237,8 @@ func TestBuffer_recordsWhatIsLostAfterItsCheck(t *testing.T) {
 				noticed(r)
 				r.want(2, 0)
 				time.Sleep(Quiet + interval)
-				if r.want(2, 0); len(r.lists)+len(r.queued)+len(r.deferred) > 0 {
+				r.want(2, 0)
+				if len(r.lists)+len(r.queued)+len(r.deferred) > 0 {
 					r.t.Error("events are still in memory")
 				}
 			})
@@ -383,7 +387,8 @@ func TestBuffer_limits(t *testing.T) {
 		idle := New(0)
 		for n := 1; n <= MaxQueued+1; n++ {
 			idle.Ended(nil, "n2", []outbox.Ended{{}})
-			if idle.Claimed(nil, "n2"); len(idle.queued) != min(n, MaxQueued) {
+			idle.Claimed(nil, "n2")
+			if len(idle.queued) != min(n, MaxQueued) {
 				r.t.Fatalf("%d of %d wait", len(idle.queued), n)
 			}
 		}

@@ -45,12 +45,14 @@ func TestBuffer_unmatchedOfAKilledNode(t *testing.T) {
 		r.wantGaps(nil, 0)
 		r.wantGaps([]string{"n2"}, 1)
 		r.wantGaps([]string{"n2"}, 1)
-		if r.want(0, 0); r.asked != 2*batch {
+		r.want(0, 0)
+		if r.asked != 2*batch {
 			t.Errorf("%d were looked up", r.asked)
 		}
 		r.restart("n2")
 		r.wantGaps(nil, 0)
-		if r.want(0, 1); r.losses[0].Account != "a" || r.losses[0].Gap != (event.Gap{Reason: event.GapLost, From: at.Add(-tallySkew).UTC(), To: at.Add(tallySkew).UTC()}) {
+		r.want(0, 1)
+		if r.losses[0].Account != "a" || r.losses[0].Gap != (event.Gap{Reason: event.GapLost, From: at.Add(-tallySkew).UTC(), To: at.Add(tallySkew).UTC()}) {
 			t.Errorf("lost: %+v", r.losses)
 		}
 	})
@@ -128,7 +130,8 @@ func TestBuffer_unmatchedOfANodeThatIsKilledWhenItIsBack(t *testing.T) {
 		r.has["a/1"] = true
 		r.wantGaps(nil, 0)
 		time.Sleep(Quiet + interval)
-		if r.want(0, 0); len(r.tallies.of) > 0 {
+		r.want(0, 0)
+		if len(r.tallies.of) > 0 {
 			t.Error("its counts are still in memory")
 		}
 	})
@@ -138,7 +141,8 @@ func TestBuffer_unmatchedOfARemovedNode(t *testing.T) {
 	watch(t, 0, func(r *replica) {
 		r.tally("removed", MaxTallied+1, false)
 		time.Sleep(Quiet + interval)
-		if r.want(0, MaxTallied); len(r.tallies.of) > 0 {
+		r.want(0, MaxTallied)
+		if len(r.tallies.of) > 0 {
 			t.Error("its counts are still in memory")
 		}
 	})
@@ -151,7 +155,8 @@ func TestBuffer_unmatchedOfANodeThatFailsOneCall(t *testing.T) {
 		r.tally("n2", 1, false)
 		r.Repair(r.t.Context(), away)
 		r.has["a/1"] = true
-		if r.wantGaps(nil, 0); len(r.Gaps("a", away)) != 1 {
+		r.wantGaps(nil, 0)
+		if len(r.Gaps("a", away)) != 1 {
 			t.Error("another reader has ended the gap")
 		}
 		r.lose()
@@ -160,7 +165,8 @@ func TestBuffer_unmatchedOfANodeThatFailsOneCall(t *testing.T) {
 		synctest.Wait()
 		r.tally("n2", 1, false)
 		close(answers)
-		if synctest.Wait(); len(r.Gaps("a", away)) != 1 {
+		synctest.Wait()
+		if len(r.Gaps("a", away)) != 1 {
 			t.Error("a count during the check has ended the gap")
 		}
 	})

@@ -19,7 +19,8 @@ func TestGate_fanOut(t *testing.T) {
 		n.pending.Add(subscriptions)
 		n.Leave(1, subscriptions)
 		small := n.flood("small", 50, 1, time.Minute)
-		if n.clients.Wait(); small.refused.Load() > 0 {
+		n.clients.Wait()
+		if small.refused.Load() > 0 {
 			t.Errorf("another account had %d events refused and %d accepted", small.refused.Load(), small.accepted.Load())
 		}
 	})

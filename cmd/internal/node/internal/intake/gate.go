@@ -148,7 +148,8 @@ func (g *Gate) overloaded() bool {
 // the error has CodeLimit, or CodeUnavailable if ctx has ended.
 func (g *Gate) Enter(ctx context.Context, account string, bytes int) error {
 	g.mu.Lock()
-	if g.pay(); g.stopped || g.queue.len == 0 && g.open() {
+	g.pay()
+	if g.stopped || g.queue.len == 0 && g.open() {
 		g.start(cost(bytes))
 		g.mu.Unlock()
 		return nil
@@ -191,7 +192,8 @@ func (g *Gate) Leave(bytes, deliveries int) {
 	g.debt += deliveries
 	g.pay()
 	// One post with a large fan-out must not close the gate for longer than the others can wait.
-	if g.debt = min(g.debt, g.allowed()+g.burst/2); g.watched() {
+	g.debt = min(g.debt, g.allowed()+g.burst/2)
+	if g.watched() {
 		g.signal()
 	}
 }
@@ -273,7 +275,8 @@ func (g *Gate) Run(ctx context.Context) error {
 		watched, again := g.watched(), g.room <= g.round/2
 		g.mu.Unlock()
 		if !watched {
-			if idle, stalled = 0, 0; !again {
+			idle, stalled = 0, 0
+			if !again {
 				select {
 				case <-g.wake:
 				case <-ctx.Done():
@@ -282,10 +285,12 @@ func (g *Gate) Run(ctx context.Context) error {
 			continue
 		}
 		job.Sleep(ctx, sampleEvery)
-		if idle++; g.cpu.busy() {
+		idle++
+		if g.cpu.busy() {
 			idle = 0
 		}
-		if stalled++; g.outcomes() != sampled {
+		stalled++
+		if g.outcomes() != sampled {
 			stalled, sampled = 0, g.outcomes()
 		}
 		if idle >= idleSamples || stalled >= stalledSamples {

@@ -121,7 +121,8 @@ belfry_intake_overloaded 1
 			t.Errorf("afterwards: overloaded %t, %d pending", n.Overloaded(), n.pending.Load())
 		}
 		burst := n.flood("many", 7000, 100, time.Second)
-		if n.clients.Wait(); burst.longest.Load() > int64(2*sampleEvery) {
+		n.clients.Wait()
+		if burst.longest.Load() > int64(2*sampleEvery) {
 			t.Errorf("the next burst waited for %s", time.Duration(burst.longest.Load()))
 		}
 	})
@@ -215,7 +216,8 @@ func TestGate_patience(t *testing.T) {
 		for _, want := range []time.Duration{Patience, OverloadedPatience} {
 			var c tally
 			began := time.Now()
-			if n.post("a", 1, &c); c.refused.Load() != 1 || time.Since(began) != want {
+			n.post("a", 1, &c)
+			if c.refused.Load() != 1 || time.Since(began) != want {
 				t.Errorf("%d refused after %s, want one after %s", c.refused.Load(), time.Since(began), want)
 			}
 		}
@@ -264,7 +266,8 @@ func TestGate_stopped(t *testing.T) {
 		time.Sleep(time.Second)
 		n.stop()
 		n.clients.Wait()
-		if n.post("a", 1, &c); c.refused.Load() > 0 {
+		n.post("a", 1, &c)
+		if c.refused.Load() > 0 {
 			t.Errorf("%d refused", c.refused.Load())
 		}
 	})

@@ -26,7 +26,8 @@ func (u *unchecked) add(id string) {
 	if u.ids == nil {
 		u.ids = map[string]struct{}{}
 	}
-	if u.ids[id] = struct{}{}; len(u.ids) > maxUnchecked {
+	u.ids[id] = struct{}{}
+	if len(u.ids) > maxUnchecked {
 		u.ids, u.all = nil, true
 	}
 }

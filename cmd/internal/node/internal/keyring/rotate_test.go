@@ -132,18 +132,22 @@ func TestRewrapper(t *testing.T) {
 			}
 			return by2
 		}
-		if duty(time.Minute); wrapped() != 0 {
+		duty(time.Minute)
+		if wrapped() != 0 {
 			t.Fatal("keys were wrapped again before the rotation")
 		}
 		k.rotate(t, w, make([]model.TokenKey, 1))
-		if duty(rewrapInterval / 2); wrapped() != 1+fsm.MaxRewrapped {
+		duty(rewrapInterval / 2)
+		if wrapped() != 1+fsm.MaxRewrapped {
 			t.Errorf("a short term wrapped %d", wrapped())
 		}
-		if duty(time.Minute); wrapped() != 1+accounts {
+		duty(time.Minute)
+		if wrapped() != 1+accounts {
 			t.Errorf("in the end %d are wrapped again", wrapped())
 		}
 		before := log.proposed
-		if duty(time.Minute); log.proposed != before {
+		duty(time.Minute)
+		if log.proposed != before {
 			t.Errorf("%d commands were proposed for nothing", log.proposed-before)
 		}
 	})

@@ -16,7 +16,8 @@ func TestStartup(t *testing.T) {
 	answers := func(want string) {
 		t.Helper()
 		w := httptest.NewRecorder()
-		if h.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/", nil)); w.Body.String() != want {
+		h.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/", nil))
+		if w.Body.String() != want {
 			t.Errorf("%q, want %q", w.Body, want)
 		}
 	}

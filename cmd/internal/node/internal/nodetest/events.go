@@ -112,11 +112,13 @@ func (c *Cluster) WantListed(tn *Node, query string, want ...string) {
 		for _, e := range list.Events {
 			got = append(got, e.ID)
 		}
-		if cursor = "&cursor=" + list.NextCursor; list.NextCursor == "" {
+		cursor = "&cursor=" + list.NextCursor
+		if list.NextCursor == "" {
 			break
 		}
 	}
-	if slices.Sort(got); !slices.Equal(got, want) {
+	slices.Sort(got)
+	if !slices.Equal(got, want) {
 		c.TB.Errorf("%s lists %v for %s, want %v", tn.Config.NodeID, got, query, want)
 	}
 }

@@ -32,7 +32,8 @@ func (q Queries) Usage(ctx context.Context, account string, first, last time.Tim
 				of, known.Account = d.Account, d.Account
 				known.AccountDeleted = !q.identify(&known.Account, &known.AccountName)
 			}
-			if d.Account, d.AccountName, d.AccountDeleted = known.Account, known.AccountName, known.AccountDeleted; !yield(d) {
+			d.Account, d.AccountName, d.AccountDeleted = known.Account, known.AccountName, known.AccountDeleted
+			if !yield(d) {
 				return
 			}
 		}

@@ -99,7 +99,8 @@ func (x *Expiry) due(now time.Time) ([]report.Notice, error) {
 	var used []report.Notice
 	for _, c := range certificates {
 		users, failed := x.Config.ListProfiles(c.account, model.ProfileFilter{CertificateID: c.id}, 0, 1)
-		if err = errors.Join(err, failed); users.Total > 0 {
+		err = errors.Join(err, failed)
+		if users.Total > 0 {
 			used = append(used, c.due...)
 		}
 	}

@@ -67,7 +67,8 @@ func TestHeaderSealer(t *testing.T) {
 		if wait(time.Second) {
 			t.Error("a backup has it in the clear")
 		}
-		if store("late"); wait(5*time.Second) || len(cuts) != 2 {
+		store("late")
+		if wait(5*time.Second) || len(cuts) != 2 {
 			t.Errorf("a backup has the late one in the clear, or the logs were cut %d times", len(cuts))
 		}
 		k.rotate(t)

@@ -150,7 +150,8 @@ func (p *Platform) publishDue(ctx context.Context) error {
 	var errs []error
 	forget := time.Since(p.forgot) >= forgetInterval
 	for g := range p.opts.Outboxes.Stores() {
-		if errs = append(errs, p.publishOutages(ctx, g, now), p.publishToOwners(ctx, g, now)); forget {
+		errs = append(errs, p.publishOutages(ctx, g, now), p.publishToOwners(ctx, g, now))
+		if forget {
 			p.forgot = time.Now()
 			errs = append(errs, p.forgetDeleted(ctx, g))
 		}
@@ -284,7 +285,8 @@ func (p *Platform) publishDisabled(ctx context.Context, l *listener, table *inde
 			continue
 		}
 		n := disabledNotice(a.EventName(), gone, profile.DisabledReason)
-		if recent[n.id()] = true; !l.disabled[n.id()] {
+		recent[n.id()] = true
+		if !l.disabled[n.id()] {
 			notices = append(notices, n)
 		}
 	}

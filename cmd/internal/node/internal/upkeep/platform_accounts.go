@@ -22,7 +22,8 @@ func (p *Platform) publishToOwners(ctx context.Context, group int, now time.Time
 		return nil
 	}
 	var due bool
-	if p.opts.Outboxes.Outages(group, func(l *outbox.OutageLedger) { due = l.Accounts.Due(now) }); due {
+	p.opts.Outboxes.Outages(group, func(l *outbox.OutageLedger) { due = l.Accounts.Due(now) })
+	if due {
 		if err := p.propose(ctx, group, outbox.OutageChange{ToAccounts: true, Report: true}); err != nil {
 			return err
 		}

@@ -113,13 +113,15 @@ func TestPlatform_disabledAndCertificates(t *testing.T) {
 			}
 		}
 		want := config.gone + 2 // a client certificate and an authority
-		if term(90 * time.Second); len(to.taken["one"]) != 0 || len(to.taken["two"]) != want {
+		term(90 * time.Second)
+		if len(to.taken["one"]) != 0 || len(to.taken["two"]) != want {
 			t.Fatalf("the accounts have %d and %d notices, want 0 and %d", len(to.taken["one"]), len(to.taken["two"]), want)
 		}
 		to.full = ""
 		term(2 * time.Second)
 		recorded = true
-		if term(2 * time.Second); len(to.taken["one"]) != want {
+		term(2 * time.Second)
+		if len(to.taken["one"]) != want {
 			t.Errorf("%d notices, though the history has the first %d", len(to.taken["one"]), want)
 		}
 		for account, es := range to.taken {

@@ -102,7 +102,8 @@ func (t *TemporaryProfiles) DeleteIdle(ctx context.Context, before map[string]ti
 		} else if polls[key].After(at) {
 			at = polls[key]
 		}
-		if used[key] = at; time.Since(at) >= model.TemporaryIdle {
+		used[key] = at
+		if time.Since(at) >= model.TemporaryIdle {
 			err = errors.Join(err, t.remove(ctx, &profiles[i]))
 		}
 	}
