@@ -191,3 +191,13 @@ var _ = api.Options{A: applied(v), B: wrapped(v), C: wrapper{Next: wrapped(v)}}`
 		t.Errorf("unused %q, want %q", unused, want)
 	}
 }
+
+// receiverName is T for the receivers T, *T and *T[K].
+func receiverName(e ast.Expr) string {
+	for n := range ast.Preorder(e) {
+		if id, ok := n.(*ast.Ident); ok {
+			return id.Name
+		}
+	}
+	return ""
+}
