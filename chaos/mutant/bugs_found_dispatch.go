@@ -125,7 +125,7 @@ func foundInDispatch() []Mutant {
 			Name:    "newcomers-refused",
 			Bug:     "a node refuses a key or user that was just created on another one",
 			Edits:   []Edit{{Part: "expr", New: always}},
-			Killers: []Killer{unit("./api", "TestNewcomer_madeElsewhere", `= 401, want 200`)},
+			Killers: []Killer{unit("./api/internal/rest", "TestNewcomer_madeElsewhere", `= 401, want 200`)},
 		},
 		{
 			Name:    "dead-not-billed",

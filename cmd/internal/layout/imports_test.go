@@ -109,7 +109,12 @@ var rules = []rule{
 	{part: "dispatch/query", may: []string{"fsm/model", "dispatch/event", "dispatch/expr", "dispatch/index", "dispatch/internal/timeline", "dispatch/outbox", "dispatch/partition", "dispatch/stats", "dispatch/tail"}, why: "it declares the peers and parts of a node that it asks"},
 	{part: "dispatch", may: []string{"fsm/model", "fsm/datafile"}, why: "it reads the configuration through fsm/model and takes an Options struct"},
 	{part: "api/forwarded", stdOnly: true},
-	{part: "api", may: []string{"fsm/model", "dispatch/event", "dispatch/expr", "api/client", "api/configfile"}, not: noStorage, why: "it declares the interfaces it needs in deps.go and takes an Options struct"},
+	{part: "api", may: []string{"fsm/model", "dispatch/event", "dispatch/expr", "api/client", "api/configfile"}, not: noStorage, why: "it declares the interfaces it needs and takes an Options struct"},
+	{part: "api/internal/rest", may: []string{"fsm/model", "dispatch/event", "dispatch/expr", "api/client", "api/forwarded", "api/internal/advice", "api/internal/authtoken", "api/internal/fairshare", "api/internal/passhash", "api/internal/ratelimit", "api/internal/strictjson", "api/internal/submission"}, not: noStorage, why: "the areas of the API build on it"},
+	apiArea("subscriptions", "dispatch/expr", "api/internal/advice", "api/internal/certparse", "api/internal/payloadschema", "api/internal/wire"),
+	apiArea("events", "dispatch/expr", "api/internal/advice", "api/internal/payloadschema", "api/internal/submission"),
+	apiArea("accounts", "api/forwarded", "api/internal/authtoken", "api/internal/passhash"),
+	apiArea("cluster"),
 	{part: "api/internal/wire", may: []string{"fsm/model", "api/client"}, stdOnly: true, why: "the server, configuration files and the console share it"},
 	{part: "api/internal/advice", may: []string{"fsm/model"}, not: noStorage, why: "the server and the console give the same warnings"},
 	{part: "api/client", may: []string{"fsm/model", "dispatch/event"}, not: noStorage, why: "a program that imports the client must not link the server"},
@@ -132,6 +137,12 @@ var rules = []rule{
 	{part: "cmd/internal/stdlog", may: []string{"fsm/model"}},
 	{part: "cmd/internal/layout"},
 	{part: "cmd/internal/released"},
+}
+
+// apiArea is the rule for a package of handlers, which imports neither the root nor another area.
+func apiArea(name string, may ...string) rule {
+	all := []string{"fsm/model", "dispatch/event", "api/client", "api/internal/rest", "api/internal/fairshare", "api/internal/strictjson"}
+	return rule{part: "api/internal/" + name, may: append(all, may...), not: noStorage, why: "what areas share belongs in api/internal/rest"}
 }
 
 // nowhere lists what no package imports, tests included, and why.
@@ -240,6 +251,10 @@ func TestViolation(t *testing.T) {
 		{"api", "go.etcd.io/bbolt", false},
 		{"api/console", "go.etcd.io/bbolt", false},
 		{"api", "config", false},
+		{"api/internal/events", "api/internal/rest", true},
+		{"api/internal/events", "api/internal/accounts", false},
+		{"api/internal/events", "api", false},
+		{"api/internal/rest", "api/internal/events", false},
 		{"config", "fsm/model", true},
 		{"config", "fsm", false},
 		{"cmd/internal/node", "api", true},

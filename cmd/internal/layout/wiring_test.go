@@ -21,7 +21,7 @@ const (
 var harmless = map[string]string{
 	"api/internal/certparse/chain.go asserts " + anonymous:                          "a key of the standard library",
 	"api/internal/strictjson/decode.go asserts api/internal/strictjson.Unmarshaler": "no option: checked beside the type that implements it",
-	"api/outcomes.go asserts api.versioned":                                         "no option: its types are checked beside the assertion",
+	"api/internal/subscriptions/outcomes.go asserts api/internal/rest.Versioned":    "no option: its types are checked beside the assertion",
 	"cluster/group.go asserts cluster.durable":                                      "GroupSpec.validate has checked it",
 	"cluster/group.go asserts cluster.flusher":                                      "GroupSpec.validate has checked it",
 	"cluster/machine.go asserts cluster.durable":                                    "GroupSpec.validate has checked it",
