@@ -78,8 +78,8 @@ func (w *world) wantEnds(e *endings, ends, shown string) {
 
 var answeredOK = webhook.Result{Class: webhook.ClassOK, StatusCode: 200}
 
-// INV books-end-once.
-func TestBooks_answerAfterErasure(t *testing.T) {
+// INV outcomes-end-once.
+func TestOutcomes_answerAfterErasure(t *testing.T) {
 	t.Parallel()
 	for _, res := range []webhook.Result{answeredOK, {Class: webhook.ClassTemporary, StatusCode: 500}, {Class: webhook.ClassGone, StatusCode: 410}} {
 		t.Run(string(res.Class), func(t *testing.T) {
@@ -99,7 +99,7 @@ func TestBooks_answerAfterErasure(t *testing.T) {
 	}
 }
 
-func TestBooks_answerAfterTakeover(t *testing.T) {
+func TestOutcomes_answerAfterTakeover(t *testing.T) {
 	bubble(t, func(w *world) {
 		e := w.booking(answeredOK)
 		w.propose(&outbox.Claim{Partition: w.partition, Owner: "n2", Epoch: 2})
@@ -108,7 +108,7 @@ func TestBooks_answerAfterTakeover(t *testing.T) {
 	})
 }
 
-func TestBooks_lostAnswers(t *testing.T) {
+func TestOutcomes_lostAnswers(t *testing.T) {
 	bubble(t, func(w *world) {
 		e, lost := w.booking(answeredOK), 0
 		w.group.Set(func(outbox.Command) (bool, error) {
@@ -118,13 +118,13 @@ func TestBooks_lostAnswers(t *testing.T) {
 			return true, model.Errorf(model.CodeUnknownOutcome, "no answer")
 		})
 		pass(time.Second)
-		w.wantEnds(e, "[DELIVERED]", "DELIVERED 1") // INV books-never-in-between: the outbox has it no more
+		w.wantEnds(e, "[DELIVERED]", "DELIVERED 1") // INV outcomes-never-in-between: the outbox has it no more
 		pass(time.Minute)
 		w.wantEnds(e, "[DELIVERED]", "DELIVERED 1")
 	})
 }
 
-func TestBooks_withoutQuorum(t *testing.T) {
+func TestOutcomes_withoutQuorum(t *testing.T) {
 	bubble(t, func(w *world) {
 		e := w.booking(answeredOK)
 		var back atomic.Bool

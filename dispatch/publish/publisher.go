@@ -193,7 +193,7 @@ type Publisher struct {
 	metrics   *metrics
 	admission *admission
 	report    *report.Log
-	books     outcomes.Recorder
+	recorder  outcomes.Recorder
 	tally     tally
 
 	requestEvents, groupEvents bufpool.Lists[outbox.AcceptedEvent]
@@ -268,7 +268,7 @@ func New(o Options) (*Publisher, error) {
 		opts: o, log: log, report: report.NewLog(log), metrics: newMetrics(o.Registerer),
 		admission: newAdmission(o.Admission, o.Groups), of: map[string]load{},
 	}
-	p.books = outcomes.Recorder{History: o.History, Figures: o.Figures, Billed: o.Billed, Ended: p.reportDead}
+	p.recorder = outcomes.Recorder{History: o.History, Figures: o.Figures, Billed: o.Billed, Ended: p.reportDead}
 	p.tally = tally{node: o.NodeID, groups: o.Groups, now: o.Now, more: make(chan struct{}, 1), begun: make(chan struct{}), stopped: make(chan struct{})}
 	for i := range p.lines {
 		p.lines[i].more = make(chan struct{}, 1)

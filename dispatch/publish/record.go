@@ -51,7 +51,7 @@ func (p *Publisher) recordAccept(group int, t outbox.Transitions) {
 			ends[i].Entry.Reason = o.Failure.Error
 		}
 	}
-	p.books.RecordEnds(ends, t)
+	p.recorder.RecordEnds(ends, t)
 }
 
 // accepted counts new events in the figures.

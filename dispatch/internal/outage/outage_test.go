@@ -36,7 +36,7 @@ func (l *Tracker) owed() string {
 	return strings.Join(all, ", ")
 }
 
-func TestLedger_rule(t *testing.T) {
+func TestTracker_rule(t *testing.T) {
 	t.Parallel()
 	type step struct {
 		kind Kind
@@ -81,7 +81,7 @@ func TestLedger_rule(t *testing.T) {
 	}
 }
 
-func TestLedger_anotherProfileWithTheID(t *testing.T) {
+func TestTracker_anotherProfileWithTheID(t *testing.T) {
 	t.Parallel()
 	l, old, next := New(), observation("p", Final, 0), observation("p", First, time.Minute)
 	next.Created++
@@ -98,7 +98,7 @@ func TestLedger_anotherProfileWithTheID(t *testing.T) {
 	}
 }
 
-func TestLedger_limits(t *testing.T) {
+func TestTracker_limits(t *testing.T) {
 	t.Parallel()
 	l := New()
 	l.maxRuns, l.maxNotices = MaxStep+1, MaxStep
@@ -117,7 +117,7 @@ func TestLedger_limits(t *testing.T) {
 }
 
 // INV outage-told-in-pairs, through commands and rows.
-func TestLedger_model(t *testing.T) {
+func TestTracker_model(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(20) {
 		r, l, rows := rand.New(rand.NewPCG(seed, 0)), New(), map[string][]byte{}
@@ -189,7 +189,7 @@ func reopen(t *testing.T, l *Tracker, rows map[string][]byte) *Tracker {
 	return next
 }
 
-func TestLedger_missingRow(t *testing.T) {
+func TestTracker_missingRow(t *testing.T) {
 	t.Parallel()
 	l, next := New(), New()
 	l.observeAll(observation("p", Final, 0), observation("p", Success, Grace))
@@ -204,7 +204,7 @@ func TestLedger_missingRow(t *testing.T) {
 }
 
 // From level five on, both queues and health say the same.
-func TestLedger_oneRule(t *testing.T) {
+func TestTracker_oneRule(t *testing.T) {
 	t.Parallel()
 	first, limited := observation("p", First, 0), observation("p", First, 0)
 	limited.Outcome = outcomeThrottled
@@ -237,7 +237,7 @@ func TestLedger_oneRule(t *testing.T) {
 }
 
 // Level four stores what older nodes store. Afterwards, accounts hear of what is still failing.
-func TestLedger_upgrade(t *testing.T) {
+func TestTracker_upgrade(t *testing.T) {
 	t.Parallel()
 	l, rows := New(), map[string][]byte{}
 	l.Level = model.LevelFour

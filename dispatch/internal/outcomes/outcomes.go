@@ -2,7 +2,7 @@
 // has applied their outcome. If the outbox rejects an outcome, because the delivery was erased or
 // has another owner, the [Recorder] records only the attempt.
 //
-// INV books-end-once: a process records and counts a finished delivery only if its own command finished it.
+// INV outcomes-end-once: a process records and counts a finished delivery only if its own command finished it.
 package outcomes
 
 import (
@@ -220,7 +220,7 @@ func (h *Held) Release() {
 // Await waits until the held records of an event are in the history, which takes MaxHold at most. An empty
 // eventID stands for all events of the account, and account may be event.AnyAccount.
 //
-// INV books-never-in-between: a delivery that has left any node's outbox is in the history of its
+// INV outcomes-never-in-between: a delivery that has left any node's outbox is in the history of its
 // proposer for a reader who calls Await there.
 func (r *Recorder) Await(account, eventID string) {
 	var held []*Held

@@ -26,7 +26,7 @@ type attachedConn struct {
 // a connection costs, in memory and in every garbage collection, and an idle connection does not need
 // them.
 //
-// INV connpool-speaker-carries-nothing: an h1Client detaches from a connection only from inside the Read
+// INV connpool-client-carries-nothing: an h1Client detaches from a connection only from inside the Read
 // with which net/http waits for the next response, when its buffer is empty. So no byte of one host is
 // taken for the response of another.
 type h1Client struct {

@@ -104,7 +104,7 @@ func TestH1Client_moves(t *testing.T) {
 	})
 }
 
-// INV connpool-speaker-carries-nothing.
+// INV connpool-client-carries-nothing.
 func TestH1Client_carriesNothing(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 )
 
 // INV egress-idle-yields.
-func TestRoom_full(t *testing.T) {
+func TestLimiter_full(t *testing.T) {
 	t.Parallel()
 	for _, manner := range fullManners {
 		for _, each := range []time.Duration{time.Millisecond, 8 * time.Second} {

@@ -20,7 +20,7 @@ type rush struct {
 }
 
 // INV egress-full-no-attempt.
-func TestCrowd_rush(t *testing.T) {
+func TestSaturation_rush(t *testing.T) {
 	t.Parallel()
 	const quick = 5 * time.Millisecond
 	for name, r := range map[string]rush{

@@ -349,7 +349,7 @@ func TestCopies_twoReplacedAtOnce(t *testing.T) {
 	})
 }
 
-// INV historycopy-unrecalled-is-lost: n1 comes back empty, and may have made records just before it was killed.
+// INV historycopy-unrepaired-is-lost: n1 comes back empty, and may have made records just before it was killed.
 //
 //test:long
 func TestCopies_lastMoments(t *testing.T) {
