@@ -16,14 +16,16 @@ import (
 // maxTypesSize limits the event types in one request, in bytes. A larger type is sent alone.
 const maxTypesSize = 1 << 20
 
-// catalogues are those of both servers. nil has the built-in channels: the server keeps no catalogue.
+// catalogues holds the channel catalogues of the source and the target. A nil catalogue means that the
+// server keeps none and has only the built-in channels.
 type catalogues struct {
 	from, to       *server
 	report         *Report
 	source, target *model.Catalogue
-	// defaults are the target's.
+	// defaults are the target's profile defaults.
 	defaults client.ProfileDefaults
-	// planned are the channels that a dry run would add to, as in a configuration.
+	// planned has the channel changes that a dry run would make, by channel name, in the format of a
+	// configuration.
 	planned map[string]any
 }
 
@@ -40,8 +42,8 @@ func readCatalogue(ctx context.Context, s *server) (c *model.Catalogue, d client
 	return c, d, err
 }
 
-// copy adds the channels and event types that the target lacks. It changes nothing that the target
-// has declared, because all accounts share that, and warns of what differs.
+// copy adds the channels and event types that the target lacks. It changes nothing that the target has
+// declared, because all accounts share the catalogue, and warns about differences instead.
 func (c *catalogues) copy(ctx context.Context, fromBelfry bool) (err error) {
 	var defaults client.ProfileDefaults
 	if fromBelfry {
@@ -56,7 +58,7 @@ func (c *catalogues) copy(ctx context.Context, fromBelfry bool) (err error) {
 		return err
 	}
 	if fromBelfry && !reflect.DeepEqual(defaults, c.defaults) {
-		c.report.warnf("the platform's defaults differ, which affects later profiles and events with their own webhook.url: %s", byExport)
+		c.report.warnf("the platform's defaults differ, which affects later profiles and events with their own webhook.url: %s", exportAdvice)
 	}
 	var hidden []string
 	for _, ch := range c.source.Channels() {
@@ -76,12 +78,12 @@ func (c *catalogues) copy(ctx context.Context, fromBelfry bool) (err error) {
 		hidden = slices.Insert(hidden, 0, "the built-in channels of later releases")
 	}
 	if len(hidden) > 0 {
-		c.report.warnf("the catalogue will differ: only the source hides %s: %s", some(hidden), byExport)
+		c.report.warnf("the catalogue will differ: only the source hides %s: %s", joinNames(hidden), exportAdvice)
 	}
 	return nil
 }
 
-// reportOnlyHere names the channels and event types that only the target has declared.
+// reportOnlyHere adds to the report the channels and event types that only the target has declared.
 func (c *catalogues) reportOnlyHere() {
 	for _, ch := range c.target.Channels() {
 		source, shared := c.source.Channel(ch.Name)
@@ -97,10 +99,10 @@ func (c *catalogues) reportOnlyHere() {
 	}
 }
 
-const byExport = "an operator can copy them with belfry export and belfry apply"
+const exportAdvice = "an operator can copy them with belfry export and belfry apply"
 
-// declared reads a channel with its examples and schemas.
-func declared(ctx context.Context, s *server, name string) (spec model.ChannelSpec, _ error) {
+// readChannelSpec reads the declaration of a channel, including its examples and schemas.
+func readChannelSpec(ctx context.Context, s *server, name string) (spec model.ChannelSpec, _ error) {
 	err := s.read(ctx, func() error {
 		ch, err := s.c.Catalogue().Channel(ctx, name, client.Read{})
 		spec = ch.Spec()
@@ -110,10 +112,10 @@ func declared(ctx context.Context, s *server, name string) (spec model.ChannelSp
 }
 
 func (c *catalogues) copyChannel(ctx context.Context, ch model.Channel) error {
-	want, err := declared(ctx, c.from, ch.Name)
+	want, err := readChannelSpec(ctx, c.from, ch.Name)
 	has, exists := c.target.Channel(ch.Name)
 	if err == nil && len(has.Declared.Events) > 0 {
-		has.Declared, err = declared(ctx, c.to, ch.Name)
+		has.Declared, err = readChannelSpec(ctx, c.to, ch.Name)
 	}
 	if err != nil {
 		return err
@@ -140,7 +142,7 @@ func (c *catalogues) copyChannel(ctx context.Context, ch model.Channel) error {
 		}
 	}
 	if len(different) > 0 {
-		c.report.warnf("the catalogue will differ: channel %s keeps the target's event types %s: %s", ch.Name, some(different), byExport)
+		c.report.warnf("the catalogue will differ: channel %s keeps the target's event types %s: %s", ch.Name, joinNames(different), exportAdvice)
 	}
 	if exists && len(added) == 0 {
 		return nil
@@ -155,13 +157,14 @@ func (c *catalogues) copyChannel(ctx context.Context, ch model.Channel) error {
 	return err
 }
 
-// declare makes a change, or says why the target does not accept it.
+// declare applies a channel change to the target, or only plans it in a dry run. It returns a reason if the
+// target cannot accept the change.
 func (c *catalogues) declare(ctx context.Context, change model.ChannelChange) (reason string, _ error) {
 	switch {
 	case c.target == nil:
 		return "upgrade all nodes of the target first", nil
 	case !model.ScopeAdminAccounts.Allows(c.to.me.Scopes):
-		return "that requires the " + string(model.ScopeAdminAccounts) + " scope; " + byExport, nil
+		return "that requires the " + string(model.ScopeAdminAccounts) + " scope; " + exportAdvice, nil
 	case c.report.DryRun:
 		names := []model.EventType{}
 		for _, t := range change.Events {
@@ -174,7 +177,7 @@ func (c *catalogues) declare(ctx context.Context, change model.ChannelChange) (r
 		}
 		return "", nil
 	}
-	for _, events := range inParts(change.Events) {
+	for _, events := range batchEventTypes(change.Events) {
 		u := client.ChannelUpdate{Description: change.Description, Hidden: change.Hidden, Archived: change.Archived, BuiltIn: change.BuiltIn, Events: events}
 		if err := c.to.write(ctx, http.MethodPatch, "/catalogue/1/channels/"+change.Name, u); isRejection(err) {
 			return errorText(err), nil
@@ -185,8 +188,9 @@ func (c *catalogues) declare(ctx context.Context, change model.ChannelChange) (r
 	return "", nil
 }
 
-// inParts splits event types into at least one request.
-func inParts(types []model.EventType) [][]client.EventType {
+// batchEventTypes splits event types into batches of about maxTypesSize bytes, one for each request. There
+// is always at least one batch, which may be empty.
+func batchEventTypes(types []model.EventType) [][]client.EventType {
 	parts, size := [][]client.EventType{nil}, 0
 	for _, t := range types {
 		b, _ := json.Marshal(t) // it came from JSON
@@ -198,17 +202,17 @@ func inParts(types []model.EventType) [][]client.EventType {
 	return parts
 }
 
-// channels are those of both servers. The target may have declared a channel that a source
-// other than belfry has built in.
+// channels returns the channels of both servers, sorted by name. The target's are included because it may
+// have declared a channel that is built into a source other than belfry.
 func (c *catalogues) channels() []model.Channel {
 	all := slices.Concat(model.Channels(), c.source.Channels(), c.target.Channels())
 	slices.SortStableFunc(all, func(a, b model.Channel) int { return cmp.Compare(a.Name, b.Name) })
 	return slices.CompactFunc(all, func(a, b model.Channel) bool { return a.Name == b.Name })
 }
 
-// keepsArchived reports whether a subscription uses something that both servers have archived, and
-// nothing that only the target has.
-func (c *catalogues) keepsArchived(s model.Subscription) bool {
+// needsAllowArchived reports whether a subscription should be written with allowArchived: it uses a channel
+// or event type that both servers have archived, and none that only the target has archived.
+func (c *catalogues) needsAllowArchived(s model.Subscription) bool {
 	source, _ := c.source.Channel(s.Channel)
 	target, _ := c.target.Channel(s.Channel)
 	uses := false

@@ -18,7 +18,7 @@ import (
 type validator struct {
 	to       *server
 	planned  map[*kind]map[string]map[string]any // by id
-	channels map[string]any                      // planned too, by name
+	channels map[string]any                      // planned channel changes, by name
 	quotas   client.Quotas
 	// unavailable says why the target cannot check changes; no request is sent then.
 	unavailable string

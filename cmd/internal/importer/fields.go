@@ -294,7 +294,7 @@ func isEmpty(value any) bool {
 	return false
 }
 
-// hasValue reports whether anything in a value is not empty.
+// hasValue reports whether a JSON value is or contains a value that is not empty, at any depth.
 func hasValue(value any) bool {
 	switch v := value.(type) {
 	case []any:

@@ -8,7 +8,8 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// identify reports whether a server has the channel that only belfry has, and if so asks who the caller is.
+// identify reports whether the server is belfry, which it tells by the reserved channel that only belfry
+// has. If so, it also sets r.me.
 func (r *server) identify(ctx context.Context) (bool, error) {
 	channels := model.Channels()
 	reserved := channels[slices.IndexFunc(channels, func(c model.Channel) bool { return c.Reserved })]

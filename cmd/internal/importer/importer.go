@@ -51,7 +51,7 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	m.to.warn, m.report.exact = m.report.warnOnce, o.Exact
 	err := m.run(ctx)
 	if len(m.report.Diverging) > 0 && !o.Exact {
-		m.report.warnf("%s", m.report.divergence())
+		m.report.warnf("%s", m.report.divergenceText())
 	}
 	slices.SortStableFunc(m.report.Objects, func(a, b Object) int { return cmp.Compare(a.Channel, b.Channel) })
 	return m.report, err
@@ -98,7 +98,7 @@ func (m *importer) run(ctx context.Context) error {
 		return err
 	}
 	m.validator.channels = m.catalogues.planned
-	m.signer = signer{from: m.from, to: m.to, stores: m.catalogues.target != nil, caveats: map[string][]string{}}
+	m.signer = signer{from: m.from, to: m.to, canStore: m.catalogues.target != nil, warnings: map[string][]string{}}
 	for _, s := range lists[security] {
 		m.hmac[security.idOf(s)] = s["type"] == string(model.CredentialsHMAC)
 	}
@@ -114,14 +114,14 @@ func (m *importer) run(ctx context.Context) error {
 		}
 	}
 	for _, k := range []*kind{certificates, security, profiles} {
-		l, err := m.read(ctx, k, "", lists[k])
+		l, err := m.newList(ctx, k, "", lists[k])
 		if err != nil {
 			return err
 		}
-		if err := m.copy(ctx, l, func(bool) bool { return true }); err != nil {
+		if err := m.copyList(ctx, l, func(bool) bool { return true }); err != nil {
 			return err
 		}
-		if err := m.finish(ctx, l); err != nil {
+		if err := m.finishList(ctx, l); err != nil {
 			return err
 		}
 	}
@@ -205,7 +205,7 @@ func (m *importer) importObject(ctx context.Context, l *list, it Object, source 
 	if kept := m.clearExtensions(wanted, current); len(kept) > 0 {
 		m.report.warnf("%s %s keeps %s, which the source does not have", k.name, it.ID, strings.Join(kept, ", "))
 		if slices.Contains(kept, "filter") || slices.Contains(kept, "enabled") {
-			m.report.diverges(it)
+			m.report.addDiverging(it)
 		}
 	}
 	var left []string
@@ -222,9 +222,9 @@ func (m *importer) importObject(ctx context.Context, l *list, it Object, source 
 	var otherSecret bool
 	switch k {
 	case subscriptions:
-		unsupported = m.unsupported(wanted, unknown)
+		unsupported = m.unsupportedReason(wanted, unknown)
 	case profiles:
-		if otherSecret, err = m.sign(ctx, it.ID, wanted, current); err != nil {
+		if otherSecret, err = m.copySigning(ctx, it.ID, wanted, current); err != nil {
 			return fmt.Errorf("cannot read its signing secret: %w", err)
 		}
 	}
@@ -272,13 +272,15 @@ func (m *importer) importObject(ctx context.Context, l *list, it Object, source 
 	return nil
 }
 
-// decisive are the extensions that change which events a receiver gets, or whether it can read them.
-var decisive = []string{"filter", "transform", "envelope", fieldFormStyle, "enabled", "signing.header", fieldAllAccounts}
+// deliveryExtensions are the fields that only belfry has and that change which events a receiver gets, or
+// whether it can read them.
+var deliveryExtensions = []string{"filter", "transform", "envelope", fieldFormStyle, "enabled", "signing.header", fieldAllAccounts}
 
-// clearExtensions makes it a difference if only the target has a decisive field and the source is
-// belfry. Any other source cannot have them, so they are kept and returned.
+// clearExtensions handles the deliveryExtensions that only the target's object has. If the source is
+// belfry, it sets them to nil in wanted, so that they count as differences. Any other source cannot have
+// these fields, so the target keeps them and their names are returned.
 func (m *importer) clearExtensions(wanted, current map[string]any) (kept []string) {
-	for _, name := range decisive {
+	for _, name := range deliveryExtensions {
 		switch {
 		case wanted[name] != nil, current[name] == nil, name == "enabled" && current[name] == true:
 		case name == "enabled" && cmp.Or(wanted["disabledReason"], current["disabledReason"]) != nil:
@@ -331,13 +333,13 @@ func (m *importer) blocked(k *kind, fields map[string]any) (state, reason string
 // write creates or overwrites an object. A rejection goes into the report; other errors end the import.
 func (m *importer) write(ctx context.Context, l *list, it Object, done string, wanted, current map[string]any) (err error) {
 	k, path := l.kind, l.path+l.channel
-	if it.State, it.Reason = m.router.holds(l, it.ID); it.State != "" {
+	if it.State, it.Reason = m.router.checkWritable(l, it.ID); it.State != "" {
 		m.report.add(k, it)
 		return nil
 	}
 	it.State = done
 	whole := k.whole(wanted, current)
-	archived := k == subscriptions && m.to.me.Routing != "" && m.catalogues.keepsArchived(conditions(l.channel, whole))
+	archived := k == subscriptions && m.to.me.Routing != "" && m.catalogues.needsAllowArchived(parseSubscription(l.channel, whole))
 	if archived {
 		whole["channel"], whole["allowArchived"] = l.channel, true
 	}

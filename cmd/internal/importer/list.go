@@ -9,7 +9,8 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// list has the objects of one kind, or one channel's subscriptions, on both servers.
+// list holds the objects of one kind, or one channel's subscriptions, as the source and the target have
+// them.
 type list struct {
 	*kind
 	channel string
@@ -24,8 +25,8 @@ func (k *kind) idOf(object map[string]any) string {
 	return id
 }
 
-// read adds the target's objects to the source's.
-func (m *importer) read(ctx context.Context, k *kind, channel string, source []map[string]any) (l *list, err error) {
+// newList reads the target's objects of one kind, and returns them in a list together with the source's.
+func (m *importer) newList(ctx context.Context, k *kind, channel string, source []map[string]any) (l *list, err error) {
 	l = &list{kind: k, channel: channel, source: source, current: map[string]map[string]any{}, written: map[string]map[string]any{}}
 	m.lists[k] = l
 	if source == nil && channel != "" && m.report.Foreign {
@@ -49,8 +50,9 @@ func (m *importer) read(ctx context.Context, k *kind, channel string, source []m
 // has reports whether an object is on the target, or in a dry run would be.
 func (l *list) has(id string) bool { return l.current[id] != nil || l.written[id] != nil }
 
-// copy imports some objects of a list, the oldest first.
-func (m *importer) copy(ctx context.Context, l *list, chosen func(exists bool) bool) error {
+// copyList imports the source's objects for which chosen returns true, oldest first. chosen is told whether
+// the object exists on the target.
+func (m *importer) copyList(ctx context.Context, l *list, chosen func(exists bool) bool) error {
 	for _, it := range slices.Backward(l.source) {
 		id := l.idOf(it)
 		if !chosen(l.current[id] != nil) {
@@ -64,9 +66,9 @@ func (m *importer) copy(ctx context.Context, l *list, chosen func(exists bool) b
 	return nil
 }
 
-// finish reports the objects that only the target has, and reads back what was written: servers
-// accept fields and events that they do not know, and drop them.
-func (m *importer) finish(ctx context.Context, l *list) error {
+// finishList reports the objects that only the target has. It also reads the written objects back, because
+// servers accept fields and events that they do not know, and then drop them.
+func (m *importer) finishList(ctx context.Context, l *list) error {
 	if l.source == nil {
 		return nil
 	}
@@ -77,9 +79,9 @@ func (m *importer) finish(ctx context.Context, l *list) error {
 	for _, id := range slices.Sorted(maps.Keys(others)) {
 		it := Object{Kind: l.name, Channel: l.channel, ID: id, State: StateOnlyHere}
 		if l.kind == subscriptions {
-			it.Reason = "it sends events to profile " + conditions(l.channel, others[id]).ProfileID
+			it.Reason = "it sends events to profile " + parseSubscription(l.channel, others[id]).ProfileID
 			if m.fromBelfry || l.channel != model.ChannelNotices { // no other source has such events
-				m.report.diverges(it)
+				m.report.addDiverging(it)
 			}
 		}
 		m.report.add(l.kind, it)
@@ -102,6 +104,6 @@ func (m *importer) finish(ctx context.Context, l *list) error {
 			}
 		}
 	}
-	m.report.dropped(l.kind, l.channel, dropped)
+	m.report.markNotStored(l.kind, l.channel, dropped)
 	return err
 }

@@ -39,7 +39,7 @@ type (
 		Unchecked string `json:"unchecked,omitempty"`
 		// Warnings are about settings that are probably a mistake, and about what will differ on the target.
 		Warnings []string `json:"warnings,omitempty"`
-		// Channels are those that were added to the target's catalogue, or got more event types.
+		// Channels lists the channels that were added to the target's catalogue, or got more event types.
 		Channels []CopiedChannel `json:"channels,omitempty"`
 		// Routing is nil if the import ended before it was set.
 		Routing *Routing `json:"routing,omitempty"`
@@ -58,7 +58,7 @@ type (
 		Name   string `json:"name"`
 		Events int    `json:"events"`
 	}
-	// Routing is that of the source, and of the target before and after the import.
+	// Routing has the routing mode of the source, and that of the target before and after the import.
 	Routing struct {
 		Source model.Routing `json:"source"`
 		Before model.Routing `json:"before"`
@@ -68,7 +68,7 @@ type (
 		// Overlaps are decided by belfry's ranking. Conflicts would change who gets an event.
 		Overlaps  []Overlap `json:"overlaps,omitempty"`
 		Conflicts []Overlap `json:"conflicts,omitempty"`
-		// Omitted counts those that the lists have no room for.
+		// Omitted counts the overlaps and conflicts beyond the limit of these lists.
 		Omitted int `json:"omitted,omitempty"`
 		// OmittedMore reports whether there were too many to count them all.
 		OmittedMore bool `json:"omittedMore,omitempty"`
@@ -137,8 +137,9 @@ func (r *Report) count(k *kind, state string) *int {
 	}[state]
 }
 
-// dropped marks the written objects of which the target has not stored some fields, given by id.
-func (r *Report) dropped(k *kind, channel string, fields map[string][]string) {
+// markNotStored changes the state of written objects to different if the target has not stored some of
+// their fields. fields has the names of those fields by object ID.
+func (r *Report) markNotStored(k *kind, channel string, fields map[string][]string) {
 	for i := range r.Objects {
 		if it := &r.Objects[i]; it.Kind == k.name && it.Channel == channel && fields[it.ID] != nil {
 			*r.count(k, it.State)--
@@ -152,7 +153,7 @@ func (r *Report) warnf(format string, args ...any) {
 	r.Warnings = append(r.Warnings, fmt.Sprintf(format, args...))
 }
 
-// maxWarnings limits the warnings about settings. moreWarnings stands for the others.
+// maxWarnings limits the warnings about settings. moreWarnings replaces all further ones.
 const (
 	maxWarnings  = 1000
 	moreWarnings = "there are more warnings: see the objects in the console"
@@ -167,18 +168,19 @@ func (r *Report) warnOnce(text string) {
 	}
 }
 
-func (r *Report) diverges(it Object) {
+func (r *Report) addDiverging(it Object) {
 	r.Diverging = append(r.Diverging, it.Kind+" "+strings.TrimPrefix(it.Channel+"/"+it.ID, "/"))
 }
 
-func (r *Report) divergence() string {
-	return "the receivers differ from the source's because of " + some(r.Diverging) + ": unless you meant that, remove what only the target has"
+func (r *Report) divergenceText() string {
+	return "the receivers differ from the source's because of " + joinNames(r.Diverging) + ": unless you meant that, remove what only the target has"
 }
 
 // maxNamed limits the names in one warning.
 const maxNamed = 10
 
-func some(names []string) string {
+// joinNames joins the first maxNamed names with commas, and says how many more there are.
+func joinNames(names []string) string {
 	if more := len(names) - maxNamed; more > 0 {
 		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNamed], ", "), more)
 	}
@@ -223,7 +225,8 @@ func (r *Report) Target() string {
 	return "belfry"
 }
 
-// Err returns an error unless the target has an equal copy of every object in use, and routes alike.
+// Err returns an error unless the target has an equal copy of every object in use and sends events to the
+// same receivers as the source.
 func (r *Report) Err() error {
 	missing, different := 0, 0
 	for _, it := range r.Objects {
@@ -245,7 +248,7 @@ func (r *Report) Err() error {
 		more += fmt.Sprintf("; subscriptions %s and %s of %s overlap: %s", c.Winner, c.Loser, c.Channel, c.Reason)
 	}
 	if r.exact && len(r.Diverging) > 0 {
-		more += "; " + r.divergence()
+		more += "; " + r.divergenceText()
 	}
 	if missing+different+len(r.Unread) == 0 && more == "" {
 		return nil

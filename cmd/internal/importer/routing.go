@@ -13,14 +13,14 @@ import (
 
 const (
 	configurationPath = "/accounts/1/configuration"
-	// maxOverlaps limits the overlaps that a report lists, and its conflicts.
+	// maxOverlaps limits the overlaps that a report lists. The same limit applies to its conflicts.
 	maxOverlaps = 1000
 	// maxCounted limits the overlaps of a channel that are counted, since all its pairs may overlap.
 	maxCounted = 100_000
 )
 
-// router gives the target the source's routing, and finds the subscriptions that would get other
-// events there all the same.
+// router sets the target account's routing mode to the source's. It also finds conflicts: pairs of
+// overlapping subscriptions that would still get different events on the target than on the source.
 //
 // INV cli-import-same-receivers: an import adds no receiver to an event, and takes no event from a
 // subscription that only the target has.
@@ -28,36 +28,40 @@ type router struct {
 	to                     *server
 	fromForeign, toForeign bool
 	source, target         model.Routing
-	// fixed says why the target's routing cannot be changed, and what to do; empty: it can.
-	fixed string
+	// fixedReason says why the target's routing mode cannot be changed, and what to do. It is empty if the
+	// mode can be changed.
+	fixedReason string
 
 	routingPlan
 }
 
-// routingPlan is what follows from the subscriptions.
+// routingPlan is the result of [router.plan]: the routing mode to set, and the subscriptions to refuse.
 type routingPlan struct {
-	// kept says why the target does not get the source's routing, and what to do.
-	kept   string
-	result Routing
+	// keptReason says why the target keeps a routing mode other than the source's, and what to do.
+	keptReason string
+	result     Routing
 	// refused are the reasons why subscriptions must not be written, by channel and id.
 	refused map[[2]string]string
-	judged  map[string]*judged // by channel
+	checked map[string]*checkedChannel // by channel
 }
 
-// judged is a contest under the planned routing.
-type judged struct {
-	contest
-	// onSource and onTarget say where its subscriptions without a group compete.
-	onSource, onTarget bool
-	place              map[string]int // in subs, by id
-	// missing has those of the first passed subscriptions that are not on the target.
+// checkedChannel is a mergedChannel with the state that is needed to check its overlaps under the planned
+// routing mode.
+type checkedChannel struct {
+	mergedChannel
+	// competeOnSource and competeOnTarget report whether the subscriptions without a group compete for
+	// events on that server.
+	competeOnSource, competeOnTarget bool
+	index                            map[string]int // position in subs, by ID
+	// missing holds the subscriptions in subs[:scanned] that do not exist on the target.
 	missing *routing.Set
-	passed  int
+	scanned int
 }
 
-// pair returns the ids of an overlap in the target's order.
-func (j *judged) pair(o routing.Overlap) (first, second string) {
-	if j.place[o.Winner.ID] > j.place[o.Loser.ID] {
+// idsInOrder returns the IDs of the two subscriptions of an overlap, the one that is older on the target
+// first.
+func (ch *checkedChannel) idsInOrder(o routing.Overlap) (first, second string) {
+	if ch.index[o.Winner.ID] > ch.index[o.Loser.ID] {
 		return o.Loser.ID, o.Winner.ID
 	}
 	return o.Winner.ID, o.Loser.ID
@@ -71,115 +75,122 @@ func (r *router) begin(from, to *server, toForeign bool) {
 	}
 	switch {
 	case toForeign:
-		r.target, r.fixed = model.RoutingBest, "the target sends an event to one subscription per group: give overlapping subscriptions different values of subscriptionGroupId on the source"
+		r.target, r.fixedReason = model.RoutingBest, "the target sends an event to one subscription per group: give overlapping subscriptions different values of subscriptionGroupId on the source"
 	case r.source == r.target:
 	case to.me.Routing == "":
-		r.fixed = "the target does not support routing BEST yet: upgrade all its nodes first"
+		r.fixedReason = "the target does not support routing BEST yet: upgrade all its nodes first"
 	case !model.ScopeAdminAccounts.Allows(to.me.Scopes):
-		r.fixed = fmt.Sprintf("changing the routing requires the %s scope: ask an operator to run \"belfry update account %s --routing %s\"", model.ScopeAdminAccounts, to.me.AccountID, r.source)
+		r.fixedReason = fmt.Sprintf("changing the routing requires the %s scope: ask an operator to run \"belfry update account %s --routing %s\"", model.ScopeAdminAccounts, to.me.AccountID, r.source)
 	}
 }
 
-// competes reports whether a channel's subscriptions without a group compete on a server.
-func competes(foreign bool, mode model.Routing, channel string) bool {
+// ungroupedCompete reports whether a server gives an event to only one of a channel's subscriptions without
+// a group. foreign says that the server is not belfry.
+func ungroupedCompete(foreign bool, mode model.Routing, channel string) bool {
 	return foreign || mode == model.RoutingBest && routing.HasDefaultGroup(channel)
 }
 
-func (r *router) plan(contests []contest) {
+// plan decides the target's routing mode and finds the overlaps and conflicts under it. It writes nothing.
+func (r *router) plan(channels []mergedChannel) {
 	r.routingPlan = routingPlan{
 		result:  Routing{Source: r.source, Before: r.target, After: r.source},
-		refused: map[[2]string]string{}, judged: map[string]*judged{},
+		refused: map[[2]string]string{}, checked: map[string]*checkedChannel{},
 	}
 	if r.source != r.target {
-		if r.kept = cmp.Or(r.disturbed(contests), r.fixed); r.kept != "" {
+		if r.keptReason = cmp.Or(r.localConflict(channels), r.fixedReason); r.keptReason != "" {
 			r.result.After = r.target
 		}
 	}
-	for _, c := range contests {
-		if len(c.entrants) > 0 {
-			r.judge(c, maxCounted)
+	for _, c := range channels {
+		if len(c.imported) > 0 {
+			r.checkOverlaps(c, maxCounted)
 		}
 	}
 }
 
-// disturbed names an overlap with a subscription of the target's own that the source's routing would change.
-func (r *router) disturbed(contests []contest) string {
-	for _, c := range contests {
-		if r.to.me.Routing == "" || !routing.HasDefaultGroup(c.channel) || len(c.entrants) == len(c.subs) {
+// localConflict describes the first overlap in which switching to the source's routing mode would change
+// the events of a local subscription. It returns "" if there is none.
+func (r *router) localConflict(channels []mergedChannel) string {
+	for _, c := range channels {
+		if r.to.me.Routing == "" || !routing.HasDefaultGroup(c.channel) || len(c.imported) == len(c.subs) {
 			continue
 		}
-		if o := c.withUngrouped().firstOfOwn(r.source == model.RoutingBest); o != nil {
-			own := o.Loser.ID
-			if c.enters(o.Loser) {
-				own = o.Winner.ID
+		if o := c.withUngrouped().firstLocalOverlap(r.source == model.RoutingBest); o != nil {
+			local := o.Loser.ID
+			if c.isImported(o.Loser) {
+				local = o.Winner.ID
 			}
-			return fmt.Sprintf("routing %s would change which events %s/%s shares with %s: %s", r.source, c.channel, o.Loser.ID, o.Winner.ID, separate(own))
+			return fmt.Sprintf("routing %s would change which events %s/%s shares with %s: %s", r.source, c.channel, o.Loser.ID, o.Winner.ID, separationAdvice(local))
 		}
 	}
 	return ""
 }
 
-func separate(id string) string {
+func separationAdvice(id string) string {
 	return "give the existing subscription " + id + " a subscriptionGroupId of its own, or import into another account"
 }
 
-// judge notes the overlaps of a contest. Beyond limit, it looks only for conflicts.
-func (r *router) judge(c contest, limit int) {
-	onSource, onTarget := competes(r.fromForeign, r.source, c.channel), competes(r.toForeign, r.result.After, c.channel)
-	if onSource || onTarget {
+// checkOverlaps records the overlaps and conflicts of a channel in the plan. After limit overlaps, it looks
+// only for conflicts.
+func (r *router) checkOverlaps(c mergedChannel, limit int) {
+	competeOnSource, competeOnTarget := ungroupedCompete(r.fromForeign, r.source, c.channel), ungroupedCompete(r.toForeign, r.result.After, c.channel)
+	if competeOnSource || competeOnTarget {
 		c = c.withUngrouped()
 	}
-	j := &judged{contest: c, onSource: onSource, onTarget: onTarget, place: map[string]int{}, missing: c.newSet()}
+	ch := &checkedChannel{mergedChannel: c, competeOnSource: competeOnSource, competeOnTarget: competeOnTarget, index: map[string]int{}, missing: c.newSet()}
 	for i := range c.subs {
-		j.place[c.subs[i].ID] = i
+		ch.index[c.subs[i].ID] = i
 	}
-	r.judged[c.channel] = j
+	r.checked[c.channel] = ch
 	for o := range c.overlaps {
 		if limit--; limit < 0 {
 			r.result.OmittedMore = true
-			r.refuseRest(j)
+			r.refuseRemaining(ch)
 			return
 		}
-		r.note(o, r.conflict(j, o))
+		r.recordOverlap(o, r.conflictReason(ch, o))
 	}
 }
 
-// refuseRest notes one conflict for each subscription that has any and is not refused yet.
-func (r *router) refuseRest(j *judged) {
-	j.suspects(j.onSource != j.onTarget, func(i int, overlaps iter.Seq[routing.Overlap]) {
-		if r.refused[[2]string{j.channel, j.subs[i].ID}] != "" {
+// refuseRemaining records one conflict for each subscription that has any and is not refused yet.
+func (r *router) refuseRemaining(ch *checkedChannel) {
+	ch.visitPossibleConflicts(ch.competeOnSource != ch.competeOnTarget, func(i int, overlaps iter.Seq[routing.Overlap]) {
+		if r.refused[[2]string{ch.channel, ch.subs[i].ID}] != "" {
 			return
 		}
-		if o := find(overlaps, func(o routing.Overlap) bool { return r.conflict(j, o) != "" }); o != nil {
-			r.note(*o, r.conflict(j, *o))
+		if o := find(overlaps, func(o routing.Overlap) bool { return r.conflictReason(ch, o) != "" }); o != nil {
+			r.recordOverlap(*o, r.conflictReason(ch, *o))
 		}
 	})
 }
 
-// conflict says how an overlap with an entrant would change who gets an event; empty: it would not.
-// contest.suspects must find every such pair.
-func (r *router) conflict(j *judged, o routing.Overlap) string {
-	first, second := j.pair(o)
-	a, hasFirst := j.entrants[first]
-	b, hasSecond := j.entrants[second]
+// conflictReason says how an overlap with an imported subscription would change who gets an event, or
+// returns "" if it would not. [mergedChannel.visitPossibleConflicts] must find every pair that has a
+// reason.
+func (r *router) conflictReason(ch *checkedChannel, o routing.Overlap) string {
+	first, second := ch.idsInOrder(o)
+	a, hasFirst := ch.imported[first]
+	b, hasSecond := ch.imported[second]
 	switch {
 	case !hasFirst:
-		return "they do not compete on the source: " + separate(first)
+		return "they do not compete on the source: " + separationAdvice(first)
 	case !hasSecond:
-		return "they do not compete on the source: " + separate(second)
-	case o.Group == ungrouped && !j.onTarget && !routing.HasDefaultGroup(j.channel):
+		return "they do not compete on the source: " + separationAdvice(second)
+	case o.Group == ungrouped && !ch.competeOnTarget && !routing.HasDefaultGroup(ch.channel):
 		return "both would get the event, because routing BEST does not apply to this channel: give both the same subscriptionGroupId on the source"
-	case o.Group == ungrouped && !j.onTarget:
-		return "both would get the event, and " + r.kept
-	case o.Group == ungrouped && !j.onSource:
-		return "only one would get the event, and " + r.kept
-	case a.age < b.age && tied(o):
+	case o.Group == ungrouped && !ch.competeOnTarget:
+		return "both would get the event, and " + r.keptReason
+	case o.Group == ungrouped && !ch.competeOnSource:
+		return "only one would get the event, and " + r.keptReason
+	case a.age < b.age && isTie(o):
 		return "the older one wins, which on the source is " + second + ": delete " + first + " on the target and import again"
 	}
 	return ""
 }
 
-func (r *router) note(o routing.Overlap, problem string) {
+// recordOverlap adds an overlap to the result. If problem is not empty, the overlap is a conflict and both
+// subscriptions are refused.
+func (r *router) recordOverlap(o routing.Overlap, problem string) {
 	x := Overlap{Channel: o.Winner.Channel, Winner: o.Winner.ID, Loser: o.Loser.ID, Reason: cmp.Or(problem, o.Why)}
 	if o.Group != ungrouped {
 		x.Group = o.Group
@@ -196,35 +207,36 @@ func (r *router) note(o routing.Overlap, problem string) {
 	*into = append(*into, x)
 }
 
-// apply sets the planned routing.
+// apply sets the planned routing mode on the target, except in a dry run, and adds the plan to the report.
 func (r *router) apply(ctx context.Context, report *Report) error {
 	if r.result.After != r.target && !report.DryRun {
 		if err := r.to.write(ctx, http.MethodPut, configurationPath, map[string]any{"routing": r.result.After}); err != nil {
 			return fmt.Errorf("cannot set the account's routing to %s: %w", r.result.After, err)
 		}
 	}
-	r.result.Reason, report.Routing = r.kept, &r.result
+	r.result.Reason, report.Routing = r.keptReason, &r.result
 	return nil
 }
 
-// holds says why a subscription cannot be written now; empty: it can. New ones must come oldest first.
-func (r *router) holds(l *list, id string) (state, reason string) {
+// checkWritable returns the state and the reason to report if a subscription must not be written now, and
+// empty strings otherwise. It must be called for new subscriptions oldest first.
+func (r *router) checkWritable(l *list, id string) (state, reason string) {
 	key := [2]string{l.channel, id}
 	if reason := r.refused[key]; reason != "" {
 		return StateRefused, reason
 	}
-	j := r.judged[l.channel]
-	if j == nil || l.current[id] != nil {
+	ch := r.checked[l.channel]
+	if ch == nil || l.current[id] != nil {
 		return "", ""
 	}
-	for ; j.passed < j.place[id]; j.passed++ {
+	for ; ch.scanned < ch.index[id]; ch.scanned++ {
 		// Age matters only in a group that competes on both servers.
-		if s := &j.subs[j.passed]; !l.has(s.ID) && (s.GroupID != ungrouped || j.onSource == j.onTarget) {
-			j.missing.Add(j.passed)
+		if s := &ch.subs[ch.scanned]; !l.has(s.ID) && (s.GroupID != ungrouped || ch.competeOnSource == ch.competeOnTarget) {
+			ch.missing.Add(ch.scanned)
 		}
 	}
-	for o := range j.missing.ContestsIf(j.place[id], mayTie) {
-		if older, second := j.pair(o); second == id && r.conflict(j, o) == "" && tied(o) {
+	for o := range ch.missing.ContestsIf(ch.index[id], mayTie) {
+		if older, second := ch.idsInOrder(o); second == id && r.conflictReason(ch, o) == "" && isTie(o) {
 			return StateBlocked, "subscription " + older + " must be created first, because the older one wins their events"
 		}
 	}

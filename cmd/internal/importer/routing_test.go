@@ -168,7 +168,7 @@ func TestInParts(t *testing.T) {
 	t.Parallel()
 	for above := range 2 {
 		name := strings.Repeat("x", maxTypesSize+above-2*len(`{"name":""}`))
-		if parts := inParts([]model.EventType{{Name: name}, {}}); len(parts) != 1+above {
+		if parts := batchEventTypes([]model.EventType{{Name: name}, {}}); len(parts) != 1+above {
 			t.Errorf("%d above the limit: %d parts", above, len(parts))
 		}
 	}
@@ -176,7 +176,7 @@ func TestInParts(t *testing.T) {
 
 func TestSome(t *testing.T) {
 	t.Parallel()
-	if names := make([]string, maxNamed+1); strings.Contains(some(names[1:]), "more") || !strings.HasSuffix(some(names), " and 1 more") {
-		t.Errorf("%q, %q", some(names[1:]), some(names))
+	if names := make([]string, maxNamed+1); strings.Contains(joinNames(names[1:]), "more") || !strings.HasSuffix(joinNames(names), " and 1 more") {
+		t.Errorf("%q, %q", joinNames(names[1:]), joinNames(names))
 	}
 }

@@ -41,9 +41,9 @@ type server struct {
 	sleep      func(ctx context.Context, d time.Duration) error
 	maxObjects int // in one list
 	responded  bool
-	// warn takes the warnings about changes. Only the target has it.
+	// warn receives the warnings that the server returns for writes. It is set only for the target.
 	warn func(string)
-	// me is empty unless the server is belfry.
+	// me describes the API key's account and scopes. It is empty unless the server is belfry.
 	me client.Caller
 }
 
@@ -108,7 +108,7 @@ func (r *server) pass(ctx context.Context, path, id string) (_ []map[string]any,
 	}
 }
 
-// page requests one page.
+// page requests one page of the list at path.
 func (r *server) page(ctx context.Context, path string, page int) (p listPage, _ error) {
 	q := url.Values{"page": {strconv.Itoa(page)}, "size": {strconv.Itoa(model.MaxPageSize)}}
 	err := r.read(ctx, func() error {
@@ -118,7 +118,7 @@ func (r *server) page(ctx context.Context, path string, page int) (p listPage, _
 	return p, err
 }
 
-// read makes a request, and retries while the server is overloaded.
+// read calls request within the rate limit, and retries while the server is overloaded.
 func (r *server) read(ctx context.Context, request func() error) error {
 	wait := firstReadWait
 	for try := 1; ; try++ {
@@ -193,7 +193,7 @@ func isUnknownPath(err error) bool {
 	return err != nil && (code == model.CodeInvalid || code == model.CodeNotFound)
 }
 
-// isRejection reports whether an error is about one change, so that others may succeed.
+// isRejection reports whether the server has refused only this one change, so that the import can continue.
 func isRejection(err error) bool {
 	return err != nil && slices.Contains([]model.Code{
 		model.CodeInvalid, model.CodeQuota, model.CodeTooLarge, model.CodeNotFound, model.CodeExists, model.CodeInUse, model.CodeConflict,

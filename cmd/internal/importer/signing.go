@@ -19,15 +19,16 @@ const (
 // signer copies the signing secrets of profiles from belfry to belfry.
 type signer struct {
 	from, to *server
-	// stores is false for a target that cannot take a secret.
-	stores bool
-	// caveats has the ids of profiles by a warning, with %s for them.
-	caveats map[string][]string
+	// canStore reports whether the target supports setting a profile's signing secret.
+	canStore bool
+	// warnings maps the format of a warning to the IDs of the profiles that it applies to. The IDs replace
+	// its %s.
+	warnings map[string][]string
 }
 
 func (r *server) revealsSigning() bool { return model.ScopeSigningReveal.Allows(r.me.Scopes) }
 
-// signingSecret reads the secret of a profile, or with "" the account's.
+// signingSecret reads the signing secret of a profile, or of the account if profile is empty.
 func (r *server) signingSecret(ctx context.Context, profile string) (s client.SigningSecret, _ error) {
 	err := r.read(ctx, func() (err error) {
 		if profile == "" {
@@ -40,11 +41,13 @@ func (r *server) signingSecret(ctx context.Context, profile string) (s client.Si
 	return s, err
 }
 
-// bring puts a profile's secret into wanted, and reports whether the target is known to have another.
-func (s *signer) bring(ctx context.Context, id string, wanted map[string]any, exists bool) (differs bool, _ error) {
-	warn := func(text string) { s.caveats[text] = append(s.caveats[text], id) }
+// copySecret reads a profile's signing secret from the source and adds it to wanted, the fields to write,
+// unless the target already has it. It reports whether the target is known to have a different secret. A
+// secret that cannot be copied causes a warning.
+func (s *signer) copySecret(ctx context.Context, id string, wanted map[string]any, exists bool) (differs bool, _ error) {
+	warn := func(text string) { s.warnings[text] = append(s.warnings[text], id) }
 	switch {
-	case !s.stores:
+	case !s.canStore:
 		warn("the signing secrets of profiles %s will differ: upgrade all nodes of the target, then import with --overwrite")
 		return false, nil
 	case !s.from.revealsSigning():
@@ -74,11 +77,11 @@ func (s *signer) bring(ctx context.Context, id string, wanted map[string]any, ex
 	return differs, nil
 }
 
-// finish reports the caveats. The account's secret is only compared: the target may already be
-// signing with it for receivers that no list shows.
+// finish adds the collected warnings to the report. It compares the account's signing secret but does not
+// copy it, because the target may already be signing with its own for receivers that no list shows.
 func (s *signer) finish(ctx context.Context, report *Report) {
-	for _, text := range slices.Sorted(maps.Keys(s.caveats)) {
-		report.warnf(text, some(s.caveats[text]))
+	for _, text := range slices.Sorted(maps.Keys(s.warnings)) {
+		report.warnf(text, joinNames(s.warnings[text]))
 	}
 	if s.from.revealsSigning() && s.to.revealsSigning() {
 		want, errFrom := s.from.signingSecret(ctx, "")
@@ -90,9 +93,10 @@ func (s *signer) finish(ctx context.Context, report *Report) {
 		"if you post such events, pass the source's secretKey to POST /accounts/1/accounts/%s/signing-secret/rotate", s.to.me.AccountID)
 }
 
-// keepForms keeps the brackets of forms between releases. Release 0.3 sends no others and lacks
-// the field, while a new profile on a later one would take the style of its scheme.
-func (m *importer) keepForms(wanted map[string]any) {
+// keepFormStyle adjusts formStyle in wanted so that a profile encodes forms the same way on a target of
+// another release. Release 0.3 always uses brackets and lacks the field, while on a later release a new
+// profile would take the style of its signing scheme.
+func (m *importer) keepFormStyle(wanted map[string]any) {
 	var p model.Profile
 	p.ContentType, _ = wanted["webhook.contentType"].(string)
 	p.Signature.Scheme, _ = wanted[fieldScheme].(string)
@@ -105,8 +109,9 @@ func (m *importer) keepForms(wanted map[string]any) {
 	}
 }
 
-// sign makes a profile sign as on the source, and reports whether its secret on the target differs.
-func (m *importer) sign(ctx context.Context, id string, wanted, current map[string]any) (differs bool, _ error) {
+// copySigning adds the signing settings and the secret to wanted, so that the profile signs on the target
+// as it does on the source. It reports whether the target has a different secret.
+func (m *importer) copySigning(ctx context.Context, id string, wanted, current map[string]any) (differs bool, _ error) {
 	auth, _ := wanted["security.authId"].(string)
 	builtIn, d := client.Profile{}.Explicit(), m.catalogues.defaults
 	pin := func(name, value string, otherwise bool) {
@@ -124,10 +129,10 @@ func (m *importer) sign(ctx context.Context, id string, wanted, current map[stri
 		current[fieldScheme] = builtIn.Signing.Scheme // the source may spell it out
 	}
 	pin("headerPrefix", builtIn.HeaderPrefix, isNew && d.HeaderPrefix != "")
-	m.keepForms(wanted)
+	m.keepFormStyle(wanted)
 	ownSigning := wanted[fieldSecret] != nil || wanted[fieldScheme] != nil || wanted["signing.header"] != nil || wanted["delivery"] == string(model.DeliveryPull)
 	if m.secrets[profiles][id][fieldSecret] != nil || m.hmac[auth] && !ownSigning {
 		return false, nil
 	}
-	return m.signer.bring(ctx, id, wanted, !isNew)
+	return m.signer.copySecret(ctx, id, wanted, !isNew)
 }

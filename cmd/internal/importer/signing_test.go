@@ -24,7 +24,7 @@ func TestImport_keepsForms(t *testing.T) {
 		m := &importer{to: &server{}}
 		m.to.me.Routing = c.routing
 		wanted := map[string]any{"webhook.contentType": c.contentType, fieldScheme: c.scheme, fieldFormStyle: c.shown}
-		m.keepForms(wanted)
+		m.keepFormStyle(wanted)
 		if wanted[fieldFormStyle] != c.want {
 			t.Errorf("%+v: got %v", c, wanted[fieldFormStyle])
 		}

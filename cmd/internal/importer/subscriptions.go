@@ -12,39 +12,40 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// copySubscriptions reads all channels before it writes, because the routing is the account's.
-// Existing subscriptions come before the routing, since they may be about to get their group, and
-// new ones after it.
+// copySubscriptions imports the subscriptions and the routing mode. It reads all channels before it writes,
+// because the mode applies to the whole account. Existing subscriptions are updated before the mode is set,
+// since the update may give them their group. New ones are created afterwards.
 func (m *importer) copySubscriptions(ctx context.Context) error {
 	lists, err := m.readSubscriptions(ctx)
 	if err != nil {
 		return err
 	}
 	m.router.begin(m.from, m.to, m.report.Foreign)
-	m.router.plan(m.contests(lists, m.overwrite))
+	m.router.plan(m.mergeChannels(lists, m.overwrite))
 	for _, l := range lists {
-		if err := m.copy(ctx, l, func(exists bool) bool { return exists }); err != nil {
+		if err := m.copyList(ctx, l, func(exists bool) bool { return exists }); err != nil {
 			return err
 		}
 	}
 	if m.overwrite { // some changes may have been rejected
-		m.router.plan(m.contests(lists, false))
+		m.router.plan(m.mergeChannels(lists, false))
 	}
 	if err := m.router.apply(ctx, m.report); err != nil {
 		return err
 	}
 	for _, l := range lists {
-		if err := m.copy(ctx, l, func(exists bool) bool { return !exists }); err != nil {
+		if err := m.copyList(ctx, l, func(exists bool) bool { return !exists }); err != nil {
 			return err
 		}
-		if err := m.finish(ctx, l); err != nil {
+		if err := m.finishList(ctx, l); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// readSubscriptions goes channel by channel, because the contract has no list of all.
+// readSubscriptions reads the subscriptions of both servers channel by channel, because the published API
+// has no list of all subscriptions.
 func (m *importer) readSubscriptions(ctx context.Context) (lists []*list, _ error) {
 	found := false
 	for _, c := range m.catalogues.channels() {
@@ -69,7 +70,7 @@ func (m *importer) readSubscriptions(ctx context.Context) (lists []*list, _ erro
 			m.refuseAll(subscriptions, c.Name, source, "the target has no such channel: declare it first, for example with belfry export and belfry apply")
 			continue
 		}
-		l, err := m.read(ctx, subscriptions, c.Name, source)
+		l, err := m.newList(ctx, subscriptions, c.Name, source)
 		if err != nil {
 			return nil, err
 		}
@@ -81,10 +82,10 @@ func (m *importer) readSubscriptions(ctx context.Context) (lists []*list, _ erro
 	return lists, nil
 }
 
-// contests returns the subscriptions that the target would have after the import.
-func (m *importer) contests(lists []*list, overwrite bool) (all []contest) {
+// mergeChannels returns, for each channel, the subscriptions that the target would have after the import.
+func (m *importer) mergeChannels(lists []*list, overwrite bool) (all []mergedChannel) {
 	for _, l := range lists {
-		c := contest{channel: l.channel, entrants: map[string]entrant{}}
+		c := mergedChannel{channel: l.channel, imported: map[string]importedSub{}}
 		changed := map[string]map[string]any{}
 		var added []model.Subscription
 		for i, source := range slices.Backward(l.source) {
@@ -96,25 +97,25 @@ func (m *importer) contests(lists []*list, overwrite bool) (all []contest) {
 			if m.report.Foreign {
 				subscriptions.forContract(wanted, current)
 			}
-			e := entrant{age: i}
+			e := importedSub{age: i}
 			state, _ := m.blocked(subscriptions, wanted)
 			switch {
 			case m.temporary[fmt.Sprint(wanted["profile.profileId"])]:
 				continue
 			case l.current[id] == nil:
-				e.blocked, added = state != "", append(added, conditions(l.channel, subscriptions.body(wanted)))
+				e.blocked, added = state != "", append(added, parseSubscription(l.channel, subscriptions.body(wanted)))
 			case overwrite, l.written[id] != nil:
 				changed[id] = subscriptions.whole(wanted, current)
 			case slices.ContainsFunc(subscriptions.differences(wanted, current), func(name string) bool { return name != "name" }):
-				continue // it stays the target's own
+				continue // it differs from the source's, so it counts as local
 			}
-			c.entrants[id] = e
+			c.imported[id] = e
 		}
 		for _, object := range slices.Backward(l.target) {
 			if now := changed[subscriptions.idOf(object)]; now != nil {
 				object = now
 			}
-			c.subs = append(c.subs, conditions(l.channel, object))
+			c.subs = append(c.subs, parseSubscription(l.channel, object))
 		}
 		c.subs = append(c.subs, added...)
 		all = append(all, c)
@@ -122,8 +123,9 @@ func (m *importer) contests(lists []*list, overwrite bool) (all []contest) {
 	return all
 }
 
-// conditions reads what a subscription matches by, without the spaces that belfry trims.
-func conditions(channel string, object map[string]any) model.Subscription {
+// parseSubscription converts the JSON object of a subscription to the model, so that it can be checked for
+// overlaps. It trims the spaces that belfry would trim.
+func parseSubscription(channel string, object map[string]any) model.Subscription {
 	in := client.ChannelSubscription{Channel: channel}
 	b, _ := json.Marshal(object)            // it came from JSON
 	_ = json.Unmarshal(b, &in.Subscription) // the target rejects a field of the wrong type
@@ -137,8 +139,9 @@ func conditions(channel string, object map[string]any) model.Subscription {
 	return s
 }
 
-// unsupported says why the target would give a subscription other events than the source does, or "".
-func (m *importer) unsupported(wanted map[string]any, unknown []string) string {
+// unsupportedReason says why a subscription would match other events on the target than on the source, or
+// returns "". unknown names its fields that belfry does not know.
+func (m *importer) unsupportedReason(wanted map[string]any, unknown []string) string {
 	unknown = slices.DeleteFunc(slices.Clone(unknown), func(name string) bool {
 		inner, ok := strings.CutPrefix(name, "profile.") // a copy of what the profile says
 		_, _, known := profiles.find(inner)
@@ -155,7 +158,8 @@ func (m *importer) unsupported(wanted map[string]any, unknown []string) string {
 	return ""
 }
 
-// knownItems returns the items of a list without the fields that belfry does not know.
+// knownItems returns the items of the JSON array at the path at, without empty fields and fields that
+// belfry does not know. An item that has only an event is reduced to the event's name.
 func (k *kind) knownItems(at string, items []any) (out []any) {
 	for _, item := range items {
 		if o, ok := item.(map[string]any); ok {
