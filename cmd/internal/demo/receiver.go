@@ -63,7 +63,8 @@ func newReceiver(out *printer, settings map[string]setting) (*receiver, error) {
 
 func (r *receiver) close() { _ = r.srv.Close() }
 
-// expect registers the samples, once, before they are posted.
+// expect registers the samples whose delivery the receiver waits for. It is called once, before they are
+// posted.
 func (r *receiver) expect(ss []Sample, now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -147,7 +148,8 @@ func elements(body []byte) []json.RawMessage {
 	return []json.RawMessage{body}
 }
 
-// arrived prints under the lock, because who waits for the last arrival prints next.
+// arrived records a webhook request and prints its events. It prints under the lock, so that its lines come
+// before those of the goroutine that waits for r.complete.
 func (r *receiver) arrived(channel, webhookID, verdict string, body []byte) {
 	now := time.Now()
 	r.mu.Lock()
@@ -171,7 +173,8 @@ func (r *receiver) arrived(channel, webhookID, verdict string, body []byte) {
 	}
 }
 
-// take strikes one payload off the list of what is expected. The caller holds the lock.
+// take removes a payload from the expected ones, and returns its event type and the time since it was
+// posted. The caller holds the lock.
 func (r *receiver) take(channel string, payload json.RawMessage, now time.Time) (event string, after time.Duration, known bool) {
 	var c bytes.Buffer
 	if json.Compact(&c, payload) != nil {

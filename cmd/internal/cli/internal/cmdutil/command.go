@@ -22,7 +22,7 @@ func (o *Options) CheckFlags(cmd *cobra.Command) error {
 		return UsageError{Err: err}
 	}
 	if cmd.Name() == ServeName {
-		o.forLog = warnings
+		o.flagWarnings = warnings
 		return nil
 	}
 	for _, text := range warnings {
@@ -32,7 +32,7 @@ func (o *Options) CheckFlags(cmd *cobra.Command) error {
 }
 
 // FlagWarnings returns the warnings about the flags of "belfry serve", which belong in the node's log.
-func (o *Options) FlagWarnings() []string { return o.forLog }
+func (o *Options) FlagWarnings() []string { return o.flagWarnings }
 
 // Group makes cmd a command that only holds others, and prints its help when it is run.
 func Group(cmd *cobra.Command, subs ...*cobra.Command) *cobra.Command {

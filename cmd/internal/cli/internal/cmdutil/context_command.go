@@ -133,14 +133,14 @@ func (c *savedContext) check(ctx context.Context, o *Options, key string) (warni
 		c.Account = ""
 	}
 	if err == nil && c.Account != "" {
-		c.warnOfAccount(ctx, o, node, me.Scopes)
+		c.warnIfAccountUnusable(ctx, o, node, me.Scopes)
 	}
 	return WithCAAdvice(err), nil
 }
 
-// warnOfAccount warns if commands would fail in the context's account. That is no error, because a
-// script may create the account or grant the scope next.
-func (c *savedContext) warnOfAccount(ctx context.Context, o *Options, node *client.Client, scopes []model.Scope) {
+// warnIfAccountUnusable warns if the context's account does not exist, or if its key may not act in other
+// accounts. That is no error, because a script may create the account or grant the scope next.
+func (c *savedContext) warnIfAccountUnusable(ctx context.Context, o *Options, node *client.Client, scopes []model.Scope) {
 	if !model.ScopeAdminEvents.Allows(scopes) && !model.ScopeAdminCustomers.Allows(scopes) {
 		o.Warn("this key works only in its own account: omit --account, or use a key of " + c.Account)
 		return

@@ -33,12 +33,14 @@ type NodeOutput struct {
 	Log   hclog.Logger
 	queue *logqueue.Queue
 	json  bool
-	// printed is closed when standard output has taken the announcement; nil: there is none.
+	// printed is closed when [NodeOutput.Announce] has finished writing. It is nil if Announce was not
+	// called.
 	printed       chan struct{}
 	hasKey, fatal bool // the announcement has the first admin key; the log ends with an error
 }
 
-// terminalQueue lets hclog see the terminal behind a queue, for colors.
+// terminalQueue is a log queue with the file descriptor of the terminal that it writes to. hclog needs the
+// descriptor to enable colors.
 type terminalQueue struct {
 	io.Writer
 	file *os.File
@@ -110,31 +112,32 @@ func (o *Options) FlushOutput(ctx context.Context) {
 	}
 }
 
-// flush waits for the readers before the process exits. ctx and fast are the two signals.
+// flush waits until the log and the announcement are written, before the process exits. The first stop
+// signal cancels ctx, and the second closes fast.
 //
 // INV cli-last-words: no timeout drops the first admin key, or the error of a node that has
 // ended by itself. Only a signal does.
 func (out *NodeOutput) flush(ctx context.Context, fast <-chan struct{}) {
 	if out.hasKey {
-		await(out.printed, fast)
+		waitForEither(out.printed, fast)
 	}
 	if out.fatal {
-		await(out.queue.Empty(), ctx.Done())
+		waitForEither(out.queue.Empty(), ctx.Done())
 	}
 	limit, cancel := context.WithTimeout(context.WithoutCancel(ctx), FlushTimeout)
 	defer cancel()
 	go func() {
-		await(fast, limit.Done())
+		waitForEither(fast, limit.Done())
 		time.AfterFunc(BriefFlush, cancel)
 	}()
 	if out.printed != nil {
-		await(out.printed, limit.Done())
+		waitForEither(out.printed, limit.Done())
 	}
-	await(out.queue.Empty(), limit.Done())
+	waitForEither(out.queue.Empty(), limit.Done())
 }
 
-// await returns when one of the channels is closed.
-func await(a, b <-chan struct{}) {
+// waitForEither returns when one of the channels is closed.
+func waitForEither(a, b <-chan struct{}) {
 	select {
 	case <-a:
 	case <-b:

@@ -68,10 +68,10 @@ type Options struct {
 	// Launch starts the nodes of a demo. nil: processes of this binary.
 	Launch demo.Launcher
 
-	shown  bool        // progress is on the terminal
-	output *NodeOutput // nil: no node has a log
-	forLog []string    // warnings about flags that wait for the node's log
-	query  hint.Query  // what the command has asked a node
+	shown        bool        // progress is on the terminal
+	output       *NodeOutput // nil: no node has a log
+	flagWarnings []string    // warnings about flags that wait for the node's log
+	query        hint.Query  // what the command has asked a node
 }
 
 // SetDefaults fills in the version and the standard streams where they are missing.

@@ -17,11 +17,11 @@ func catchUpFilters() []objects.Option {
 
 // CatchUpCommand returns the command "belfry catch-up".
 func CatchUpCommand(o *cmdutil.Options) *cobra.Command {
-	var run askingRun
+	var run confirmedReplayRun
 	x := newRunner(o)
 	cmd := &cobra.Command{
 		Use: "catch-up SUBSCRIPTION --from TIME", Short: "Send past events to a new or corrected subscription",
-		Long: leadsToRecovery + "This sends one subscription the kept events that it matches and its profile does not have, oldest\n" +
+		Long: recoverEventsHint + "This sends one subscription the kept events that it matches and its profile does not have, oldest\n" +
 			"first. It counts them, asks for confirmation, and starts a replay (see \"belfry replay\").",
 		Example: "  belfry catch-up reports --from 2h --dry-run\n  belfry catch-up reports --channel SMS --from 2026-12-31T00:00:00Z --yes",
 		Args:    cmdutil.ExactArgs(1, "the ID of a subscription"), ValidArgsFunction: objects.CompleteIDs(o, x.r, "subscription"),
@@ -49,12 +49,12 @@ func CatchUpCommand(o *cmdutil.Options) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			run.warned = x.warnOfRepeats(n.MayRepeat)
+			run.warned = x.warnIfMayRepeat(n.MayRepeat)
 			if !run.yes {
 				if n.Count == 0 && !n.More {
 					return x.showCount(&f, n)
 				}
-				if err := x.confirmSending(cmd.Context(), counted(&f, n), lackOf(&f, n.Skipped, n.Coverage), "subscription "+f.SubscriptionID); err != nil {
+				if err := x.confirmSending(cmd.Context(), counted(&f, n), incompleteError(&f, n.Skipped, n.Coverage), "subscription "+f.SubscriptionID); err != nil {
 					return err
 				}
 			}

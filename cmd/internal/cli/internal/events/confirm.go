@@ -13,20 +13,23 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// askingRun has the flags of the commands that count events since a time, and ask before they send them.
-type askingRun struct {
+// confirmedReplayRun has the flags of catch-up and recover-events, which count the events since a time
+// and ask for confirmation before they start a replay.
+type confirmedReplayRun struct {
 	replayRun
 	yes bool
 }
 
-func (run *askingRun) register(x *runner, cmd *cobra.Command, filters []objects.Option) {
+func (run *confirmedReplayRun) register(x *runner, cmd *cobra.Command, filters []objects.Option) {
 	objects.RegisterOptions(x.o, x.r, cmd, filters)
 	run.replayRun.register(cmd)
 	cmd.Flags().BoolVar(&run.yes, "yes", false, "skip the confirmation prompt")
 	x.r.RegisterWithAccount(cmd, model.ScopeAdminEvents)
 }
 
-func (run *askingRun) filter(o *cmdutil.Options, cmd *cobra.Command, filters []objects.Option) (event.DeadFilter, error) {
+// filter returns the event filter that the flags give. It fails if --from is missing, or if confirmation is
+// needed and there is no terminal.
+func (run *confirmedReplayRun) filter(o *cmdutil.Options, cmd *cobra.Command, filters []objects.Option) (event.DeadFilter, error) {
 	f, err := objects.DecodeOptions[event.DeadFilter](cmd, filters)
 	switch {
 	case err != nil:
@@ -39,10 +42,11 @@ func (run *askingRun) filter(o *cmdutil.Options, cmd *cobra.Command, filters []o
 	return f, nil
 }
 
-// confirmSending shows a count and what it lacks, and fails unless the user wants the events sent.
-func (x *runner) confirmSending(ctx context.Context, count string, lacks error, to string) error {
-	if lacks != nil {
-		count += "\nwarning: " + lacks.Error()
+// confirmSending prints count, with incomplete as a warning if it is not nil, and asks whether to send the
+// events. It returns an error unless the user agrees. to names the receiver, such as "profile shop".
+func (x *runner) confirmSending(ctx context.Context, count string, incomplete error, to string) error {
+	if incomplete != nil {
+		count += "\nwarning: " + incomplete.Error()
 	}
 	answer, err := x.o.Ask(ctx, fmt.Sprintf("%s\nSend them to the %s at %s? (yes/no) ", count, cmdutil.Escape(to), x.r.NodeURL(x.o)), false)
 	if err != nil || answer != "yes" && answer != "y" {

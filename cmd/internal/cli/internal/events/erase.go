@@ -19,8 +19,9 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// countPatience is how long an erasure with --yes waits for the counts of its terms. A node gives a dry run 25 seconds.
-const countPatience = 30 * time.Second
+// previewTimeout is how long an erasure with --yes waits for the dry run that counts the matches of its
+// terms. A node gives a dry run 25 seconds.
+const previewTimeout = 30 * time.Second
 
 // eraser is the erase command.
 type eraser struct {
@@ -29,31 +30,33 @@ type eraser struct {
 	searches, values    termFlags
 	before, followed    string
 	dryRun, yes, detach bool
-	// places says where each term was given. Output names those, and never a term.
-	places []string
+	// origins says where each term came from, such as "people.csv line 3". The output shows the origin and
+	// never the term itself.
+	origins []string
 }
 
-// termFlags are the flags for one kind of terms.
-type termFlags struct{ typed, files []string }
+// termFlags holds the values of --search and --search-file, or of --value and --value-file.
+type termFlags struct{ args, files []string }
 
-// given reports whether there are any. A single empty flag is an absent one.
-func (t termFlags) given() bool {
-	return len(t.files) > 0 || len(t.typed) > 1 || len(t.typed) == 1 && t.typed[0] != ""
+// isSet reports whether any term or file was given. A single empty term counts as none.
+func (t termFlags) isSet() bool {
+	return len(t.files) > 0 || len(t.args) > 1 || len(t.args) == 1 && t.args[0] != ""
 }
 
-// readTerms returns the terms of a flag and its files, and notes their places. The server checks those that were typed.
+// readTerms returns the terms given with flag and in its files, and appends their origins to x.origins.
+// check validates the lines of files; the server validates the terms from the command line.
 func (x *eraser) readTerms(flag string, t termFlags, check func(string) string) (terms []string, _ error) {
-	if !t.given() {
+	if !t.isSet() {
 		return nil, nil
 	}
 	files := t.files
-	for i, term := range t.typed {
+	for i, term := range t.args {
 		if term == "-" {
 			files = append(files, term)
 			continue
 		}
-		place := fmt.Sprintf("%s term %d", flag, i+1)
-		terms, x.places = append(terms, term), append(x.places, place)
+		origin := fmt.Sprintf("%s term %d", flag, i+1)
+		terms, x.origins = append(terms, term), append(x.origins, origin)
 	}
 	for _, name := range files {
 		file, err := cmdutil.ReadLimited(x.o, name, event.MaxTermFile)
@@ -69,7 +72,7 @@ func (x *eraser) readTerms(flag string, t termFlags, check func(string) string) 
 		}
 		terms = append(terms, more...)
 		for _, line := range lines {
-			x.places = append(x.places, fmt.Sprintf("%s line %d", cmdutil.Escape(name), line))
+			x.origins = append(x.origins, fmt.Sprintf("%s line %d", cmdutil.Escape(name), line))
 		}
 	}
 	return terms, nil
@@ -92,8 +95,8 @@ func EraseCommand(o *cmdutil.Options) *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.StringVar(&x.request.EventID, "event-id", "", "`ID` of the event to erase, or a CloudEvent's own id")
-	f.StringArrayVar(&x.searches.typed, "search", nil, "complete phone `NUMBER` or email address; - reads it from standard input")
-	f.StringArrayVar(&x.values.typed, "value", nil, "`ID` that is a whole JSON value, ordering key or URL segment; - reads it from standard input")
+	f.StringArrayVar(&x.searches.args, "search", nil, "complete phone `NUMBER` or email address; - reads it from standard input")
+	f.StringArrayVar(&x.values.args, "value", nil, "`ID` that is a whole JSON value, ordering key or URL segment; - reads it from standard input")
 	f.StringArrayVar(&x.searches.files, "search-file", nil, "`FILE` with one phone number or email address per line; - for standard input")
 	f.StringArrayVar(&x.values.files, "value-file", nil, "`FILE` with one value per line; - for standard input")
 	f.StringVar(&x.before, "before", "", "erase events accepted before this `TIME`, such as 2026-12-31T00:00:00Z, or 720h ago")
@@ -108,12 +111,12 @@ func EraseCommand(o *cmdutil.Options) *cobra.Command {
 // read completes the request from the flags.
 func (x *eraser) read() (err error) {
 	given := 0
-	for _, way := range []bool{x.request.EventID != "", x.searches.given() || x.values.given(), x.before != "", x.followed != ""} {
+	for _, way := range []bool{x.request.EventID != "", x.searches.isSet() || x.values.isSet(), x.before != "", x.followed != ""} {
 		if way {
 			given++
 		}
 	}
-	piped := slices.Contains(slices.Concat(x.searches.typed, x.searches.files, x.values.typed, x.values.files), "-")
+	piped := slices.Contains(slices.Concat(x.searches.args, x.searches.files, x.values.args, x.values.files), "-")
 	switch {
 	case given != 1:
 		return cmdutil.Usagef("specify exactly one of --event-id, --before, --follow, and terms (--search, --value or their files)")
@@ -121,7 +124,7 @@ func (x *eraser) read() (err error) {
 		return cmdutil.Usagef("--event-id does not read standard input: give the ID itself")
 	case x.followed == "" && !x.dryRun && !x.yes && (piped || !x.o.Terminal):
 		return cmdutil.Usagef("cannot prompt for confirmation without a terminal: use --yes or --dry-run")
-	case x.searches.given() || x.values.given():
+	case x.searches.isSet() || x.values.isSet():
 		searches, err := x.readTerms("--search", x.searches, event.CheckErasureSearch)
 		if err != nil {
 			return err
@@ -157,40 +160,42 @@ func (x *eraser) run(ctx context.Context) error {
 	case err != nil:
 		return err
 	case x.detach:
-		return x.report(job, "erasure %s has started %s", job.ErasureID, x.in(job.AccountID))
+		return x.report(job, "erasure %s has started %s", job.ErasureID, x.inAccount(job.AccountID))
 	}
 	return x.await(ctx, job.ErasureID)
 }
 
-// start starts the erasure. If no question has shown the counts of its terms, it takes them first,
-// but goes on without: a history can be too large for a dry run.
+// start starts the erasure. With --yes no prompt has shown the matches of each term, so it first makes a
+// dry run in order to warn about terms that match nothing. If the dry run fails, the erasure starts anyway,
+// because a history can be too large for a dry run.
 func (x *eraser) start(ctx context.Context) (client.Erasure, error) {
 	// The erasure's own count says all about a single term that no file has.
-	if !x.yes || len(x.places) < 2 && len(x.searches.files)+len(x.values.files) == 0 {
+	if !x.yes || len(x.origins) < 2 && len(x.searches.files)+len(x.values.files) == 0 {
 		return x.client.Erase(ctx, x.request)
 	}
-	counting, cancel := context.WithTimeout(ctx, countPatience)
+	previewCtx, cancel := context.WithTimeout(ctx, previewTimeout)
 	defer cancel()
-	p, uncounted := x.client.PreviewErasure(counting, x.request)
+	p, previewErr := x.client.PreviewErasure(previewCtx, x.request)
 	job, err := x.client.Erase(ctx, x.request)
 	switch {
 	case err != nil:
-	case uncounted != nil:
-		x.o.Warn("cannot tell whether every term matches, because the dry run failed: " + uncounted.Error())
+	case previewErr != nil:
+		x.o.Warn("cannot tell whether every term matches, because the dry run failed: " + previewErr.Error())
 	default:
-		x.warnOfMisses(p)
+		x.warnUnmatchedTerms(p)
 	}
 	return job, err
 }
 
-// byTerm lists the count of each term of a dry run, to follow their sum.
-func (x *eraser) byTerm(p client.ErasurePreview) string {
-	if len(x.places) < 2 || len(p.TermCounts) != len(x.places) {
+// termCountsText returns lines with the number of matches of each term, to print after the total of a dry
+// run. It returns "" for a single term, or if the node has not counted by term.
+func (x *eraser) termCountsText(p client.ErasurePreview) string {
+	if len(x.origins) < 2 || len(p.TermCounts) != len(x.origins) {
 		return ""
 	}
 	lines := []string{"\nMatches by term:"}
 	for i, c := range p.TermCounts {
-		line := fmt.Sprintf("  %s: %s", x.places[i], eventCount(c.Events, c.Estimated))
+		line := fmt.Sprintf("  %s: %s", x.origins[i], eventCount(c.Events, c.Estimated))
 		if len(p.UnreachableNodes) > 0 {
 			line += " or more"
 		}
@@ -199,21 +204,21 @@ func (x *eraser) byTerm(p client.ErasurePreview) string {
 	return strings.Join(lines, "\n")
 }
 
-// warnOfMisses names the terms for which a dry run has found nothing.
-func (x *eraser) warnOfMisses(p client.ErasurePreview) {
-	if p.Events > 0 && len(p.TermCounts) != len(x.places) {
-		if len(x.places) > 1 {
+// warnUnmatchedTerms prints a warning for each term for which a dry run has found no event.
+func (x *eraser) warnUnmatchedTerms(p client.ErasurePreview) {
+	if p.Events > 0 && len(p.TermCounts) != len(x.origins) {
+		if len(x.origins) > 1 {
 			x.o.Warn("cannot tell whether every term matches until all nodes are upgraded")
 		}
 		return
 	}
-	for i, place := range x.places {
+	for i, origin := range x.origins {
 		switch {
 		case p.Events > 0 && p.TermCounts[i].Events > 0:
 		case len(p.UnreachableNodes) > 0:
-			x.o.Warn("cannot tell whether " + place + " matches: no response from " + strings.Join(p.UnreachableNodes, ", "))
+			x.o.Warn("cannot tell whether " + origin + " matches: no response from " + strings.Join(p.UnreachableNodes, ", "))
 		default:
-			x.o.Warn(place + " matched no event: check that it is written as in your events")
+			x.o.Warn(origin + " matched no event: check that it is written as in your events")
 		}
 	}
 }
@@ -225,20 +230,20 @@ func (x *eraser) preview(ctx context.Context) error {
 		return err
 	}
 	count, away := eventCount(p.Events, p.Estimated), strings.Join(p.UnreachableNodes, ", ")
-	details := x.newest(p.Matches) + x.byTerm(p)
+	details := x.newestMatchesText(p.Matches) + x.termCountsText(p)
 	if x.dryRun {
-		err := x.report(p, "%s would be erased %s%s", count, x.in(p.AccountID), details)
-		x.warnOfMisses(p)
+		err := x.report(p, "%s would be erased %s%s", count, x.inAccount(p.AccountID), details)
+		x.warnUnmatchedTerms(p)
 		if err != nil || away == "" {
 			return err
 		}
 		return fmt.Errorf("%w: no response from %s", cmdutil.ErrIncomplete, away)
 	}
-	count += " " + x.in(p.AccountID)
+	count += " " + x.inAccount(p.AccountID)
 	if details != "" {
 		fmt.Fprintf(x.o.Stderr, "Found %s%s\n", count, details)
 	}
-	x.warnOfMisses(p)
+	x.warnUnmatchedTerms(p)
 	if away != "" {
 		count += " (and any on " + away + ", which did not respond)"
 	}
@@ -249,16 +254,18 @@ func (x *eraser) preview(ctx context.Context) error {
 	return nil
 }
 
-// in names the account that a response is about. Older nodes do not say it.
-func (x *eraser) in(account string) string {
+// inAccount returns a phrase such as "in account acme" for the account of a response. Older nodes do not
+// return the account, so it falls back on the selected one.
+func (x *eraser) inAccount(account string) string {
 	if account = cmp.Or(account, x.r.Account); account == "" {
 		return "in the API key's account"
 	}
 	return "in account " + cmdutil.Escape(account)
 }
 
-// newest lists the matches of a dry run, to follow their count.
-func (x *eraser) newest(matches []client.ErasureMatch) string {
+// newestMatchesText returns a table of the newest events that a dry run has found, to print after its
+// total.
+func (x *eraser) newestMatchesText(matches []client.ErasureMatch) string {
 	if len(matches) == 0 {
 		return ""
 	}
@@ -278,7 +285,7 @@ func (x *eraser) await(ctx context.Context, id string) error {
 	for {
 		job, err := x.client.Erasure(ctx, id)
 		account = cmp.Or(job.AccountID, account)
-		in := x.in(account)
+		in := x.inAccount(account)
 		switch {
 		case ctx.Err() != nil:
 			return fmt.Errorf("the erasure continues in the cluster: use \"belfry erase --follow %s\"", cmdutil.Escape(id))

@@ -9,7 +9,7 @@ import (
 	"example.com/belfry/cmd/internal/cli/internal/cmdutil"
 )
 
-// runner holds what one command about events works with.
+// runner holds the options, the connection flags and the client of one command of this package.
 type runner struct {
 	o      *cmdutil.Options
 	r      *cmdutil.Remote

@@ -13,12 +13,13 @@ import (
 	"example.com/belfry/dispatch/event"
 )
 
-// leadsToRecovery begins the help of the commands that do a part of what recover-events does.
-const leadsToRecovery = "To send a profile all that it has missed, use \"belfry recover-events\".\n"
+// recoverEventsHint is the first line of the help of the commands that do a part of what recover-events
+// does.
+const recoverEventsHint = "To send a profile all that it has missed, use \"belfry recover-events\".\n"
 
 // RecoverEventsCommand returns the command "belfry recover-events".
 func RecoverEventsCommand(o *cmdutil.Options) *cobra.Command {
-	var run askingRun
+	var run confirmedReplayRun
 	x := newRunner(o)
 	cmd := &cobra.Command{
 		Use: "recover-events PROFILE --from TIME", Short: "Send a profile the events that it has missed",
@@ -43,24 +44,24 @@ func RecoverEventsCommand(o *cmdutil.Options) *cobra.Command {
 	return cmd
 }
 
-func (x *runner) recoverEvents(ctx context.Context, f *event.DeadFilter, run askingRun) error {
+func (x *runner) recoverEvents(ctx context.Context, f *event.DeadFilter, run confirmedReplayRun) error {
 	req := client.RecoveryRequest{From: f.From, To: f.To, Rate: run.rate}
 	n, err := x.client.CountRecovery(ctx, f.ProfileID, req)
 	if err != nil {
 		return err
 	}
-	run.warned = x.warnOfRepeats(n.MayRepeat)
-	text, lacks := counted(f, event.ReplayCount{Count: n.Count, More: n.More})+byKind(n.Recovery), lackOf(f, n.Skipped, n.Coverage)
+	run.warned = x.warnIfMayRepeat(n.MayRepeat)
+	text, incomplete := counted(f, event.ReplayCount{Count: n.Count, More: n.More})+recoveryBreakdown(n.Recovery), incompleteError(f, n.Skipped, n.Coverage)
 	if n.Earlier > 0 {
 		text += fmt.Sprintf("; %d more failed before --from", n.Earlier)
 	}
 	switch show := run.dry || !run.yes && n.Count == 0 && !n.More; {
 	case show && x.r.Output != cmdutil.OutputTable:
-		return cmp.Or(x.r.Print(x.o, n, nil), lacks)
+		return cmp.Or(x.r.Print(x.o, n, nil), incomplete)
 	case show:
-		return cmp.Or(x.r.PrintMessage(x.o, "%s", text), lacks)
+		return cmp.Or(x.r.PrintMessage(x.o, "%s", text), incomplete)
 	case !run.yes:
-		if err := x.confirmSending(ctx, text, lacks, "profile "+f.ProfileID); err != nil {
+		if err := x.confirmSending(ctx, text, incomplete, "profile "+f.ProfileID); err != nil {
 			return err
 		}
 	}
@@ -68,10 +69,11 @@ func (x *runner) recoverEvents(ctx context.Context, f *event.DeadFilter, run ask
 	if err != nil {
 		return err
 	}
-	return x.started(ctx, &job, run.replayRun)
+	return x.followOrDetach(ctx, &job, run.replayRun)
 }
 
-// byKind divides the events of a recovery.
-func byKind(r event.Recovery) string {
+// recoveryBreakdown returns, in parentheses, how many events of a recovery have failed, are waiting and
+// were never sent.
+func recoveryBreakdown(r event.Recovery) string {
 	return fmt.Sprintf(" (%d failed, %d waiting, %d never sent)", r.Failed, r.Waiting, r.NeverSent)
 }

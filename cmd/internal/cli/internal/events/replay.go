@@ -21,7 +21,7 @@ import (
 func ReplayCommand(o *cmdutil.Options) *cobra.Command {
 	cmd := cmdutil.Group(&cobra.Command{
 		Use: "replay", Short: "Deliver dead letters again",
-		Long: leadsToRecovery + "This starts, follows or cancels a replay, which runs in the cluster. \"belfry get replays\" lists them.",
+		Long: recoverEventsHint + "This starts, follows or cancels a replay, which runs in the cluster. \"belfry get replays\" lists them.",
 	})
 	for _, sub := range []func(*runner) *cobra.Command{startReplayCommand, followReplayCommand, cancelReplayCommand} {
 		x := newRunner(o)
@@ -88,7 +88,7 @@ func startReplayCommand(x *runner) *cobra.Command {
 type replayRun struct {
 	rate        int
 	detach, dry bool
-	warned      bool // of repeats, before the start
+	warned      bool // the warning about repeated events has been printed
 }
 
 func (run *replayRun) register(cmd *cobra.Command) {
@@ -111,12 +111,13 @@ func (x *runner) startReplay(ctx context.Context, req client.ReplayRequest, run 
 	if err != nil {
 		return err
 	}
-	return x.started(ctx, &job, run)
+	return x.followOrDetach(ctx, &job, run)
 }
 
-// started follows a job that has just been started, or shows it.
-func (x *runner) started(ctx context.Context, job *event.ReplayJob, run replayRun) error {
-	run.warned = run.warned || x.warnOfRepeats(job.MayRepeat)
+// followOrDetach waits for the end of a replay that has just been started. With --detach, it only prints
+// the replay's state.
+func (x *runner) followOrDetach(ctx context.Context, job *event.ReplayJob, run replayRun) error {
+	run.warned = run.warned || x.warnIfMayRepeat(job.MayRepeat)
 	if run.detach {
 		return x.showReplay(job)
 	}
@@ -149,7 +150,7 @@ func (x *runner) follow(ctx context.Context, id string, warned bool) error {
 	defer x.o.Progress("")
 	for told := ""; ; {
 		job, err := x.client.Replay(ctx, id)
-		warned = warned || x.warnOfRepeats(job.MayRepeat)
+		warned = warned || x.warnIfMayRepeat(job.MayRepeat)
 		switch {
 		case ctx.Err() != nil:
 			return fmt.Errorf("the replay is still running: use \"belfry replay follow %s\" or \"belfry replay cancel %s\"", id, id)
@@ -157,7 +158,7 @@ func (x *runner) follow(ctx context.Context, id string, warned bool) error {
 			return err
 		case job.State != event.ReplayRunning:
 			x.o.Progress("")
-			return x.ended(&job)
+			return x.showOutcome(&job)
 		}
 		if job.WaitReason != "" && job.WaitReason != told {
 			x.o.Progress("")
@@ -169,24 +170,25 @@ func (x *runner) follow(ctx context.Context, id string, warned bool) error {
 	}
 }
 
-// ended shows a job that is over, and fails unless it has sent all.
-func (x *runner) ended(job *event.ReplayJob) error {
+// showOutcome prints a replay that has ended. It returns an error if the replay was cancelled or has left
+// something out.
+func (x *runner) showOutcome(job *event.ReplayJob) error {
 	switch missing := job.Coverage().Besides(job.Skipped); {
 	case job.State == event.ReplayCancelled:
 		return errors.New(strings.TrimSuffix(fmt.Sprintf("the replay was cancelled after %d of %d %s: %s", job.Replayed, job.Total, replayed(&job.Filter), cmdutil.Escape(job.Reason)), ": "))
 	case job.Incomplete && job.Gaps == nil:
 		return fmt.Errorf("%d deliveries are pending again, but a node was unreachable and its deliveries may be missing: run the command again when it is back", job.Replayed)
 	case job.Filter.Walks() && !job.Filter.Matching() && slices.ContainsFunc(missing.Gaps, func(g event.Gap) bool { return !g.Skips() }): // with the exit code of release 0.2
-		return fmt.Errorf("%d deliveries are pending again, but the result may be incomplete: %s", job.Replayed, lacking(&job.Filter, job.Skipped, missing))
+		return fmt.Errorf("%d deliveries are pending again, but the result may be incomplete: %s", job.Replayed, incompleteReason(&job.Filter, job.Skipped, missing))
 	}
-	return cmp.Or(x.showReplay(job), lackOf(&job.Filter, job.Skipped, job.Coverage()))
+	return cmp.Or(x.showReplay(job), incompleteError(&job.Filter, job.Skipped, job.Coverage()))
 }
 
-// lacking says what a job leaves out, and why; empty: nothing.
-func lacking(f *event.DeadFilter, skipped event.Skipped, c event.Coverage) string {
+// incompleteReason says which events a replay leaves out, and why. It returns "" if the replay is complete.
+func incompleteReason(f *event.DeadFilter, skipped event.Skipped, c event.Coverage) string {
 	why := c.Besides(skipped).Why()
 	if n := skipped.Total(); n > 0 {
-		why = strings.TrimSuffix(fmt.Sprintf("%s skipped (%s); %s", amount(f, n), skipped.Why(), why), "; ")
+		why = strings.TrimSuffix(fmt.Sprintf("%s skipped (%s); %s", countWithUnit(f, n), skipped.Why(), why), "; ")
 	}
 	if skipped.NotKept > 0 && !f.Walks() {
 		why += `; "belfry resend" also sends the dead letters that only the history has`
@@ -197,20 +199,22 @@ func lacking(f *event.DeadFilter, skipped event.Skipped, c event.Coverage) strin
 	return why
 }
 
-// lackOf returns an error that wraps ErrIncomplete, or nil if the job leaves nothing out.
-func lackOf(f *event.DeadFilter, skipped event.Skipped, c event.Coverage) error {
-	if why := lacking(f, skipped, c); why != "" {
+// incompleteError returns an error that wraps ErrIncomplete if a replay leaves events out, and nil
+// otherwise.
+func incompleteError(f *event.DeadFilter, skipped event.Skipped, c event.Coverage) error {
+	if why := incompleteReason(f, skipped, c); why != "" {
 		return fmt.Errorf("%w: %s", cmdutil.ErrIncomplete, why)
 	}
 	return nil
 }
 
-// warnOfRepeats warns if may, and reports that.
-func (x *runner) warnOfRepeats(may bool) bool {
-	if may {
+// warnIfMayRepeat warns that receivers may get events twice if mayRepeat is set. It reports whether it has
+// warned.
+func (x *runner) warnIfMayRepeat(mayRepeat bool) bool {
+	if mayRepeat {
 		_ = x.o.Note("warning: the history cannot tell whether some of these events were already sent, so receivers may get them twice")
 	}
-	return may
+	return mayRepeat
 }
 
 func (x *runner) showReplay(job *event.ReplayJob) error {
@@ -222,7 +226,7 @@ func (x *runner) showReplay(job *event.ReplayJob) error {
 		are = "queued"
 	}
 	if job.Filter.Recover {
-		are += byKind(job.Recovered)
+		are += recoveryBreakdown(job.Recovered)
 	}
 	if job.WaitReason != "" {
 		are += "; it is waiting: " + cmdutil.Escape(job.WaitReason)
@@ -230,22 +234,22 @@ func (x *runner) showReplay(job *event.ReplayJob) error {
 	return x.r.PrintMessage(x.o, "replay %s is %s: %d of %d %s are %s", job.ID, job.State, job.Replayed, job.Total, replayed(&job.Filter), are)
 }
 
-// showCount prints the count of a dry run. It returns ErrIncomplete if the job would leave something out.
+// showCount prints the count of a dry run. It returns ErrIncomplete if the replay would leave events out.
 func (x *runner) showCount(f *event.DeadFilter, n event.ReplayCount) error {
-	lacks := lackOf(f, n.Skipped, n.Coverage)
-	x.warnOfRepeats(n.MayRepeat)
+	incomplete := incompleteError(f, n.Skipped, n.Coverage)
+	x.warnIfMayRepeat(n.MayRepeat)
 	if x.r.Output != cmdutil.OutputTable {
-		return cmp.Or(x.r.Print(x.o, n, nil), lacks)
+		return cmp.Or(x.r.Print(x.o, n, nil), incomplete)
 	}
 	text := counted(f, n)
 	if n.Count == 0 {
 		text += x.r.HistoryNote(n.Coverage)
 	}
-	return cmp.Or(x.r.PrintMessage(x.o, "%s", text), lacks)
+	return cmp.Or(x.r.PrintMessage(x.o, "%s", text), incomplete)
 }
 
 func counted(f *event.DeadFilter, n event.ReplayCount) string {
-	text := amount(f, n.Count) + " would be sent"
+	text := countWithUnit(f, n.Count) + " would be sent"
 	if n.More {
 		text = "at least " + text
 	}
@@ -255,8 +259,9 @@ func counted(f *event.DeadFilter, n event.ReplayCount) string {
 	return text
 }
 
-// amount is a number of what a job counts.
-func amount(f *event.DeadFilter, n int) string {
+// countWithUnit returns n with the unit that a replay with filter f counts, such as "1 event" or "2 dead
+// letters".
+func countWithUnit(f *event.DeadFilter, n int) string {
 	what := replayed(f)
 	if n == 1 {
 		what = strings.TrimSuffix(strings.Replace(what, "ies", "y", 1), "s")

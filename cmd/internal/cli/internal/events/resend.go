@@ -40,7 +40,7 @@ func ResendCommand(o *cmdutil.Options) *cobra.Command {
 	x := newRunner(o)
 	cmd := &cobra.Command{
 		Use: "resend [DELIVERY...]", Short: "Send pending deliveries now, or resend delivered and dead ones",
-		Long: leadsToRecovery + "This resends deliveries by ID (see \"belfry event\"), or starts a replay of all that match the flags,\n" +
+		Long: recoverEventsHint + "This resends deliveries by ID (see \"belfry event\"), or starts a replay of all that match the flags,\n" +
 			"oldest first (see \"belfry replay\").",
 		Example: "  belfry resend 019ab5c0-7e11-7c3a-9d52-6f1b2a8c4e07\n  belfry resend --profile shop --status DELIVERED --from 2h\n" +
 			"  belfry resend --profile shop --try",

@@ -279,7 +279,7 @@ func (s *fileSender) postAll(ctx, requests context.Context, events []fileEvent) 
 	case len(events) > 1 && strings.Contains(err.Error(), tooManyEvents):
 		return s.postHalves(ctx, requests, events)
 	case len(wrong) > 0:
-	case code != model.CodeInvalid && code != model.CodeTooLarge && code != model.CodeConflict, namesField(err):
+	case code != model.CodeInvalid && code != model.CodeTooLarge && code != model.CodeConflict, hasFieldErrors(err):
 		return sendFailure(s.r.NodeURL(s.o), err)
 	case len(events) == 1:
 		wrong = map[int]string{0: sendFailure(s.r.NodeURL(s.o), err).Error()}
@@ -389,8 +389,9 @@ func wrongEvents(err error, n int) map[int]string {
 	return wrong
 }
 
-// namesField reports whether a refusal points to a field. One that is no event's is the request's, such as its account.
-func namesField(err error) bool {
+// hasFieldErrors reports whether a node's error names an invalid field. If no such field belongs to an
+// event, the fault is in the request as a whole, such as its account.
+func hasFieldErrors(err error) bool {
 	e, ok := errors.AsType[*model.Error](err)
 	return ok && len(e.Fields) > 0
 }

@@ -67,7 +67,7 @@ func StatsCommand(o *cmdutil.Options) *cobra.Command {
 				return err
 			}
 			o.SetEmptyResult(len(st.Profiles) == 0)
-			return cmp.Or(r.Print(o, st, func(w *tabwriter.Writer) { writeStats(r, w, st, f) }), lackingFigures(r, st.IncompleteBefore, st.Unreachable))
+			return cmp.Or(r.Print(o, st, func(w *tabwriter.Writer) { writeStats(r, w, st, f) }), incompleteStatsError(r, st.IncompleteBefore, st.Unreachable))
 		}
 		var s event.Series
 		if f.AllAccounts {
@@ -78,7 +78,7 @@ func StatsCommand(o *cmdutil.Options) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return cmp.Or(r.Print(o, s, func(w *tabwriter.Writer) { writeSeries(r, w, s, f.ProfileID == "") }), lackingFigures(r, s.IncompleteBefore, s.Unreachable))
+		return cmp.Or(r.Print(o, s, func(w *tabwriter.Writer) { writeSeries(r, w, s, f.ProfileID == "") }), incompleteStatsError(r, s.IncompleteBefore, s.Unreachable))
 	}
 	return cmd
 }
@@ -91,8 +91,9 @@ func statsWindow(text string) (time.Duration, error) {
 	return d, nil
 }
 
-// lackingFigures returns an error that wraps ErrIncomplete, or nil if no figures are missing.
-func lackingFigures(r *cmdutil.Remote, before time.Time, unreachable []string) error {
+// incompleteStatsError returns an error that wraps ErrIncomplete if figures are missing, because they are
+// incomplete before a time or nodes are unreachable. Otherwise it returns nil.
+func incompleteStatsError(r *cmdutil.Remote, before time.Time, unreachable []string) error {
 	var why []string
 	if !before.IsZero() {
 		why = append(why, "figures before "+r.FormatTime(before)+" may be missing")

@@ -23,13 +23,14 @@ var (
 	replayFilters = []string{"profile", "channel", "event", "event-id", "status"}
 	// freeText lists the flags in whose values commas are usual.
 	freeText = []string{"computed-header", "description", "filter", "header", "name", "transform", "user-agent"}
-	// piped lists the flags that read standard input for "-" although their help does not say so.
-	piped = []string{
+	// readsStdin lists the flags that read standard input for "-" although their help does not say so.
+	readsStdin = []string{
 		"ca", "cert", "chain", "from-ca", "from-key-file", "key-file", "pem", "private-key", "secret-file", "secrets",
 	}
 )
 
-// Prepare makes the flags of cmd and of all commands below it take days and notice repeats.
+// Prepare wraps the flags of cmd and of all commands below it, so that durations accept days and [Check]
+// can detect repeated flags.
 func Prepare(cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
 		Prepare(sub)
@@ -41,20 +42,20 @@ func Prepare(cmd *cobra.Command) {
 func prepare(f *pflag.Flag) {
 	_, list := f.Value.(pflag.SliceValue)
 	if strings.HasPrefix(f.Value.Type(), "duration") {
-		f.Value = days{f.Value}
+		f.Value = durationValue{f.Value}
 		if f.DefValue == "0s" {
 			f.DefValue = "0" // or the help would show it as a default
 		}
 	}
 	if !list && f.Annotations[config.ListAnnotation] == nil {
-		f.Value = &single{Value: f.Value}
+		f.Value = &singleValue{Value: f.Value}
 	}
 }
 
-// days lets a flag with one or several durations take days.
-type days struct{ pflag.Value }
+// durationValue wraps a flag with one or several durations, so that it also accepts days, such as "7d".
+type durationValue struct{ pflag.Value }
 
-func (v days) Set(text string) error {
+func (v durationValue) Set(text string) error {
 	parts := strings.Split(text, ",")
 	for i, part := range parts {
 		d, err := config.ParseDuration(part)
@@ -66,21 +67,21 @@ func (v days) Set(text string) error {
 	return v.Value.Set(strings.Join(parts, ","))
 }
 
-// single remembers the different values that a flag with one value was given.
-type single struct {
+// singleValue wraps a flag that takes one value, and records the distinct values that it was given.
+type singleValue struct {
 	pflag.Value
 	given []string
 }
 
-func (v *single) Set(text string) error {
+func (v *singleValue) Set(text string) error {
 	if !slices.Contains(v.given, text) {
 		v.given = append(v.given, text)
 	}
 	return v.Value.Set(text)
 }
 
-// Check looks at the parsed flags of a prepared command. What a script may do on purpose is only a
-// warning. No message repeats a value, which may be a secret.
+// Check validates the parsed flags of a command that [Prepare] has wrapped. Usage that a script may intend
+// causes only a warning. No message contains a flag's value, which may be a secret.
 func Check(cmd *cobra.Command) (warnings []string, _ error) {
 	var flags []*pflag.Flag
 	cmd.Flags().VisitAll(func(f *pflag.Flag) { flags = append(flags, f) })
@@ -89,7 +90,7 @@ func Check(cmd *cobra.Command) (warnings []string, _ error) {
 		top = top.Parent()
 	}
 	for _, f := range flags {
-		if v, ok := f.Value.(*single); ok && len(v.given) > 1 {
+		if v, ok := f.Value.(*singleValue); ok && len(v.given) > 1 {
 			if slices.Contains(onlyOnce[top.Name()], f.Name) {
 				return nil, fmt.Errorf("--%s was given more than once, but takes one value: run the command once for each", f.Name)
 			}
@@ -126,7 +127,7 @@ func checkDashes(flags []*pflag.Flag, saved bool) error {
 		for _, value := range values(f) {
 			switch {
 			case value != "-", strings.Contains(help, "standard output"):
-			case strings.Contains(help, "standard input"), slices.Contains(piped, f.Name) && !saved:
+			case strings.Contains(help, "standard input"), slices.Contains(readsStdin, f.Name) && !saved:
 				readers = append(readers, "--"+f.Name)
 			case arg == "FILE", strings.HasPrefix(arg, "DIR"):
 				return fmt.Errorf("--%s cannot use standard input or output: specify a path, or ./- for one named -", f.Name)

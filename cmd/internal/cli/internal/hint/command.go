@@ -10,12 +10,13 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// patience is how long the hints of a command may take.
-const patience = 3 * time.Second
+// timeout limits the requests that the hints of one command make.
+const timeout = 3 * time.Second
 
 var (
-	// conclusive lists the commands whose success hides nothing: they have found what they were given.
-	conclusive = []string{"create", "update", "delete", "renew", "apply", "send", "test", "event"}
+	// noHintOnSuccess lists the commands that need no hint when they succeed, because they have found the
+	// objects that they were given.
+	noHintOnSuccess = []string{"create", "update", "delete", "renew", "apply", "send", "test", "event"}
 	// ownAccountOnly lists the commands that work in an account although they have no --account.
 	ownAccountOnly = []string{"listen", "test"}
 )
@@ -29,7 +30,7 @@ func (q *Query) For(cmd *cobra.Command, notFound bool) (lines []string) {
 	switch {
 	case verb == "api", cmd.Flag("account") == nil && !ownOnly && verb != "search":
 		return nil
-	case !notFound && (slices.Contains(conclusive, verb) || verb == "get" && len(args) > 0):
+	case !notFound && (slices.Contains(noHintOnSuccess, verb) || verb == "get" && len(args) > 0):
 		return nil
 	}
 	q.topic, q.filters = verb, map[string]string{}
@@ -42,24 +43,25 @@ func (q *Query) For(cmd *cobra.Command, notFound bool) (lines []string) {
 		}
 	})
 	if notFound && len(args) == 1 {
-		q.missing = args[0]
+		q.missingID = args[0]
 	}
 	q.Empty = q.Empty || notFound
-	ctx, cancel := context.WithTimeout(cmd.Context(), patience)
+	ctx, cancel := context.WithTimeout(cmd.Context(), timeout)
 	defer cancel()
 	if !notFound && !ownOnly {
-		for _, text := range q.names(ctx) {
+		for _, text := range q.unknownNameWarnings(ctx) {
 			lines = append(lines, "belfry: warning: "+text)
 		}
 	}
-	if text := q.scope(ctx, cmd, ownOnly); text != "" {
+	if text := q.accountHint(ctx, cmd, ownOnly); text != "" {
 		lines = append(lines, text)
 	}
 	return lines
 }
 
-// scope says which account the command has read and how to choose another, unless a flag has chosen it.
-func (q *Query) scope(ctx context.Context, cmd *cobra.Command, ownOnly bool) string {
+// accountHint returns a line that says which account the command has read and how to choose another. It
+// returns "" if a flag has chosen the account. ownOnly says that the command has no --account.
+func (q *Query) accountHint(ctx context.Context, cmd *cobra.Command, ownOnly bool) string {
 	remedy := ": use --account ID"
 	switch {
 	case q.filters["account"] != "", q.filters["all-accounts"] == "true":
@@ -73,7 +75,7 @@ func (q *Query) scope(ctx context.Context, cmd *cobra.Command, ownOnly bool) str
 	case cmd.Flag("all-accounts") != nil && cmd.Parent() == cmd.Root():
 		remedy += " or --all-accounts"
 	}
-	if text := q.accounts(ctx); text != "" {
+	if text := q.describeAccounts(ctx); text != "" {
 		return text + remedy
 	}
 	return ""

@@ -17,7 +17,7 @@ import (
 // maxNamed is how many accounts or suggestions a hint names.
 const maxNamed = 5
 
-// Query is what a command has asked for.
+// Query describes what a command has asked a node for, and whether it found anything.
 type Query struct {
 	// Client works in the key's own account.
 	Client *client.Client
@@ -26,13 +26,14 @@ type Query struct {
 	// Empty reports whether nothing was found.
 	Empty bool
 
-	topic   string            // the name of the command, or of the kind that it lists
-	filters map[string]string // the values of its flags, by name
-	missing string            // the ID that was not found, if any
+	topic     string            // the name of the command, or of the kind that it lists
+	filters   map[string]string // the values of its flags, by name
+	missingID string            // the ID that was not found, if any
 }
 
-// accounts says which account was read, and what the others have. It returns "" if the key sees no others.
-func (q *Query) accounts(ctx context.Context) string {
+// describeAccounts says which account the command has read, and names other accounts that the user may have
+// meant. It returns "" if the key sees no other account.
+func (q *Query) describeAccounts(ctx context.Context) string {
 	me, err := q.Client.Session(ctx)
 	if err != nil || !model.ScopeAdminEvents.Allows(me.Scopes) {
 		return ""
@@ -45,7 +46,7 @@ func (q *Query) accounts(ctx context.Context) string {
 		}
 		text += fmt.Sprintf(" (1 of %d)", all.Paging.TotalResults)
 	}
-	what, accounts := q.elsewhere(ctx)
+	intro, accounts := q.relevantAccounts(ctx)
 	var others []string
 	for _, id := range accounts {
 		if id == me.AccountID || id == "" || slices.Contains(others, id) {
@@ -58,21 +59,22 @@ func (q *Query) accounts(ctx context.Context) string {
 		others = append(others, id)
 	}
 	if len(others) > 0 {
-		text += "; " + what + " " + strings.Join(others, ", ")
+		text += "; " + intro + " " + strings.Join(others, ", ")
 	}
 	return text
 }
 
-// elsewhere returns the accounts that have what was asked for, and the words that introduce them.
-func (q *Query) elsewhere(ctx context.Context) (what string, accounts []string) {
-	id := cmp.Or(q.filters["event-id"], q.filters["search"], q.filters["profile"], q.filters["subscription"], q.missing)
+// relevantAccounts returns the IDs of the accounts that may have what the command looked for, and the
+// phrase to print before them.
+func (q *Query) relevantAccounts(ctx context.Context) (intro string, accounts []string) {
+	id := cmp.Or(q.filters["event-id"], q.filters["search"], q.filters["profile"], q.filters["subscription"], q.missingID)
 	switch {
 	case id != "" && (q.Empty || q.filters["event-id"] != ""):
-		return q.matches(ctx, id)
+		return q.accountsMatching(ctx, id)
 	case q.topic == "health":
-		return q.troubles(ctx)
+		return q.accountsWithProblems(ctx)
 	case id == "" && slices.Contains([]string{"stats", "usage", "tail", "event", "dead-letter", "dead-letters", "replay"}, q.topic):
-		return q.traffic(ctx)
+		return q.accountsWithTraffic(ctx)
 	}
 	all, _ := q.Client.Accounts(ctx, client.Read{Size: maxNamed + 2}) // with the own one, and one that shows that there are more
 	for _, a := range all.Results {
@@ -81,7 +83,7 @@ func (q *Query) elsewhere(ctx context.Context) (what string, accounts []string) 
 	return "others:", accounts
 }
 
-func (q *Query) matches(ctx context.Context, id string) (what string, accounts []string) {
+func (q *Query) accountsMatching(ctx context.Context, id string) (intro string, accounts []string) {
 	found, _ := q.Client.Search(ctx, client.Search{Text: id})
 	for _, e := range found.Events {
 		accounts = append(accounts, e.AccountID)
@@ -94,7 +96,7 @@ func (q *Query) matches(ctx context.Context, id string) (what string, accounts [
 	return fmt.Sprintf("%q was found in", id), accounts
 }
 
-func (q *Query) troubles(ctx context.Context) (what string, accounts []string) {
+func (q *Query) accountsWithProblems(ctx context.Context) (intro string, accounts []string) {
 	h, _ := q.Client.EventHealth(ctx, client.HealthFilter{AllAccounts: true})
 	for _, x := range h.Webhooks {
 		accounts = append(accounts, x.Account)
@@ -111,7 +113,7 @@ func (q *Query) troubles(ctx context.Context) (what string, accounts []string) {
 	return fmt.Sprintf("all accounts have %d failing, %d degraded and %d pending, with problems in", h.Failing, h.Degraded, h.Pending), accounts
 }
 
-func (q *Query) traffic(ctx context.Context) (what string, accounts []string) {
+func (q *Query) accountsWithTraffic(ctx context.Context) (intro string, accounts []string) {
 	st, _ := q.Client.Stats(ctx, 24*time.Hour, client.StatsFilter{AllAccounts: true, Sort: "failing", Size: model.MaxPageSize})
 	for _, a := range st.Accounts {
 		if t := a.Total; a.Accepted > 0 || t.Backlog+t.DeadLetters > 0 {
@@ -119,9 +121,9 @@ func (q *Query) traffic(ctx context.Context) (what string, accounts []string) {
 		}
 	}
 	t := st.Total
-	what = fmt.Sprintf("all accounts have %d delivered in 24h, %d pending", t.Delivered, t.Backlog)
+	intro = fmt.Sprintf("all accounts have %d delivered in 24h, %d pending", t.Delivered, t.Backlog)
 	if t.DeadLetters > 0 { // older nodes do not count them
-		what += fmt.Sprintf(", %d dead", t.DeadLetters)
+		intro += fmt.Sprintf(", %d dead", t.DeadLetters)
 	}
-	return what + ", with events in", accounts
+	return intro + ", with events in", accounts
 }

@@ -40,9 +40,9 @@ func TestFor_limits(t *testing.T) {
 		others int
 		want   string
 	}{
-		{patience - 1, maxNamed, five + ": use --account ID"},
+		{timeout - 1, maxNamed, five + ": use --account ID"},
 		{0, maxNamed + 1, five + ", …: use --account ID"},
-		{patience + 1, maxNamed, ""},
+		{timeout + 1, maxNamed, ""},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			accounts := []string{`{"accountId":"own"}`}

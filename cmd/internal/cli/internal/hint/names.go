@@ -35,9 +35,9 @@ func Suggest(typed string, names []string) string {
 	return ""
 }
 
-// names returns a warning for each filter that names something that does not exist. That is no
-// error, because the events of a deleted profile can still be asked for.
-func (q *Query) names(ctx context.Context) (warnings []string) {
+// unknownNameWarnings returns a warning for each filter flag that names an object, channel or event type
+// that does not exist. That is no error, because the events of a deleted profile can still be asked for.
+func (q *Query) unknownNameWarnings(ctx context.Context) (warnings []string) {
 	for _, kind := range objectKinds {
 		id := q.filters[kind]
 		if id == "" {
@@ -50,7 +50,7 @@ func (q *Query) names(ctx context.Context) (warnings []string) {
 			warnings = append(warnings, fmt.Sprintf("this key cannot check whether the %s %q exists", kind, id))
 		}
 	}
-	if text := q.unknownType(ctx); text != "" {
+	if text := q.unknownTypeWarning(ctx); text != "" {
 		warnings = append(warnings, text)
 	}
 	return warnings
@@ -84,8 +84,9 @@ func (q *Query) lookUp(ctx context.Context, kind, id string) (err error) {
 	return err
 }
 
-// unknownType checks --channel and --event, which not every route does.
-func (q *Query) unknownType(ctx context.Context) string {
+// unknownTypeWarning returns a warning if the result is empty and --channel or --event is not in the
+// catalogue. Not every API route checks these names itself.
+func (q *Query) unknownTypeWarning(ctx context.Context) string {
 	channel, name := q.filters["channel"], q.filters["event"]
 	if !q.Empty || channel+name == "" {
 		return ""

@@ -18,25 +18,25 @@ const (
 	maxWrite = 4096
 )
 
-// Options says what a Queue is made of. Both are required.
+// Options configures a Queue. Both fields are required.
 type Options struct {
 	Out io.Writer
 	// Notice returns the line that tells the reader how many lines it has missed, and since when.
 	Notice func(lines int, since time.Time) []byte
 }
 
-// Queue is a writer of whole lines that never waits. It has a goroutine only while it holds lines.
+// Queue is an io.Writer for whole lines that never blocks. It has a goroutine only while it holds lines.
 type Queue struct {
-	o    Options
-	torn bool // a failed write has left half a line; only drain uses it
+	o           Options
+	partialLine bool // a failed write has left half a line; only drain uses it
 
 	mu       sync.Mutex
 	waiting  []byte
 	draining bool
 	empty    chan struct{} // closed unless draining
 	dropped  int
-	told     int       // how many of dropped the reader knows of
-	since    time.Time // none of the others was dropped earlier
+	reported int       // dropped lines that a notice has reported to the reader
+	since    time.Time // no unreported line was dropped before this time
 }
 
 // New returns an empty Queue.
@@ -81,7 +81,7 @@ func (q *Queue) Empty() <-chan struct{} {
 	return q.empty
 }
 
-// add and drop are called with mu held.
+// add queues lines and starts the goroutine that writes them, unless it is running. The caller holds mu.
 func (q *Queue) add(lines []byte) {
 	q.waiting = append(q.waiting, lines...)
 	if !q.draining {
@@ -90,8 +90,9 @@ func (q *Queue) add(lines []byte) {
 	}
 }
 
+// drop counts lines as dropped. The caller holds mu.
 func (q *Queue) drop(lines []byte) {
-	if q.dropped == q.told {
+	if q.dropped == q.reported {
 		q.since = time.Now()
 	}
 	q.dropped += bytes.Count(lines, []byte("\n"))
@@ -101,15 +102,15 @@ func (q *Queue) drain() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for len(q.waiting) > 0 {
-		lines, missed, since := q.waiting, q.dropped-q.told, q.since
+		lines, missed, since := q.waiting, q.dropped-q.reported, q.since
 		q.waiting = nil
 		q.mu.Unlock()
 		// The notice comes first, so that a fatal error stays the last line.
-		told := missed > 0 && len(q.write(q.o.Notice(missed, since))) == 0
+		reported := missed > 0 && len(q.write(q.o.Notice(missed, since))) == 0
 		rest := q.write(lines)
 		q.mu.Lock()
-		if told {
-			q.told += missed
+		if reported {
+			q.reported += missed
 		}
 		q.drop(rest)
 	}
@@ -117,13 +118,13 @@ func (q *Queue) drain() {
 	close(q.empty)
 }
 
-// write returns what it could not write.
+// write writes lines to Out, and returns the part that it could not write.
 func (q *Queue) write(lines []byte) (rest []byte) {
-	if q.torn {
+	if q.partialLine {
 		if _, err := io.WriteString(q.o.Out, "\n"); err != nil {
 			return lines
 		}
-		q.torn = false
+		q.partialLine = false
 	}
 	for len(lines) > 0 {
 		size := 0
@@ -134,7 +135,7 @@ func (q *Queue) write(lines []byte) (rest []byte) {
 			size += len(line)
 		}
 		if n, err := q.o.Out.Write(lines[:size]); err != nil {
-			q.torn = n > 0 && lines[n-1] != '\n'
+			q.partialLine = n > 0 && lines[n-1] != '\n'
 			return lines[n:]
 		}
 		lines = lines[size:]

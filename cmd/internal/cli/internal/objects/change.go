@@ -273,7 +273,7 @@ func DeleteCommand(o *cmdutil.Options) *cobra.Command {
 						return err
 					}
 					done := "%s %s was deleted"
-					if x.k.name == "channel" && x.builtInChannel(cmd.Context(), id) {
+					if x.k.name == "channel" && x.isBuiltInChannel(cmd.Context(), id) {
 						done = "%s %s is built in, so only your changes to it were deleted"
 					}
 					if err := x.client.Do(cmd.Context(), "DELETE", path, nil, nil); err != nil {

@@ -68,8 +68,9 @@ func (x *objects) showChannel(ctx context.Context, name string, events []string)
 	return errors.Join(err, l.End())
 }
 
-// builtInChannel asks the node only about a name that can be both built in and own.
-func (x *objects) builtInChannel(ctx context.Context, name string) bool {
+// isBuiltInChannel reports whether a channel is built in. It asks the node only if the name was free in
+// earlier releases, so that the platform may have declared a channel with it.
+func (x *objects) isBuiltInChannel(ctx context.Context, name string) bool {
 	if !model.AddedAtLevelFour(name, "") {
 		return !model.MayBeOwn(name)
 	}

@@ -37,7 +37,7 @@ func DiffCommand(o *cmdutil.Options) *cobra.Command {
 		if err != nil {
 			return cmdutil.UsageError{Err: err}
 		}
-		r.OnWarning = warnOfFiles(o, set)
+		r.OnWarning = newWarningPrinter(o, set)
 		c, err := r.AccountClient(o)
 		if err != nil {
 			return cmdutil.UsageError{Err: err}
@@ -90,7 +90,7 @@ func ApplyCommand(o *cmdutil.Options) *cobra.Command {
 		if err != nil {
 			return cmdutil.UsageError{Err: err}
 		}
-		r.OnWarning = warnOfFiles(o, set)
+		r.OnWarning = newWarningPrinter(o, set)
 		c, err := r.AccountClient(o)
 		if err != nil {
 			return err
@@ -100,8 +100,9 @@ func ApplyCommand(o *cmdutil.Options) *cobra.Command {
 	return cmd
 }
 
-// warnOfFiles prints each warning of a node once, without the values that came by reference.
-func warnOfFiles(o *cmdutil.Options, set *configfile.Set) func(string) {
+// newWarningPrinter returns a function that prints each distinct warning of a node once. It conceals the
+// values that the files in set give by reference, which may be secrets.
+func newWarningPrinter(o *cmdutil.Options, set *configfile.Set) func(string) {
 	told := map[string]bool{}
 	return func(text string) {
 		if !told[text] {

@@ -16,7 +16,7 @@ func TestWarnings_concealReferences(t *testing.T) {
 	if err := set.Add("f.yaml", []byte("subscriptions: [{keywords: [{env: WORD}]}]")); err != nil {
 		t.Fatal(err)
 	}
-	warn := warnOfFiles(o, set)
+	warn := newWarningPrinter(o, set)
 	for range 2 {
 		warn("open sesame can never match")
 	}

@@ -130,8 +130,9 @@ func runImport(ctx context.Context, o *cmdutil.Options, r *cmdutil.Remote, x imp
 	return nil
 }
 
-// importTarget returns the client to write with. The target is a node, except on the way back: then
-// the source is one, and accepts its key. If --from and --url are swapped, neither holds.
+// importTarget returns the client that the import writes with. The target must be belfry, unless the import
+// leads from belfry back to another server: then the source must be belfry and accept its key. If --from
+// and --url are swapped by mistake, neither holds and importTarget fails.
 func importTarget(ctx context.Context, from, to *client.Client, opts client.Options) (*client.Client, error) {
 	_, refusal := to.Session(ctx)
 	if !errors.Is(refusal, client.ErrNotBelfry) {
@@ -211,7 +212,8 @@ func writeImportReport(w io.Writer, r *importer.Report) {
 	writeSecretHints(w, r)
 }
 
-// writeImportRouting says what becomes of the account's routing, and lists the overlaps.
+// writeImportRouting prints whether the import changes the account's routing mode, and lists the
+// overlapping subscriptions.
 func writeImportRouting(w io.Writer, r *importer.Routing) {
 	switch {
 	case r.After != r.Before:

@@ -16,8 +16,9 @@ func upgradeRemedy(err error) error {
 	return err
 }
 
-// lacks reports whether a node has rejected one of the fields as a whole, as older releases do.
-func lacks(err error, fields ...string) bool {
+// rejectsField reports whether err is a validation error for one of the named fields itself, which is how a
+// node of an older release rejects a field that it does not know.
+func rejectsField(err error, fields ...string) bool {
 	e, ok := errors.AsType[*model.Error](err)
 	return ok && slices.ContainsFunc(e.Violations(), func(v model.FieldError) bool { return slices.Contains(fields, path.Base(v.Field)) })
 }

@@ -42,7 +42,7 @@ func newPlan(ctx context.Context, c *client.Client, set *configfile.Set, prune b
 		return nil, err
 	}
 	p.changes, err = c.CompareConfiguration(client.KeepETag(ctx, &p.tag), p.parts[0].Body)
-	for lacks(err, "signing") && p.parts[0].DropKeptSigning() || lacks(err, configfile.Routing, "allowArchived") && p.parts[0].DropImplied() {
+	for rejectsField(err, "signing") && p.parts[0].DropKeptSigning() || rejectsField(err, configfile.Routing, "allowArchived") && p.parts[0].DropImplied() {
 		p.changes, err = c.CompareConfiguration(client.KeepETag(ctx, &p.tag), p.parts[0].Body)
 	}
 	if err != nil {

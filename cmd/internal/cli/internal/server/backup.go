@@ -90,7 +90,8 @@ func saveCommand(o *cmdutil.Options) *cobra.Command {
 	return cmd
 }
 
-// readBackup calls use with a local file of the backup at location, and returns which one that is.
+// readBackup calls use with the path of a local file that holds the backup at location. It returns which
+// backup was found there, and the contents that use has read.
 func readBackup(ctx context.Context, o *cmdutil.Options, setting, location string, use func(path string) (cmdutil.Contents, error)) (found backup.Found, c cmdutil.Contents, err error) {
 	place, err := backup.Open(setting, location)
 	if err != nil {
@@ -112,8 +113,9 @@ func readBackup(ctx context.Context, o *cmdutil.Options, setting, location strin
 	return found, c, err
 }
 
-// aboutBackup returns the lines that tell whether a backup is the right one.
-func aboutBackup(found backup.Found, c cmdutil.Contents, now time.Time) string {
+// describeBackup returns lines that say when a backup was taken and whether it is of a drill, so that the
+// operator can tell whether it is the right one.
+func describeBackup(found backup.Found, c cmdutil.Contents, now time.Time) string {
 	text := "the backup does not say when it was taken"
 	if !c.Taken.IsZero() {
 		text = "the backup was taken at " + timeAndAge(c.Taken, now)
@@ -155,7 +157,7 @@ func checkCommand(o *cmdutil.Options) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			_, err = fmt.Fprintf(o.Stdout, "%s is complete: %s\n%s\n", found.Where, c, aboutBackup(found, c, time.Now()))
+			_, err = fmt.Fprintf(o.Stdout, "%s is complete: %s\n%s\n", found.Where, c, describeBackup(found, c, time.Now()))
 			return err
 		},
 	}
@@ -192,7 +194,7 @@ func restoreCommand(o *cmdutil.Options) *cobra.Command {
 			if found.Where != r.Backup {
 				fmt.Fprintln(o.Stdout, "restored "+found.Where)
 			}
-			fmt.Fprintln(o.Stdout, aboutBackup(found, c, time.Now()))
+			fmt.Fprintln(o.Stdout, describeBackup(found, c, time.Now()))
 			if r.Drill || c.Drill {
 				fmt.Fprintln(o.Stdout, "the new cluster is a drill for good: it sends nothing to webhooks, token endpoints, the archive or the backup store")
 			}

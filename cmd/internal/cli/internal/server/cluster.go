@@ -78,12 +78,12 @@ func nodesTable(w *tabwriter.Writer, nodes []client.Node, h client.ClusterHealth
 		fmt.Fprintf(w, "History: %s.\n", copiesState(h.History))
 	}
 	if h.Backups.IntervalSeconds > 0 {
-		fmt.Fprintf(w, "Backups: %s.\n", backupsState(h.Backups, h.At))
+		fmt.Fprintf(w, "Backups: %s.\n", describeBackupHealth(h.Backups, h.At))
 	}
 }
 
-// backupsState is the state of the scheduled backups in words.
-func backupsState(h client.BackupHealth, now time.Time) string {
+// describeBackupHealth says when a scheduled backup last succeeded, and whether the next is overdue.
+func describeBackupHealth(h client.BackupHealth, now time.Time) string {
 	state := "none has succeeded yet"
 	if !h.LastAt.IsZero() {
 		state = "the last good one is from " + timeAndAge(h.LastAt, now)

@@ -15,8 +15,8 @@ import (
 	"example.com/belfry/cmd/internal/cli/internal/cmdutil"
 )
 
-// tellTimeout is how long a message may wait for a service manager that does not read.
-const tellTimeout = 5 * time.Second
+// notifyTimeout is how long a notification may wait for a service manager that does not read.
+const notifyTimeout = 5 * time.Second
 
 // Lively is a Node that can tell a fault from a trouble.
 type Lively interface {
@@ -38,7 +38,7 @@ type supervisor struct {
 }
 
 func newSupervisor(o *cmdutil.Options, log hclog.Logger) *supervisor {
-	s := &supervisor{log: log, timeout: tellTimeout}
+	s := &supervisor{log: log, timeout: notifyTimeout}
 	path := o.Getenv("NOTIFY_SOCKET")
 	if path == "" {
 		return s
