@@ -70,7 +70,7 @@ func (h *accountHandler) createAccount(r *rest.Request) error {
 	rest.CheckNewID(&v, "accountId", in.AccountID)
 	checkName(&v, in.Name)
 	in.Routing.Validate("routing", &v)
-	if err := cmp.Or(v.Err(), model.CheckPayloadRetention(in.PayloadRetention), maySet(&r.Caller, in)); err != nil {
+	if err := cmp.Or(v.Err(), model.CheckPayloadRetention(in.PayloadRetention), checkAccountSettings(&r.Caller, in)); err != nil {
 		return err
 	}
 	ctx, cancel := r.WriteContext()
@@ -83,8 +83,8 @@ func (h *accountHandler) createAccount(r *rest.Request) error {
 	return r.JSON(http.StatusCreated, accountWire(a))
 }
 
-// maySet refuses the settings of a new account to a caller who could not change them afterwards.
-func maySet(c *rest.Caller, in accountIn) error {
+// checkAccountSettings refuses the settings of a new account to a caller who could not change them afterwards.
+func checkAccountSettings(c *rest.Caller, in accountIn) error {
 	var field string
 	switch {
 	case model.ScopeAdminAccounts.Allows(c.Scopes):

@@ -75,7 +75,7 @@ func (h *portalHandler) routes() []rest.Route {
 
 func (h *portalHandler) createPortalLink(r *rest.Request) error {
 	var in portalLinkIn
-	l, err := h.wantedPortalLink(r, &in)
+	l, err := h.requestedPortalLink(r, &in)
 	if err != nil {
 		return err
 	}
@@ -95,13 +95,13 @@ func (h *portalHandler) createPortalLink(r *rest.Request) error {
 	if err != nil {
 		return err
 	}
-	address := cmp.Or(h.origin, h.proxies.Client(r.HTTP).Origin()) + doorPath(l, key)
+	address := cmp.Or(h.origin, h.proxies.Client(r.HTTP).Origin()) + openPath(l, key)
 	return r.JSON(http.StatusCreated, portalLinkOut{URL: address, LinkID: l.ID, Scopes: l.Scopes, ExpiresAt: l.ExpiresAt})
 }
 
-// doorPath is where a link is opened. It repeats the link's look for the page that is shown
-// before there is a session.
-func doorPath(l model.PortalLink, key string) string {
+// openPath is the path at which a link is opened. Its query repeats the link's theme and embedding, for the
+// page that is shown before there is a session.
+func openPath(l model.PortalLink, key string) string {
 	q := model.LookQuery(l.Embedded, l.Theme)
 	q.Set("token", portalPrefix+strings.TrimPrefix(key, rest.KeyPrefix))
 	return "/portal/" + l.ID + "/open?" + q.Encode()
@@ -118,9 +118,9 @@ func (h *portalHandler) createWithAccount(ctx context.Context, by model.Actor, l
 	return h.links.CreatePortalLink(ctx, by, l)
 }
 
-// wantedPortalLink reads the request into in, and returns the link that it asks for, if the
-// caller may give it away.
-func (h *portalHandler) wantedPortalLink(r *rest.Request, in *portalLinkIn) (l model.PortalLink, err error) {
+// requestedPortalLink decodes the request into in, and returns the link that it asks for if the caller may
+// create it.
+func (h *portalHandler) requestedPortalLink(r *rest.Request, in *portalLinkIn) (l model.PortalLink, err error) {
 	l.Account = r.Caller.Account
 	held, err := decodeCredentials(r, h.reader, in)
 	if err != nil {

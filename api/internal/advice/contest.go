@@ -10,13 +10,14 @@ import (
 	"example.com/belfry/fsm/model/routing"
 )
 
-// maxBystanders is the most other subscriptions in a group that are checked too, because a saved
+// maxOthersChecked is the most other subscriptions in a group that are checked too, because a saved
 // one may have taken their events.
-const maxBystanders = 100
+const maxOthersChecked = 100
 
-// contests warns of subscriptions that can never win: the saved ones and those that lose to them,
-// and with rerouted, all of the default groups.
-func (v *Review) contests(ctx context.Context, saved []model.Subscription, rerouted bool) {
+// warnOfShadowed warns of subscriptions that can never win in their group. It checks the saved subscriptions
+// and those that lose to them. If the account's routing has changed (rerouted), it also checks all
+// subscriptions without a group.
+func (v *Review) warnOfShadowed(ctx context.Context, saved []model.Subscription, rerouted bool) {
 	mode, _ := v.object(Ref{Entity: model.EntityAccount, ID: v.Account}).(model.Routing)
 	byChannel := map[string][]model.Subscription{}
 	for i := range saved {
@@ -36,7 +37,7 @@ func (v *Review) contests(ctx context.Context, saved []model.Subscription, rerou
 		for _, id := range slices.Sorted(maps.Keys(groups)) {
 			g, whole := groups[id], wholeDefault && id == ""
 			checked := len(g.saved)
-			if whole || checked > 0 && len(g.subs)-checked <= maxBystanders {
+			if whole || checked > 0 && len(g.subs)-checked <= maxOthersChecked {
 				checked = len(g.subs)
 			}
 			if checked == 0 {

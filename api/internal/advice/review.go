@@ -72,7 +72,7 @@ func (v *Review) Run(ctx context.Context, changes []model.ObjectOutcome, named [
 			}
 		}
 	}
-	v.contests(ctx, subs, rerouted)
+	v.warnOfShadowed(ctx, subs, rerouted)
 	for _, p := range profiles {
 		if word, effect := Halt(p.Disabled, p.DisabledReason != "" && v.KeepsMissed, p.Paused); word != "" {
 			v.warn("profile "+p.ID, "it is "+word+". "+effect)

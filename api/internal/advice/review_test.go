@@ -38,7 +38,7 @@ func TestReview_limits(t *testing.T) {
 	for _, name := range sms.Events {
 		winner.Events = append(winner.Events, model.EventRef{Event: name})
 	}
-	for limit, saved := range map[int]model.Subscription{MaxPages * model.MaxPageSize: loser, maxBystanders: winner} {
+	for limit, saved := range map[int]model.Subscription{MaxPages * model.MaxPageSize: loser, maxOthersChecked: winner} {
 		for n, want := range map[int]int{limit: 1, limit + 1: 0} {
 			var s stored
 			for i := n; i > 0; i-- {

@@ -179,7 +179,7 @@ func (h *erasureHandler) preview(r *rest.Request, d model.ErasureDraft) error {
 	return r.JSON(http.StatusOK, out)
 }
 
-// matches looks events up. They are examples, so one that cannot be read does not fail the count.
+// matches loads the events that a dry run shows as examples. One that cannot be read does not fail the count.
 func (h *erasureHandler) matches(ctx context.Context, account string, ids []string) []client.ErasureMatch {
 	found := make([]client.ErasureMatch, len(ids))
 	var all sync.WaitGroup

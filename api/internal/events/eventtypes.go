@@ -15,7 +15,7 @@ import (
 // payloadChecker validates payloads. Its zero value is ready.
 type payloadChecker struct{ schemas payloadschema.Cache }
 
-// newPayloadChecker takes a share of the memory. reg may be nil.
+// newPayloadChecker returns a checker whose cache of schemas may use a share of memory bytes. reg may be nil.
 func newPayloadChecker(memory int64, reg prometheus.Registerer) *payloadChecker {
 	c := &payloadChecker{schemas: payloadschema.Cache{Memory: memory}}
 	if reg != nil {

@@ -87,8 +87,9 @@ func (t *intakeTurn) leave() {
 	}
 }
 
-// publishEvents takes one event, an array or lines of them: all or none, but for those of a list whose
-// id belongs to another event. A lenient post takes all that are valid, or none.
+// publishEvents accepts one event, an array of events, or one event on each line. A strict post is accepted as
+// a whole or not at all, except for events in a list whose id belongs to another event. A lenient post accepts
+// all of its valid events, or none.
 func (h *eventHandler) publishEvents(r *rest.Request) error {
 	adopt := func([]*event.Event) {}
 	if h.tracer != nil {
@@ -133,7 +134,7 @@ func (h *eventHandler) publish(r *rest.Request, es []*event.Event) ([]event.Rece
 	return h.events.Publish(ctx, es)
 }
 
-// formOf reads from headers and query how a body is to be taken.
+// formOf finds the format of a post's body in its headers and query.
 func formOf(r *rest.Request) (in submission.Post, _ error) {
 	if vs := r.Query[rest.ParamHandling]; len(vs) > 1 || len(vs) == 1 && vs[0] != rest.HandlingLenient && vs[0] != "strict" {
 		return in, model.Invalid(rest.ParamHandling, "must be strict or lenient")
@@ -204,7 +205,8 @@ func (h *eventHandler) options(r *rest.Request) event.Options {
 	return o
 }
 
-// checkStrictly fails at the first fault. Whoever looks at metrics, health or log learns of all.
+// checkStrictly checks a strict post, and returns its first fault. Metrics, health and the log get all of its
+// faults.
 func (h *eventHandler) checkStrictly(r *rest.Request, in *submission.Post, body []byte) (err error) {
 	o := h.options(r)
 	in.Events, err = decodeCurrent(r, func(c *model.Catalogue) ([]*event.Event, error) {
@@ -233,7 +235,8 @@ func (h *eventHandler) checkStrictly(r *rest.Request, in *submission.Post, body 
 	return err
 }
 
-// checkLeniently fails for whatever is not the fault of an event.
+// checkLeniently checks a lenient post, and marks the events that have a fault. It returns an error only if
+// the request as a whole must fail.
 //
 // INV api-rejected-for-good: the sender drops a rejected event, so none is rejected by a state that
 // lacks an answered change, for what an upgrade will bring, or for the credentials or account of its request.

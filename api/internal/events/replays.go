@@ -30,9 +30,9 @@ type replayHandler struct {
 func (h *replayHandler) routes() []rest.Route {
 	const one, recovery = replaysPath + "/{replayId}", "/events/1/profiles/{profileId}/recover"
 	return rest.Requires(h.archive, noArchive, []rest.Route{
-		{Method: http.MethodPost, Path: recovery, Scope: model.ScopeEventsResend, Delivers: true, NoQuery: true, Handle: h.starts(h.readRecovery)},
+		{Method: http.MethodPost, Path: recovery, Scope: model.ScopeEventsResend, Delivers: true, NoQuery: true, Handle: h.startHandler(h.readRecovery)},
 		{Method: http.MethodPost, Path: recovery + "/count", Scope: model.ScopeEventsRead, ReadOnly: true, NoQuery: true, Handle: h.countRecovery},
-		{Method: http.MethodPost, Path: replaysPath, Scope: model.ScopeEventsResend, Delivers: true, NoQuery: true, Handle: h.starts(h.readReplay)},
+		{Method: http.MethodPost, Path: replaysPath, Scope: model.ScopeEventsResend, Delivers: true, NoQuery: true, Handle: h.startHandler(h.readReplay)},
 		{Method: http.MethodPost, Path: replaysPath + "/count", Scope: model.ScopeEventsRead, ReadOnly: true, NoQuery: true, Handle: h.countReplay},
 		{Method: http.MethodGet, Path: replaysPath, Scope: model.ScopeEventsRead, NoQuery: true, Handle: h.listReplays},
 		{Method: http.MethodGet, Path: one, Scope: model.ScopeEventsRead, NoQuery: true, Handle: h.getReplay},
@@ -220,7 +220,7 @@ func (h *replayHandler) readRecovery(r *rest.Request) (in replayIn, _ error) {
 	return in, nil
 }
 
-// count counts the job of a request.
+// count returns how many events the requested job would send.
 func (h *replayHandler) count(r *rest.Request, in *replayIn) (n event.ReplayCount, _ error) {
 	if h.counter == nil {
 		return n, model.Errorf(model.CodeUnavailable, "this node cannot count replays")
@@ -258,8 +258,8 @@ func (h *replayHandler) countRecovery(r *rest.Request) error {
 	return r.JSON(http.StatusOK, out)
 }
 
-// starts returns a handler that starts the job which read finds in a request.
-func (h *replayHandler) starts(read func(*rest.Request) (replayIn, error)) func(*rest.Request) error {
+// startHandler returns a handler that decodes a job with read, and starts it.
+func (h *replayHandler) startHandler(read func(*rest.Request) (replayIn, error)) func(*rest.Request) error {
 	return func(r *rest.Request) error {
 		in, err := read(r)
 		if err != nil {

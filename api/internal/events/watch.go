@@ -43,13 +43,13 @@ type watchHandler struct {
 	maxEventBytes int
 	rates         *rest.RateLimits
 	payloads      *payloadChecker
-	stats         fairshare.Answers[figuresQuestion, event.Stats]
-	series        fairshare.Answers[figuresQuestion, event.Series]
+	stats         fairshare.Answers[statsKey, event.Stats]
+	series        fairshare.Answers[statsKey, event.Series]
 }
 
-// figuresQuestion is all that an account's figures depend on. The statistics of one profile come with
-// the account's total, so requests for different profiles share an answer; only a series names one.
-type figuresQuestion struct {
+// statsKey is the key under which concurrent requests for statistics share a result. The statistics of one
+// profile come with the account's total, so only the key of a series names a profile.
+type statsKey struct {
 	profileID string
 	window    time.Duration
 }
@@ -183,7 +183,7 @@ func (h *watchHandler) showStats(r *rest.Request) error {
 	if err != nil {
 		return err
 	}
-	st, err := h.stats.Get(r.Context(), account, figuresQuestion{window: window}, func(ctx context.Context) (event.Stats, error) {
+	st, err := h.stats.Get(r.Context(), account, statsKey{window: window}, func(ctx context.Context) (event.Stats, error) {
 		return h.watcher.Stats(ctx, account, window)
 	})
 	if err != nil {
@@ -209,7 +209,7 @@ func (h *watchHandler) showSeries(r *rest.Request) error {
 	if err != nil {
 		return err
 	}
-	series, err := h.series.Get(r.Context(), account, figuresQuestion{profile, window}, func(ctx context.Context) (event.Series, error) {
+	series, err := h.series.Get(r.Context(), account, statsKey{profile, window}, func(ctx context.Context) (event.Series, error) {
 		return h.watcher.Series(ctx, account, profile, window)
 	})
 	if err != nil {

@@ -363,8 +363,8 @@ func (l *AccountLookup) Check(id string) (wrong string, _ error) {
 	return "", l.Request.router.Audit.RecordView(l.Request, id)
 }
 
-// CheckNamed says what is wrong with the events of the account that a lenient post names: it is
-// disabled. One that does not exist is a mistake in the request.
+// CheckNamed checks the account that a lenient post names. If that is disabled, wrong is the reason to reject
+// its events. If it does not exist, the error fails the whole request.
 func (l *AccountLookup) CheckNamed() (wrong string, _ error) {
 	if l.Request.Caller.SwitchedFrom == "" {
 		return "", nil

@@ -50,7 +50,8 @@ func Unauthorized() error {
 	return model.Errorf(model.CodeUnauthorized, "the credentials are missing, invalid or expired")
 }
 
-// UnauthorizedUnlessUnavailable is Unauthorized, unless err says that nobody can tell right now.
+// UnauthorizedUnlessUnavailable returns err if this node cannot check credentials right now, and Unauthorized
+// otherwise.
 func UnauthorizedUnlessUnavailable(err error) error {
 	if model.CodeOf(err) == model.CodeUnavailable {
 		return err

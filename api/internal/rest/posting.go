@@ -86,8 +86,8 @@ func IsRejection(err error) bool {
 // RejectedWithOthers is why the valid events of a strict post are rejected.
 const RejectedWithOthers = "was valid, but another in its request was not: post with the header Prefer: handling=lenient to have it accepted"
 
-// ReportRejections shows the faults of a post in metrics, health and log. rejected of them are yet to be
-// counted, and refused valid events have failed with them.
+// ReportRejections records the faults of a post in metrics, health and log. rejected is the number of invalid
+// events that the publisher has not counted; refused is the number of valid events that failed with them.
 func (r *Request) ReportRejections(b event.Batch, rejected, refused int) {
 	var all []event.Rejection
 	var ids []string // of the last event of each
@@ -130,7 +130,7 @@ func (r *Request) ReportRejections(b event.Batch, rejected, refused int) {
 	}
 }
 
-// rejectionOf has what may be kept of a fault.
+// rejectionOf returns the part of an event's fault that may be shown in health and log.
 //
 // INV api-rejections-hide-payloads: no erasure reaches health and log, so nothing of a payload does.
 func rejectionOf(e *event.Event, f *event.Error) event.Rejection {
@@ -142,13 +142,14 @@ func rejectionOf(e *event.Event, f *event.Error) event.Rejection {
 	return x
 }
 
-// withoutOffset drops the place in a body that only its sender has.
+// withoutOffset drops the byte position from a reason: it is of use only to the sender, who has the body.
 func withoutOffset(reason string) string {
 	reason, _, _ = strings.Cut(reason, " near byte ")
 	return strings.TrimSuffix(reason, ",")
 }
 
-// poster is the account of a post, or that of its credentials if it names one that does not exist.
+// poster returns the account that a post acts in, or the account of its credentials if it names one that does
+// not exist.
 func (r *Request) poster() string {
 	if r.Caller.SwitchedFrom != "" && !r.HasAccount(r.Caller.Account) {
 		return r.Caller.SwitchedFrom
@@ -156,8 +157,8 @@ func (r *Request) poster() string {
 	return r.Caller.Account
 }
 
-// ReportRejectedRequest is ReportRejections for a post that has failed as a whole. One that was not taken
-// apart counts as one event.
+// ReportRejectedRequest is ReportRejections for a post that has failed as a whole. A post whose body could not
+// be decoded counts as one event.
 func (r *Request) ReportRejectedRequest(e *model.Error) {
 	if r.Context().Err() != nil { // the sender is gone, so it knows that it has to post again
 		return
@@ -170,14 +171,15 @@ func (r *Request) ReportRejectedRequest(e *model.Error) {
 	if x.Account != r.Caller.Account && model.CheckID(r.Caller.Account) == "" {
 		x.PostedFor = r.Caller.Account
 	}
-	r.reportRejection(x, withoutFigures(e.Message))
+	r.reportRejection(x, withoutDigits(e.Message))
 	if r.router.o.Batches != nil && r.Posted == nil { // else the publisher has counted them
 		r.router.o.Batches.Count(1, 0)
 	}
 }
 
-// reportRejection writes one line a minute for each account that posts and each kind of reason, with the
-// number of events left out. Field names and accounts of events are the sender's choice, and add none.
+// reportRejection adds a rejection to the account's health, and logs one line a minute for each posting
+// account and kind of reason, with the number of events left out. The sender chooses field names and the
+// accounts of events, so these must not cause further lines.
 func (r *Request) reportRejection(x event.Rejection, kind string, more ...any) {
 	r.Post.Reported = true
 	if r.router.o.Batches != nil {

@@ -44,8 +44,8 @@ func (p *QueryReader) Text(name string) string {
 	return p.Request.Filter(name, func(s string) string { return model.CheckText(s, 1, event.MaxFieldLength) }, &p.Violations)
 }
 
-// Term gives what events are searched for, or "" if that is blank. It may have line breaks, as
-// values do, and keeps its white space, by which older history is indexed.
+// Term reads the text that events are searched for; empty if it is blank. The text may have line breaks, as
+// values do. It keeps its white space, because older history is indexed with it.
 func (p *QueryReader) Term(name string) string {
 	p.Knows(name)
 	typed := p.Request.Filter(name, func(s string) string { return model.CheckText(lineBreaks.Replace(s), 1, MaxSearchText) }, &p.Violations)

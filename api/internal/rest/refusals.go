@@ -31,7 +31,7 @@ func (r *Request) reportRefusal(status int, e *model.Error) {
 		return
 	}
 	r.countRefusal(e)
-	leftOut, ok := r.router.refusals.Turn(refusedFor{r.Caller.Account, r.routePath(), e.Code, withoutFigures(e.Message)}, 1, r.router.o.Now())
+	leftOut, ok := r.router.refusals.Turn(refusedFor{r.Caller.Account, r.routePath(), e.Code, withoutDigits(e.Message)}, 1, r.router.o.Now())
 	if !ok {
 		return
 	}
@@ -39,8 +39,8 @@ func (r *Request) reportRefusal(status int, e *model.Error) {
 		"status", status, "code", e.Code, "reason", e.Message, "left_out_before", leftOut, "requestId", r.ID)
 }
 
-// withoutFigures is what stays the same of a reason that comes with other figures.
-func withoutFigures(reason string) string {
+// withoutDigits removes the digits from a reason, so that reasons which differ only in numbers are equal.
+func withoutDigits(reason string) string {
 	return strings.Map(func(c rune) rune {
 		if '0' <= c && c <= '9' {
 			return -1

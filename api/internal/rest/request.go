@@ -39,13 +39,13 @@ type Request struct {
 	EndSpan   func(status int) // nil: it is not traced
 }
 
-// Context is that of the HTTP request.
+// Context returns the context of the HTTP request.
 func (r *Request) Context() context.Context { return r.HTTP.Context() }
 
 // Param is a path parameter, decoded.
 func (r *Request) Param(name string) string { return r.params[name] }
 
-// Header is that of the response.
+// Header returns the headers of the response.
 func (r *Request) Header() http.Header { return r.Response.Header() }
 
 func (r *Request) routePath() string {

@@ -13,7 +13,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// Post is a request to publish, taken apart.
+// Post is a decoded request to publish events, with the fault of each invalid event.
 type Post struct {
 	event.Batch
 	// Form is how the body is written, unless Binary is set.
@@ -40,7 +40,8 @@ func (in *Post) Valid() []*event.Event {
 	return es
 }
 
-// RejectField rejects an event for a field, which has its name in belfry's own format.
+// RejectField rejects event i for a field. field is a pointer into belfry's own event format, also for a
+// CloudEvent.
 func (in *Post) RejectField(i int, field, reason string) {
 	in.Reject(i, &event.Error{Pointer: in.pointer(field), Reason: reason})
 }
@@ -74,7 +75,8 @@ func (in *Post) Failure() error {
 // UsedID is why an event is rejected whose id belongs to another one.
 const UsedID = "was already used for an event with different content"
 
-// Settle takes the receipts of the valid events, rejects those in conflict, and returns the receipts of all.
+// Settle merges the publisher's receipts for the valid events with the rejections, and returns one receipt for
+// each event of the body. An event whose id is in conflict is rejected too.
 func (in *Post) Settle(ofValid []event.Receipt, leniently bool) []event.Receipt {
 	all := ofValid
 	if len(in.Faults) > 0 {
@@ -108,7 +110,7 @@ func (in *Post) Repoint(err error) error {
 	return repointed(e, in.pointer)
 }
 
-// repointed is a copy of e with other pointers.
+// repointed returns a copy of e in which change has rewritten each JSON pointer.
 func repointed(e *model.Error, change func(string) string) error {
 	c := *e
 	c.Field = change(c.Field)
@@ -145,7 +147,7 @@ func (in *Post) InPlace() []*event.Event {
 	return es
 }
 
-// Place changes the positions in an error about the valid events to those in the body.
+// Place translates the event positions in an error from the list of valid events to the request's body.
 func (in *Post) Place(err error) error {
 	e, ok := errors.AsType[*model.Error](err)
 	if !ok || len(in.Faults) == 0 {

@@ -119,7 +119,7 @@ func (h *configurationHandler) applyConfiguration(r *rest.Request) error {
 		return err
 	}
 	var plan uint64
-	out, outcomes, err := h.together(r, dry, func() ([]model.ObjectChange, error) { return h.wanted(r, in) }, func(o []model.ObjectOutcome) error {
+	out, outcomes, err := h.applyAtomically(r, dry, func() ([]model.ObjectChange, error) { return h.wanted(r, in) }, func(o []model.ObjectOutcome) error {
 		if plan = fingerprint(o); len(seen) > 0 && !r.MatchesETag(seen, plan) {
 			return errOtherChanges()
 		}
@@ -133,9 +133,9 @@ func (h *configurationHandler) applyConfiguration(r *rest.Request) error {
 	return r.JSON(http.StatusOK, out)
 }
 
-// together makes the changes that wanted gives, all of them or none, and asks it again if others
-// have changed the same objects. agree, if it is not nil, can refuse their outcomes.
-func (h *configurationHandler) together(
+// applyAtomically applies the changes that wanted returns, all or none. It calls wanted again if others have
+// changed the same objects meanwhile. agree, unless it is nil, sees the outcomes first and can refuse them.
+func (h *configurationHandler) applyAtomically(
 	r *rest.Request, dry bool, wanted func() ([]model.ObjectChange, error), agree func([]model.ObjectOutcome) error,
 ) (out configurationOut, _ []model.ObjectOutcome, _ error) {
 	if h.changes == nil {
@@ -187,7 +187,7 @@ func (h *configurationHandler) hideBuiltIn(r *rest.Request) error {
 	if !rest.Given(in.Hide) {
 		return model.Invalid(kindHideBuiltIn, "is required: send true or false")
 	}
-	out, _, err := h.together(r, false, func() ([]model.ObjectChange, error) { return h.wanted(r, configurationIn{HideBuiltIn: in.Hide}) }, nil)
+	out, _, err := h.applyAtomically(r, false, func() ([]model.ObjectChange, error) { return h.wanted(r, configurationIn{HideBuiltIn: in.Hide}) }, nil)
 	if err != nil {
 		return err
 	}

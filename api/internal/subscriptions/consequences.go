@@ -53,7 +53,7 @@ func (h *configurationHandler) review(r *rest.Request, wanted []model.ObjectChan
 	h.warnings.ReviewChanges(r, outcomes, named, catalogue)
 }
 
-// formStyle is that of the forms that p sends, or "" if it sends none.
+// formStyle returns the style of the forms that p sends, or "" if it sends none.
 func formStyle(p model.Profile) string {
 	if !model.IsForm(p.ContentType) {
 		return ""
@@ -61,15 +61,16 @@ func formStyle(p model.Profile) string {
 	return cmp.Or(p.Effective().FormStyle, scheme.FormBrackets)
 }
 
-// warnOfFormStyle tells of forms that change along with the scheme or the transform.
+// warnOfFormStyle warns if a new signing scheme or transform changes the style in which a profile's payloads
+// are sent as forms.
 func warnOfFormStyle(r *rest.Request, old, now model.Profile) {
 	if before, after := formStyle(old), formStyle(now); old.FormStyle == now.FormStyle && before != "" && after != "" && before != after {
 		r.WarnOfProfile(now.ID, "its forms get the style "+after+": set formStyle to "+before+" to keep them as they were")
 	}
 }
 
-// warnOfNewForms tells of forms that a configuration leaves to the scheme. An export of release 0.3
-// looks the same, and its receivers expect brackets.
+// warnOfNewForms warns of profiles that begin to send forms and take their style from the signing scheme. An
+// export of release 0.3 looks the same, but its receivers expect brackets.
 func warnOfNewForms(r *rest.Request, changes []model.ObjectOutcome) {
 	for _, o := range changes {
 		old, _ := o.Before.(model.Profile)

@@ -33,7 +33,7 @@ func (h *configurationHandler) declare(r *rest.Request) *declared {
 	return &declared{h: h, r: r, ids: map[string]string{}, auth: map[string]string{}, catalogue: r.Catalogue()}
 }
 
-// result is the changes, or what is wrong with them.
+// result returns the planned changes, or the violations that were found.
 func (d *declared) result() ([]model.ObjectChange, error) {
 	d.r.Header().Del(rest.HeaderIgnored) // d has refused such events
 	if d.err != nil {
@@ -291,7 +291,7 @@ func (d *declared) hasAuth(profileID, authID string) bool {
 	return d.auth[profileID] == authID || authOf(d.h.reader, d.r.Caller.Account, profileID) == authID
 }
 
-// endpoint changes a profile and its subscriptions, and nothing of another one.
+// endpoint plans the changes of one profile and its subscriptions. It touches no other profile's subscriptions.
 func (d *declared) endpoint(e endpoint, in endpointIn) {
 	if rest.Given(in.Profile) {
 		d.inside("profile", func(v *model.Violations) {
@@ -343,7 +343,7 @@ func addsArchived(c model.Channel, s, old model.Subscription) bool {
 	})
 }
 
-// routing sets the account's routing; empty: it stays.
+// routing plans a change of the account's routing, unless to is empty.
 func (d *declared) routing(to model.Routing) {
 	to.Validate(kindRouting, &d.v)
 	if to == "" || !d.v.Empty() {

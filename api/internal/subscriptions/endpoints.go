@@ -46,7 +46,7 @@ type (
 	}
 )
 
-// Version implements versioned.
+// Version implements rest.Versioned.
 func (e endpoint) Version() uint64 { return model.EndpointVersion(e.profile, e.subs) }
 
 // read reads the endpoint of the path. If it changes meanwhile, the result has a version that
@@ -94,8 +94,8 @@ func (h *endpointHandler) deleteEndpoint(r *rest.Request) error {
 	})
 }
 
-// change makes the changes that plan declares for the endpoint as it is: with If-Match, only for
-// the version of one of the tags.
+// change applies the changes that plan declares for the current endpoint. With If-Match, the endpoint must
+// have the version of one of the tags.
 func (h *endpointHandler) change(r *rest.Request, plan func(*declared, endpoint)) error {
 	dry, err := r.FlagParam(rest.ParamDryRun)
 	if err != nil {
@@ -105,7 +105,7 @@ func (h *endpointHandler) change(r *rest.Request, plan func(*declared, endpoint)
 	if err != nil {
 		return err
 	}
-	out, _, err := h.config.together(r, dry, func() ([]model.ObjectChange, error) {
+	out, _, err := h.config.applyAtomically(r, dry, func() ([]model.ObjectChange, error) {
 		switch e, err := h.read(r); {
 		case err != nil:
 			return nil, err
