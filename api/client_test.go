@@ -72,7 +72,7 @@ func TestClient_everyMethod(t *testing.T) {
 func clientRenews(t *testing.T, h *apitest.Harness, m tried) {
 	t.Helper()
 	c, err := client.New(client.Options{
-		BaseURLs: []string{"http://node"}, Token: model.NewSecret(h.Bearer(t, apitest.TokenForm())), TokenScheme: "Bearer", HTTPClient: &http.Client{Transport: apitest.InProcess{t, h}},
+		BaseURLs: []string{"http://node"}, Token: model.NewSecret(h.Bearer(t, apitest.TokenForm())), TokenScheme: "Bearer", HTTPClient: &http.Client{Transport: apitest.InProcess{T: t, H: h}},
 	})
 	if err != nil {
 		t.Fatal(err)

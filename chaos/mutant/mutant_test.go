@@ -80,7 +80,7 @@ func TestAll_marked(t *testing.T) {
 	}
 }
 
-// TestAll_seeded: there are the bugs that chaos/DESIGN.md promises.
+// TestAll_seeded: the seeded bugs are there.
 func TestAll_seeded(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{

@@ -47,7 +47,7 @@ func (r Recovery) Total() int { return r.Failed + r.Waiting + r.NeverSent }
 
 // Skipped counts the matches that a replay leaves out, by reason. A catch-up counts events, including
 // events of which too little is kept to match them. Other jobs count deliveries.
-type Skipped struct { //nolint:recvcheck
+type Skipped struct { //nolint:recvcheck // templates call its other methods on values
 	Retention int `json:"retention,omitempty"` // older than the account's payload retention
 	Erased    int `json:"erased,omitempty"`    // removed by an erasure
 	NotKept   int `json:"notKept,omitempty"`   // such as a dead letter that a limit has removed

@@ -196,9 +196,10 @@ func TestProxy_outage(t *testing.T) {
 			})
 			d := destination(r)
 			p.Behave(tt.manner)
-			if name == "stopped" {
+			switch name {
+			case "stopped":
 				p.Stop()
-			} else if name == "frozen" {
+			case "frozen":
 				d.ConnectTimeout = 50 * time.Millisecond
 			}
 			for range 3 {

@@ -139,7 +139,7 @@ func (h *auditHandler) exportAudit(r *rest.Request, form rest.ExportForm, log au
 					return out, nil
 				}
 				seen[id] = true
-				out.Rows = append(out.Rows, rest.ExportRow{auditWire(a), auditLines(auditWire(a), marked)})
+				out.Rows = append(out.Rows, rest.ExportRow{JSON: auditWire(a), Lines: auditLines(auditWire(a), marked)})
 			}
 			out.More = number*model.MaxPageSize < p.Total
 			return out, nil

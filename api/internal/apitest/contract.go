@@ -35,15 +35,15 @@ func ChangesIn(t *testing.T, body string) []string {
 	}
 	list := []string{}
 	for _, c := range out.Changes {
-		s := c.Action + " " + c.Kind + " " + c.ID
+		words := []string{c.Action, c.Kind, c.ID}
 		for _, m := range c.Members {
 			if m.Secret {
-				s += fmt.Sprintf(" %s!", m.Member)
+				words = append(words, m.Member+"!")
 				continue
 			}
-			s += fmt.Sprintf(" %s:%v>%v", m.Member, value(m.Before), value(m.After))
+			words = append(words, fmt.Sprintf("%s:%v>%v", m.Member, value(m.Before), value(m.After)))
 		}
-		list = append(list, s)
+		list = append(list, strings.Join(words, " "))
 	}
 	return list
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // TokenPath is the OAuth2 token endpoint.
-const TokenPath = "/auth/1/oauth2/token"
+const TokenPath = "/auth/1/oauth2/token" //nolint:gosec // a path
 
 // TokenForm is the form that KeyManage gets a token with, changed by pairs of
 // name and value; an empty value drops the member.

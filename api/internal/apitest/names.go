@@ -20,7 +20,7 @@ const (
 	EventGroupsPath     = "/cluster/1/event-groups"
 	EventHealthPath     = "/events/1/health"
 	EventsPath          = "/events/1/events"
-	JoinTokensPath      = "/cluster/1/join-tokens"
+	JoinTokensPath      = "/cluster/1/join-tokens" //nolint:gosec // a path
 	MasterKeysPath      = "/cluster/1/master-keys"
 	MatchPath           = "/events/1/match"
 	MetricsPath         = "/metrics"

@@ -119,7 +119,7 @@ func exportOfDead(form rest.ExportForm, before time.Time, look func(context.Cont
 				return out, err
 			}
 			for _, d := range page.DeadLetters {
-				out.Rows = append(out.Rows, rest.ExportRow{deadLetterWire(d, bareEvent{Event: d.Event}), [][]string{slices.Concat([]string{
+				out.Rows = append(out.Rows, rest.ExportRow{JSON: deadLetterWire(d, bareEvent{Event: d.Event}), Lines: [][]string{slices.Concat([]string{
 					rest.TimeCell(d.DeadAt), d.DeliveryID, d.ProfileID, strings.Join(d.SubscriptionIDs, " "), d.URL, rest.TimeCell(d.AcceptedAt), strconv.Itoa(d.Attempts),
 					d.Failure.Outcome, rest.NumberCell(d.Failure.StatusCode), d.Failure.Error,
 				}, eventCells(&d.Event))}})

@@ -148,7 +148,7 @@ func TestPublish_catalogueChangedElsewhere(t *testing.T) {
 	t.Parallel()
 	var current atomic.Pointer[model.Catalogue]
 	cluster := &apitest.FakeCluster{}
-	h, plane := apitest.EventsHarness(t, func(o *api.Options) { o.Catalogue, o.Cluster = current.Load, apitest.PassedOver{cluster} })
+	h, plane := apitest.EventsHarness(t, func(o *api.Options) { o.Catalogue, o.Cluster = current.Load, apitest.PassedOver{FakeCluster: cluster} })
 	for _, c := range []struct {
 		to   model.EventType
 		want string

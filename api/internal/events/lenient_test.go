@@ -414,7 +414,7 @@ func TestLenient_laggingNode(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c := &apitest.FakeCluster{Err: model.Errorf(model.CodeUnavailable, "no leader is known")}
-			h, b := batchesHarness(t, func(o *api.Options) { o.Cluster = cutOff{apitest.PassedOver{c}} })
+			h, b := batchesHarness(t, func(o *api.Options) { o.Cluster = cutOff{apitest.PassedOver{FakeCluster: c}} })
 			c.OnCatchUp = func() {
 				h.Config.Catalogue.Store(billing("invoice.sent"))
 				h.Config.Mu.Lock()

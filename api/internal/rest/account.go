@@ -71,8 +71,8 @@ func (c *Caller) OwnAccount() string { return cmp.Or(c.SwitchedFrom, c.Account) 
 // ReachesAllAccounts reports whether the caller may reach the events of other accounts.
 func (r *Request) ReachesAllAccounts() bool { return model.ScopeAdminEvents.Allows(r.Caller.Scopes) }
 
-// AccountNames finds all names in path, headers and query, in an order that is always the same.
-func (r *Request) AccountNames() []accountName {
+// accountNames finds all names in path, headers and query, in an order that is always the same.
+func (r *Request) accountNames() []accountName {
 	way := r.Route.Account
 	var names, others []accountName
 	add := func(field string, ids []string, taken bool) {
@@ -137,7 +137,7 @@ func (r *Request) HasAccount(id string) bool {
 //
 // INV api-named-account: a request acts on the account that it names, or is refused.
 func (r *Request) resolveAccount() error {
-	names := r.AccountNames()
+	names := r.accountNames()
 	if i := slices.IndexFunc(names, func(n accountName) bool { return n.Selects }); i >= 0 {
 		r.Named = names[i]
 	}
@@ -223,7 +223,7 @@ func (r *Request) disagreement(field string) string {
 // CheckSignInAccount refuses a request that names another account than that of the credentials which its
 // handler has proven. form has further parameters.
 func (r *Request) CheckSignInAccount(account string, form map[string][]string) error {
-	names := r.AccountNames()
+	names := r.accountNames()
 	for _, name := range slices.Sorted(maps.Keys(form)) {
 		if meansAccount(name) {
 			for _, id := range form[name] {

@@ -5,6 +5,7 @@ import (
 	"encoding/xml"
 	"errors"
 	"maps"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -179,7 +180,7 @@ func TestConsistency(t *testing.T) {
 	for _, op := range apitest.ContractOps() {
 		h := apitest.ContractHarness(t)
 		h.Cluster.Stale = 2 * time.Second
-		read := op.Method == "GET" || strings.HasSuffix(op.Path, "/test/webhook") || op.Method == "PUT" && strings.HasPrefix(op.Path, apitest.Security)
+		read := op.Method == http.MethodGet || strings.HasSuffix(op.Path, "/test/webhook") || op.Method == http.MethodPut && strings.HasPrefix(op.Path, apitest.Security)
 		at := func(q string) string { return op.URL + "?consistency=" + q }
 		n := h.Cluster.Linearized
 		if op.Path == apitest.EndpointPath && !read { // its changes follow from what is stored

@@ -37,6 +37,8 @@ var (
 
 type AccountName = accountName
 
+func (r *Request) AccountNames() []AccountName { return r.accountNames() }
+
 func (s *Router) SetBodies(b *fairshare.Bytes) { s.bodies = b }
 
 func (a *Authenticator) Logins() *ratelimit.Logins { return a.logins }

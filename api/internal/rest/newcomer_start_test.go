@@ -77,7 +77,7 @@ func TestStarting_passwords(t *testing.T) {
 // events, and never calls a key unknown without having done so.
 func TestPassedOver(t *testing.T) {
 	t.Parallel()
-	c := apitest.PassedOver{&apitest.FakeCluster{}}
+	c := apitest.PassedOver{FakeCluster: &apitest.FakeCluster{}}
 	h := apitest.UserHarness(t, func(o *api.Options) { o.Cluster = c })
 	id, _ := api.HashKey(apitest.KeyOff)
 	c.OnCatchUp = func() {
@@ -100,7 +100,7 @@ func TestPassedOver(t *testing.T) {
 // and credentials of that state.
 func TestPassedOver_events(t *testing.T) {
 	t.Parallel()
-	c := apitest.PassedOver{&apitest.FakeCluster{Err: model.Errorf(model.CodeUnavailable, "no leader is known")}}
+	c := apitest.PassedOver{FakeCluster: &apitest.FakeCluster{Err: model.Errorf(model.CodeUnavailable, "no leader is known")}}
 	h, plane := apitest.EventsHarness(t, func(o *api.Options) { o.Cluster = c })
 	h.Publish(t, apitest.TypeJSON, apitest.SmallestEvent, 503)
 	c.Err = nil

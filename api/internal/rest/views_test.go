@@ -2,6 +2,7 @@ package rest_test
 
 import (
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -66,7 +67,7 @@ func TestSwitch_eventsOnly(t *testing.T) {
 		s := all[r.Method+" "+r.Path]
 		res := h.Do(t, apitest.Scenario{Method: r.Method, URL: s.URL, Body: s.Body, Key: apitest.KeyEvents, Header: apitest.InAccount("nobody")})
 		want := slices.Contains(open, r.Scope) || r.Path == apitest.SearchPath || strings.HasPrefix(r.Path, apitest.SessionPath) ||
-			r.Method == "GET" && strings.HasPrefix(r.Path, "/catalogue/1/")
+			r.Method == http.MethodGet && strings.HasPrefix(r.Path, "/catalogue/1/")
 		if got := res.Code != 403; got != want {
 			t.Errorf("%s %s: %d", r.Method, r.Path, res.Code)
 		}

@@ -103,7 +103,7 @@ func TestProfile_memberLimits(t *testing.T) {
 	header := func(n int) string {
 		var b strings.Builder
 		for i := range n {
-			b.WriteString(fmt.Sprintf(`"X-%d":"",`, i))
+			fmt.Fprintf(&b, `"X-%d":"",`, i)
 		}
 		return `"headers":{` + strings.TrimSuffix(b.String(), ",") + `}`
 	}

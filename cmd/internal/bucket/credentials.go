@@ -29,7 +29,7 @@ const (
 	// staticKeysTTL is how long keys without an expiry are used before their source is read again.
 	staticKeysTTL = 10 * time.Second
 
-	noCredentials = "no AWS credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
+	noCredentials = "no AWS credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY" //nolint:gosec // a message
 )
 
 // checkCredentials reports the mistakes in the credential settings that can be found without a

@@ -21,16 +21,16 @@ func observation(profile string, k Kind, after time.Duration) Observation {
 	return Observation{Subject: Subject{Key{Account: "acme", ProfileID: profile}, 7}, Kind: k, At: epoch.Add(after)}
 }
 
-func (l *Tracker) observeAll(observations ...Observation) {
-	l.Apply(&Change{Signs: observations}, epoch, nil)
+func (t *Tracker) observeAll(observations ...Observation) {
+	t.Apply(&Change{Signs: observations}, epoch, nil)
 }
 
-func (l *Tracker) ask(after time.Duration) { l.Apply(&Change{Report: true}, epoch.Add(after), nil) }
+func (t *Tracker) ask(after time.Duration) { t.Apply(&Change{Report: true}, epoch.Add(after), nil) }
 
 // owed lists the notices with the seconds at which their runs began.
-func (l *Tracker) owed() string {
+func (t *Tracker) owed() string {
 	var all []string
-	for _, n := range l.Notices(0, MaxNotices) {
+	for _, n := range t.Notices(0, MaxNotices) {
 		all = append(all, fmt.Sprint(map[bool]string{false: "failing ", true: "recovered "}[n.Recovered], n.Since.Sub(epoch).Seconds()))
 	}
 	return strings.Join(all, ", ")

@@ -66,7 +66,7 @@ func (s *Script) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if strings.Contains(answer, "ignored") {
 		w.Header().Set("Belfry-Ignored-Members", "ignored")
 	}
-	_, _ = io.WriteString(w, answer)
+	_, _ = io.WriteString(w, answer) //nolint:gosec // a response that the test has scripted
 }
 
 // Scripted starts a [Script] with these responses, by method and URL, and returns it with the environment
