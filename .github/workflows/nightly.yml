@@ -14,7 +14,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [sim, sim-books, sim-days, fuzz, race, soak]
+        target: [sim, sim-books, sim-days, fuzz, race, soak, kube]
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     steps:
@@ -24,6 +24,9 @@ jobs:
       - uses: actions/setup-go@v7
         with:
           go-version-file: go.mod
+      # Kubernetes, etcd and Helm come from conda-forge.
+      - if: matrix.target == 'kube'
+        uses: mamba-org/setup-micromamba@v3
       - run: make ${{ matrix.target }}
 
   # Network namespaces, power failures and full volumes need root.
