@@ -194,18 +194,24 @@ func TestProxy_outage(t *testing.T) {
 					o.Proxy.RootCAs = ca.Pool
 				}
 			})
-			d := destination(r)
 			p.Behave(tt.manner)
-			switch name {
-			case "stopped":
+			if name == "stopped" {
 				p.Stop()
-			case "frozen":
-				d.ConnectTimeout = 50 * time.Millisecond
 			}
-			for range 3 {
-				wantProxyDown(t, send(t, s, d))
+			// The dials that a frozen proxy never answers count against their account. Several of one account
+			// would start a capacity probe, which fails on a busy machine; TestDials_afterFreeze has that case.
+			to := func(i int) *Destination {
+				d := destination(r)
+				if name == "frozen" {
+					d.ConnectTimeout = 50 * time.Millisecond
+					d.Account += strings.Repeat("x", i)
+				}
+				return d
 			}
-			if got := s.TestConnection(t.Context(), d); got.Success || got.FailReasons[0] != errProxyDown.text || got.Hint != hintProxyDown {
+			for i := range 3 {
+				wantProxyDown(t, send(t, s, to(i)))
+			}
+			if got := s.TestConnection(t.Context(), to(3)); got.Success || got.FailReasons[0] != errProxyDown.text || got.Hint != hintProxyDown {
 				t.Errorf("%+v", got)
 			}
 			err := s.CheckProxy(t.Context())
