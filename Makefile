@@ -28,7 +28,7 @@ export GOFLAGS := $(filter-out -trimpath,$(shell go env GOFLAGS)) -trimpath
 GO_BUILD  = go build -ldflags '-X main.version=$(VERSION)'
 GO_TEST   = GOGC=300 go test -vet=off -shuffle=on -timeout 10m
 CHART     = deploy/kubernetes/Chart.yaml
-GENERATED = docs/configuration.md $(CHART)
+GENERATED = docs/reference/configuration.md $(CHART)
 # Packages whose tests run whole nodes in real time.
 NODES     = cmd/internal/node cmd/internal/node/e2e cmd/belfry
 # The jobs of "make test", and the folder for their logs.

@@ -1,12 +1,12 @@
 // Package config defines and loads all settings of a node. The field tags of [Config] generate
 // the flags, the environment variables, the keys of the configuration file, the help and
-// docs/configuration.md.
+// docs/reference/configuration.md.
 //
 // [Bind] registers the flags and returns the [Loader]. The package reads only the configuration
 // file and secret files, and starts nothing. See DESIGN.md.
 package config
 
-//go:generate go run ../cmd/internal/gendocs ../docs/configuration.md
+//go:generate go run ../cmd/internal/gendocs ../docs/reference/configuration.md
 
 import (
 	"time"

@@ -413,12 +413,12 @@ func TestDocs_current(t *testing.T) {
 	if err := WriteDocs(&want); err != nil {
 		t.Fatal(err)
 	}
-	got, err := os.ReadFile("../docs/configuration.md")
+	got, err := os.ReadFile("../docs/reference/configuration.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if !bytes.Equal(got, want.Bytes()) {
-		t.Error("docs/configuration.md is not current: run \"make generate\"")
+		t.Error("docs/reference/configuration.md is not current: run \"make generate\"")
 	}
 	for _, f := range table {
 		if !bytes.Contains(got, []byte("`"+f.env+"`")) {

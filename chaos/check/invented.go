@@ -108,7 +108,7 @@ func (h *History) receiptsOf(v *Verdict, name string, b *batch, o Options) {
 			bad("accepted a second time")
 		case t.duplicates != 0 && !taken && !open && !h.faulty(t.ret, t.ret, int64(o.Settled), nil):
 			// Under a fault a node repeats what it proposed, and the receipt may say so:
-			// docs/guarantees.md.
+			// docs/reference/guarantees.md.
 			bad("answered DUPLICATE the first time")
 		case taken && t.deliveries != first.deliveries:
 			bad("the receipt says %d deliveries, the first said %d", t.deliveries, first.deliveries)

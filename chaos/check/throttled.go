@@ -8,7 +8,7 @@ import (
 	"example.com/belfry/chaos/history"
 )
 
-// The rule of docs/delivery.md: after 429 with Retry-After the next attempt comes when the
+// The rule of docs/reference/delivery.md: after 429 with Retry-After the next attempt comes when the
 // receiver said, and takes no step of the schedule, for maxThrottled attempts and within the
 // policy's total time. Beyond that time, and for maxAttempts, every attempt counts.
 const (

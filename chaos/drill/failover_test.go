@@ -17,7 +17,7 @@ func TestMain(m *testing.M) {
 }
 
 // TestDrill_lostNode: a node dies for good and is replaced by an empty one of
-// the same name, as docs/recovery.md says.
+// the same name, as docs/operations/recovery.md says.
 func TestDrill_lostNode(t *testing.T) {
 	s := New(t)
 	ns := s.Cluster(3)

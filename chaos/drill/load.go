@@ -24,7 +24,7 @@ const (
 	maxReasons = 10
 )
 
-// Load is a service that posts events and does what docs/guarantees.md asks of
+// Load is a service that posts events and does what docs/reference/guarantees.md asks of
 // clients: an event has an id of its own, and is posted again under that id, to
 // the next node, until its receipt is there.
 type Load struct {

@@ -150,7 +150,7 @@ func (c *client) exchange(req *http.Request, a *answer) error {
 }
 
 // judge says what is known of a request. What did not reach a node for
-// certain did nothing, a read never leaves anything behind, and docs/guarantees.md
+// certain did nothing, a read never leaves anything behind, and docs/reference/guarantees.md
 // says the rest: 4xx is a refusal, and so is 503 from belfry itself unless it says
 // that the outcome is unknown.
 func (a *answer) judge(change, sent bool, err error) {

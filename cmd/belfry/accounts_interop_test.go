@@ -15,7 +15,7 @@ import (
 	"example.com/belfry/dispatch/dispatchtest"
 )
 
-// TestInterop_accountsPage follows docs/accounts.md as a new user does: the node of its
+// TestInterop_accountsPage follows docs/guides/accounts.md as a new user does: the node of its
 // first block, then all other commands, in one shell. Each is answered as the page
 // says, and each customer's webhook gets its own events.
 func TestInterop_accountsPage(t *testing.T) {
@@ -25,11 +25,11 @@ func TestInterop_accountsPage(t *testing.T) {
 			t.Skipf("the page needs %s: install it", tool)
 		}
 	}
-	pageSays(t, "accounts.md", "quickstart.md#start-a-webhook")
+	pageSays(t, "guides/accounts.md", "quickstart.md#start-a-webhook")
 	hook := dispatchtest.New(t, dispatchtest.Options{})
 	port := freeBase(t, 1)
 	api := "127.0.0.1:" + strconv.Itoa(port)
-	blocks, dir := pageCommands(t, "accounts.md"), t.TempDir()
+	blocks, dir := pageCommands(t, "guides/accounts.md"), t.TempDir()
 	if err := os.Mkdir(filepath.Join(dir, "bin"), 0o700); err != nil {
 		t.Fatal(err)
 	}

@@ -256,7 +256,7 @@ func (m *monitor) checkDashboard(t *testing.T) {
 // checkAlertPage compares rules, alerts that fired and the page of remedies.
 func checkAlertPage(t *testing.T, rules string, seen map[string]bool) {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/operations.md")
+	page, err := os.ReadFile("../../docs/operations/operations.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -266,7 +266,7 @@ func checkAlertPage(t *testing.T, rules string, seen map[string]bool) {
 			t.Errorf("%s never fired", n[1])
 		}
 		if !strings.Contains(string(page), "\n| `"+n[1]+"` |") {
-			t.Errorf("docs/operations.md has no remedy for %s", n[1])
+			t.Errorf("docs/operations/operations.md has no remedy for %s", n[1])
 		}
 	}
 	if len(names) == 0 {

@@ -27,7 +27,7 @@ import (
 const s3User, s3Secret = "archive-test", "archive-canary-0123"
 
 // TestInterop_archive has three nodes archive to MinIO, which is down at first. The node that made
-// the deliveries is lost meanwhile. DuckDB then runs the SQL of docs/archive.md.
+// the deliveries is lost meanwhile. DuckDB then runs the SQL of docs/operations/archive.md.
 func TestInterop_archive(t *testing.T) {
 	t.Parallel()
 	out, err := exec.Command("../../.ci/interop", "archive").Output()
@@ -127,7 +127,7 @@ func TestInterop_archive(t *testing.T) {
 		}
 	}
 
-	page, err := os.ReadFile("../../docs/archive.md")
+	page, err := os.ReadFile("../../docs/operations/archive.md")
 	if err != nil {
 		t.Fatal(err)
 	}

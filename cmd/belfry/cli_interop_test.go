@@ -14,18 +14,18 @@ import (
 	"example.com/belfry/dispatch/dispatchtest"
 )
 
-// TestInterop_cliPage follows docs/cli.md as a new user does: the node of its first block,
+// TestInterop_cliPage follows docs/reference/cli.md as a new user does: the node of its first block,
 // then all other commands, in one shell with an empty home.
 func TestInterop_cliPage(t *testing.T) {
 	t.Parallel()
 	if _, err := exec.LookPath("bash"); err != nil {
 		t.Skip("the page needs bash: install it")
 	}
-	pageSays(t, "cli.md", "quickstart.md#start-a-webhook")
+	pageSays(t, "reference/cli.md", "quickstart.md#start-a-webhook")
 	hook := dispatchtest.New(t, dispatchtest.Options{})
 	port := freeBase(t, 1)
 	api := "127.0.0.1:" + strconv.Itoa(port)
-	blocks, dir := pageCommands(t, "cli.md"), t.TempDir()
+	blocks, dir := pageCommands(t, "reference/cli.md"), t.TempDir()
 	key := regexp.MustCompile(`export (BELFRY_ADMIN_KEY=\S+)`).FindStringSubmatch(blocks[0])
 	line := regexp.MustCompile(`(?m)^belfry (serve .*)$`).FindStringSubmatch(blocks[0])
 	if key == nil || line == nil {
@@ -34,7 +34,7 @@ func TestInterop_cliPage(t *testing.T) {
 	node := start(t, dir, []string{key[1], "BELFRY_API_ADDR=" + api, "BELFRY_PEER_ADDR=127.0.0.1:" + strconv.Itoa(port+100)}, strings.Fields(line[1])...)
 	node.waitFor(t, "node n1 is serving") // the key works
 
-	pageSays(t, "cli.md", "[install]")
+	pageSays(t, "reference/cli.md", "[install]")
 	if err := os.Symlink(binary, filepath.Join(dir, "belfry")); err != nil {
 		t.Fatal(err)
 	}

@@ -9,10 +9,10 @@ import (
 	"testing"
 )
 
-// TestDocs_files types the commands of docs/files.md, and wants what the page shows.
+// TestDocs_files types the commands of docs/guides/files.md, and wants what the page shows.
 func TestDocs_files(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../docs/files.md")
+	page, err := os.ReadFile("../../docs/guides/files.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -32,14 +32,14 @@ func syslogNG(t *testing.T) (program string) {
 	return strings.TrimSpace(string(out))
 }
 
-// forwarderRecipe writes a file of events, and returns the recipe of docs/events.md with that file and a URL.
+// forwarderRecipe writes a file of events, and returns the recipe of docs/guides/events.md with that file and a URL.
 func forwarderRecipe(t *testing.T, url string, lines []string) string {
 	t.Helper()
 	dir := t.TempDir()
 	if err := os.WriteFile(dir+"/events.ndjson", []byte(strings.Join(lines, "\n")+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	blocks := pageCommands(t, "events.md")
+	blocks := pageCommands(t, "guides/events.md")
 	recipe := blocks[slices.IndexFunc(blocks, func(b string) bool { return strings.Contains(b, "destination belfry") })]
 	return strings.NewReplacer("/var/log/shop", dir, "https://belfry.example.com", url).Replace(strings.TrimPrefix(recipe, "text\n"))
 }
@@ -133,7 +133,7 @@ func TestInterop_forwarderBatchSize(t *testing.T) {
 	}
 }
 
-// TestInterop_forwarder runs the recipe of docs/events.md with syslog-ng. Every batch has events of a
+// TestInterop_forwarder runs the recipe of docs/guides/events.md with syslog-ng. Every batch has events of a
 // disabled account and broken lines, and one account exceeds its rate for longer than syslog-ng
 // would retry by itself.
 func TestInterop_forwarder(t *testing.T) {

@@ -17,7 +17,7 @@ import (
 	"testing"
 )
 
-// followGuide runs the commands of docs/guide.md, and acts as the customer where the page says
+// followGuide runs the commands of docs/start/guide.md, and acts as the customer where the page says
 // so. It ends with the example application.
 func followGuide(t *testing.T, r reader) {
 	t.Helper()
@@ -65,7 +65,7 @@ func followGuide(t *testing.T, r reader) {
 func guideBlocks(t *testing.T) []string {
 	t.Helper()
 	const maxSteps, maxWords = 5, 700
-	page, err := os.ReadFile("../../docs/guide.md")
+	page, err := os.ReadFile("../../docs/start/guide.md")
 	file, err2 := os.ReadFile("../../docs/examples/platform/northwind.yaml")
 	if err := errors.Join(err, err2); err != nil {
 		t.Fatal(err)
@@ -74,7 +74,7 @@ func guideBlocks(t *testing.T) []string {
 	if steps > maxSteps || words > maxWords {
 		t.Errorf("the guide has %d steps and %d words, at most %d and %d", steps, words, maxSteps, maxWords)
 	}
-	blocks := pageCommands(t, "guide.md")
+	blocks := pageCommands(t, "start/guide.md")
 	for i, b := range blocks {
 		_, blocks[i], _ = strings.Cut(b, "\n")
 	}

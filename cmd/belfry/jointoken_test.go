@@ -18,7 +18,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// tokenCluster is a cluster whose nodes enter by tokens, as docs/deployment.md shows.
+// tokenCluster is a cluster whose nodes enter by tokens, as docs/operations/deployment.md shows.
 type tokenCluster struct {
 	dir  string
 	base int

@@ -19,7 +19,7 @@ import (
 	"example.com/belfry/chaos/process"
 )
 
-var update = flag.Bool("update", false, "write the table of docs/metrics.md")
+var update = flag.Bool("update", false, "write the table of docs/reference/metrics.md")
 
 // binary is the path of belfry, built once for all tests.
 var binary string
@@ -267,7 +267,7 @@ func TestDemo_keepAndInterrupt(t *testing.T) {
 	}
 }
 
-// docs/metrics.md lists exactly the metrics of a running node.
+// docs/reference/metrics.md lists exactly the metrics of a running node.
 func TestDocs_metrics(t *testing.T) {
 	t.Parallel()
 	dir, base := t.TempDir(), freeBase(t, 1)
@@ -283,7 +283,7 @@ func TestDocs_metrics(t *testing.T) {
 	}
 	const begin = "| metric | type | meaning |\n| --- | --- | --- |\n"
 	want := begin + metricRows(page)
-	const path = "../../docs/metrics.md"
+	const path = "../../docs/reference/metrics.md"
 	doc, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -296,7 +296,7 @@ func TestDocs_metrics(t *testing.T) {
 		return
 	}
 	if begin+got != want {
-		t.Errorf("docs/metrics.md is not current: run \"go test ./cmd/belfry -run TestDocs_metrics -update\"; the node has\n%s", want)
+		t.Errorf("docs/reference/metrics.md is not current: run \"go test ./cmd/belfry -run TestDocs_metrics -update\"; the node has\n%s", want)
 	}
 }
 

@@ -97,7 +97,7 @@ func TestInterop_firstHour(t *testing.T) {
 	t.Parallel()
 	r := newReader(t)
 	left := followQuickstart(t, r)
-	pageSays(t, "guide.md", "stop its nodes and its webhook")
+	pageSays(t, "start/guide.md", "stop its nodes and its webhook")
 	r.interrupt(left...)
 	followGuide(t, r)
 }

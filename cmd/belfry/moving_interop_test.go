@@ -17,7 +17,7 @@ import (
 )
 
 // TestInterop_movingPage moves from one node to another with the commands of
-// docs/moving.md. Then both deliver an event, as the page says: with the same body and
+// docs/guides/moving.md. Then both deliver an event, as the page says: with the same body and
 // HMAC, and ids of their own.
 func TestInterop_movingPage(t *testing.T) {
 	t.Parallel()
@@ -54,7 +54,7 @@ func TestInterop_movingPage(t *testing.T) {
 		{"ready to switch", ""},
 		{"only here", ""}, // the way back
 	}
-	blocks := pageCommands(t, "moving.md")
+	blocks := pageCommands(t, "guides/moving.md")
 	if len(blocks) != len(wants) {
 		t.Fatalf("the page has %d blocks of commands, want %d", len(blocks), len(wants))
 	}

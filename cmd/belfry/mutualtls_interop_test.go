@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-// TestInterop_mutualTLSPage follows docs/mutual-tls.md as a new user does, with OpenSSL and nginx: the
+// TestInterop_mutualTLSPage follows docs/guides/mutual-tls.md as a new user does, with OpenSSL and nginx: the
 // node of its first block, then all other commands, in one shell.
 func TestInterop_mutualTLSPage(t *testing.T) {
 	t.Parallel()
@@ -27,7 +27,7 @@ func TestInterop_mutualTLSPage(t *testing.T) {
 	}
 	port := freeBase(t, 2)
 	api, hook := "127.0.0.1:"+strconv.Itoa(port), "127.0.0.1:"+strconv.Itoa(port+1)
-	blocks, dir := pageCommands(t, "mutual-tls.md"), t.TempDir()
+	blocks, dir := pageCommands(t, "guides/mutual-tls.md"), t.TempDir()
 	key := regexp.MustCompile(`export (BELFRY_ADMIN_KEY=\S+)`).FindStringSubmatch(blocks[0])
 	line := regexp.MustCompile(`(?m)^belfry (serve .*)$`).FindStringSubmatch(blocks[0])
 	if key == nil || line == nil {
@@ -35,15 +35,15 @@ func TestInterop_mutualTLSPage(t *testing.T) {
 	}
 	node := start(t, dir, []string{key[1], "BELFRY_API_ADDR=" + api, "BELFRY_PEER_ADDR=127.0.0.1:" + strconv.Itoa(port+100)}, strings.Fields(line[1])...)
 	node.waitFor(t, "node n1 is serving") // the key works
-	pageSays(t, "mutual-tls.md", "[installed]")
+	pageSays(t, "guides/mutual-tls.md", "[installed]")
 	for name, program := range map[string]string{"belfry": binary, "nginx": strings.TrimSpace(string(nginx))} {
 		if err := os.Symlink(program, filepath.Join(dir, name)); err != nil {
 			t.Fatal(err)
 		}
 	}
 
-	pageSays(t, "mutual-tls.md", "shows `POST 204 CN=belfry-1`")
-	pageSays(t, "mutual-tls.md", "shows `POST 204 CN=belfry-2`")
+	pageSays(t, "guides/mutual-tls.md", "shows `POST 204 CN=belfry-1`")
+	pageSays(t, "guides/mutual-tls.md", "shows `POST 204 CN=belfry-2`")
 	// A reader sees an event arrive before going on. The last block of the page stops nginx, and so does the trap.
 	script := "set -euo pipefail\ntrap '[ ! -f nginx.pid ] || kill $(cat nginx.pid) || true' EXIT\n" +
 		"arrives() { for i in $(seq 300); do grep -q \"POST 204 CN=belfry-$1\" access.log && return; sleep 0.1; done; cat access.log error.log; return 1; }\n" +

@@ -105,7 +105,7 @@ type platform struct {
 	customerPort int
 }
 
-// startPlatform follows docs/guide.md, but with one quick retry, so that events are lost within seconds.
+// startPlatform follows docs/start/guide.md, but with one quick retry, so that events are lost within seconds.
 // The application posts to one node, and the portal is on another, which is another site to the browser.
 func startPlatform(t *testing.T) platform {
 	t.Helper()

@@ -9,12 +9,12 @@ import (
 	"testing"
 )
 
-// followQuickstart runs the commands of docs/quickstart.md: five of them end with a verified
+// followQuickstart runs the commands of docs/start/quickstart.md: five of them end with a verified
 // invoice.paid, the next with a webhook request whose signature is valid, and the last with three
 // nodes. It returns what still runs at the end of the page.
 func followQuickstart(t *testing.T, r reader) []running {
 	t.Helper()
-	blocks := pageCommands(t, "quickstart.md")
+	blocks := pageCommands(t, "start/quickstart.md")
 	run, first, receive, curl, verify := blocks[0], blocks[1], blocks[3], blocks[4], strings.TrimPrefix(blocks[6], "text")
 	if n := strings.Count(strings.TrimSpace(run+first[1:]), "\n") + 1; n > 5 || strings.TrimSpace(run) != "make run" {
 		t.Fatalf("%d commands lead to the first event:%s%s", n, run, first)
@@ -41,7 +41,7 @@ func followQuickstart(t *testing.T, r reader) []running {
 		t.Errorf("%s\n%s", verify, check.out)
 	}
 
-	pageSays(t, "quickstart.md", "Stop the node")
+	pageSays(t, "start/quickstart.md", "Stop the node")
 	r.interrupt(demo)
 	left := []running{hook}
 	for line := range strings.Lines(strings.TrimPrefix(blocks[7], "text\n")) {

@@ -48,7 +48,7 @@ func transcript(t *testing.T, page string) (commands []typed) {
 	return commands
 }
 
-// TestInterop_walkthrough types all of docs/walkthrough.md into one shell, and
+// TestInterop_walkthrough types all of docs/start/walkthrough.md into one shell, and
 // wants the output that the page shows; "…" stands for any.
 func TestInterop_walkthrough(t *testing.T) {
 	t.Parallel()
@@ -65,7 +65,7 @@ func TestInterop_walkthrough(t *testing.T) {
 	place := strings.NewReplacer("127.0.0.1:860", fmt.Sprintf("127.0.0.1:%d", base/10), "127.0.0.1:870", fmt.Sprintf("127.0.0.1:%d", base/10+10), "http://127.0.0.1:9000", hook.URL)
 
 	const mark = "\x1e"
-	commands := transcript(t, "walkthrough.md")
+	commands := transcript(t, "start/walkthrough.md")
 	script := ""
 	for _, c := range commands {
 		script += "printf '" + mark + "'\n" + place.Replace(c.command)

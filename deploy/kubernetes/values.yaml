@@ -9,7 +9,7 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# Settings of docs/configuration.md, as in belfry.yaml. Addresses, names, keys
+# Settings of docs/reference/configuration.md, as in belfry.yaml. Addresses, names, keys
 # and certificates are set by the chart.
 config: {}
   # trustedProxy: [10.0.0.0/8]
@@ -17,7 +17,7 @@ config: {}
   # egressProxy: http://proxy.egress:3128 # its credentials go in extraEnv
   # historyArchive: s3://my-bucket/belfry # credentials in extraEnvFrom, or by serviceAccountName
 
-# Scheduled backups, which the nodes take and verify themselves: see docs/recovery.md.
+# Scheduled backups, which the nodes take and verify themselves: see docs/operations/recovery.md.
 # BelfryBackupTooOld in deploy/prometheus/alerts.yaml fires when they stop.
 backup:
   # s3://BUCKET/PREFIX turns them on. Credentials go in extraEnvFrom, or come by
@@ -28,7 +28,7 @@ backup:
   keep: 14 # in a directory; a bucket needs a lifecycle rule
 
 # A backup, such as s3://BUCKET/PREFIX, that the first node is made of. It needs replicas: 1
-# and an empty volume: follow "Restoring in Kubernetes" in docs/recovery.md.
+# and an empty volume: follow "Restoring in Kubernetes" in docs/operations/recovery.md.
 restoreFrom: ""
 # With restoreFrom: a practice cluster, which sends nothing. That cannot be undone.
 restoreDrill: false

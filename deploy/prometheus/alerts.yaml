@@ -1,4 +1,4 @@
-# Alert rules for belfry. Each alert has a row in docs/operations.md, under
+# Alert rules for belfry. Each alert has a row in docs/operations/operations.md, under
 # "Alerts", that says what to do. The job of the nodes is named belfry; the label
 # "cluster" tells several clusters apart and may be missing. Adjust thresholds to
 # your platform.

@@ -167,7 +167,7 @@ func TestLevel(t *testing.T) {
 // The recipes of the manual are a payload in a block and a table of transforms with their results.
 func TestManual(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../docs/filters.md")
+	page, err := os.ReadFile("../../docs/guides/filters.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -32,11 +32,11 @@ type realProxy struct {
 	ca           *dispatchtest.CA
 }
 
-// manual returns the configuration of a program that docs/egress-proxy.md shows, with
+// manual returns the configuration of a program that docs/operations/egress-proxy.md shows, with
 // some texts replaced.
 func manual(t *testing.T, program string, oldNew ...string) string {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/egress-proxy.md")
+	page, err := os.ReadFile("../../docs/operations/egress-proxy.md")
 	block := regexp.MustCompile("(?s)```" + program + "\n(.*?)```").FindSubmatch(page)
 	if block == nil {
 		t.Fatalf("the manual has no configuration of %s: %v", program, err)

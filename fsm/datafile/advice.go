@@ -14,7 +14,7 @@ const (
 	AdviceRejoin = "move the data directory aside and " + AdviceJoin
 	// AdviceDamaged is for a node with unusable files, which may be the only node.
 	AdviceDamaged = "move the data directory aside and keep it, as it may hold the only master key; " +
-		`then replace the node or, if it is the only one, use "belfry backup restore" (see docs/recovery.md)`
+		`then replace the node or, if it is the only one, use "belfry backup restore" (see docs/operations/recovery.md)`
 	// AdviceRecover is for a cluster that has lost its majority for good. The node that
 	// gives it may have the oldest data.
 	AdviceRecover = `stop all remaining nodes, run "belfry recover --node-id ID --data-dir DIR --peer-addr ADDRESS" with the settings of the one ` +

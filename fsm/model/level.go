@@ -7,7 +7,7 @@ import "time"
 // does not know, so nothing new is used before the cluster was raised to its
 // level, which its leaders do when every member runs a build that has it.
 //
-// What each level allows is listed in docs/formats.md. A level is never taken
+// What each level allows is listed in docs/reference/formats.md. A level is never taken
 // back: raise the number, and keep what it was.
 const FeatureLevel = 5
 

@@ -1,4 +1,4 @@
-// Command gendocs generates files from the code: docs/configuration.md for "make generate", and
+// Command gendocs generates files from the code: docs/reference/configuration.md for "make generate", and
 // the files that ship with the binary for "make install" and "make dist".
 package main
 

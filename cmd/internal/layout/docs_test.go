@@ -52,10 +52,10 @@ func TestDocs_citedTestsExist(t *testing.T) {
 	}
 }
 
-// TestDocs_catalogue: docs/concepts.md lists all channels with their events.
+// TestDocs_catalogue: docs/start/concepts.md lists all channels with their events.
 func TestDocs_catalogue(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile(filepath.Join(rootDir(t), "docs", "concepts.md"))
+	page, err := os.ReadFile(filepath.Join(rootDir(t), "docs", "start", "concepts.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -76,7 +76,7 @@ func TestDocs_catalogue(t *testing.T) {
 			row += strings.TrimSuffix(" "+cell, " ") + " |"
 		}
 		if !strings.Contains(string(page), "\n"+row+"\n") {
-			t.Errorf("docs/concepts.md lacks the row\n%s", row)
+			t.Errorf("docs/start/concepts.md lacks the row\n%s", row)
 		}
 	}
 }
@@ -142,10 +142,7 @@ func TestDocs_architecture(t *testing.T) {
 // another page's data has other keys and members.
 func TestDocs_dataDirectories(t *testing.T) {
 	t.Parallel()
-	pages, err := filepath.Glob(filepath.Join(rootDir(t), "docs", "*.md"))
-	if err != nil || len(pages) == 0 {
-		t.Fatalf("no pages: %v", err)
-	}
+	pages := manualPages(t)
 	usedBy := map[string]string{"data/run": "make run", "data/cluster": "make cluster"}
 	for _, page := range pages {
 		text, err := os.ReadFile(page)

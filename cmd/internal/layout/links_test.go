@@ -15,6 +15,20 @@ var (
 	notInSlug = regexp.MustCompile(`[^\p{L}\p{N} _-]`)
 )
 
+// manualPages returns the paths of the pages in docs and its folders.
+func manualPages(t *testing.T) []string {
+	t.Helper()
+	var pages []string
+	for _, pattern := range []string{"*.md", "*/*.md"} {
+		found, err := filepath.Glob(filepath.Join(rootDir(t), "docs", pattern))
+		if err != nil || len(found) == 0 {
+			t.Fatalf("no pages match docs/%s: %v", pattern, err)
+		}
+		pages = append(pages, found...)
+	}
+	return pages
+}
+
 // anchors are the fragments that a page can be linked with.
 func anchors(page string) map[string]bool {
 	found := map[string]bool{}
@@ -29,10 +43,7 @@ func anchors(page string) map[string]bool {
 func TestDocs_links(t *testing.T) {
 	t.Parallel()
 	root := rootDir(t)
-	pages, err := filepath.Glob(filepath.Join(root, "docs", "*.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	pages := manualPages(t)
 	top, err := filepath.Glob(filepath.Join(root, "*.md"))
 	if err != nil {
 		t.Fatal(err)
@@ -82,11 +93,11 @@ func TestDocs_links(t *testing.T) {
 	}
 }
 
-// TestDocs_messages: docs/troubleshooting.md quotes messages as the code has them.
+// TestDocs_messages: docs/operations/troubleshooting.md quotes messages as the code has them.
 func TestDocs_messages(t *testing.T) {
 	t.Parallel()
 	root := rootDir(t)
-	page, err := os.ReadFile(filepath.Join(root, "docs", "troubleshooting.md"))
+	page, err := os.ReadFile(filepath.Join(root, "docs", "operations", "troubleshooting.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -111,7 +122,7 @@ func TestDocs_messages(t *testing.T) {
 			for part := range strings.SplitSeq(m[1], "…") {
 				quoted++
 				if !strings.Contains(joined, strings.TrimSpace(part)) {
-					t.Errorf("docs/troubleshooting.md quotes %q, which no message says", strings.TrimSpace(part))
+					t.Errorf("docs/operations/troubleshooting.md quotes %q, which no message says", strings.TrimSpace(part))
 				}
 			}
 		}
@@ -121,11 +132,11 @@ func TestDocs_messages(t *testing.T) {
 	}
 }
 
-// TestDocs_console: docs/accounts.md names buttons and pages as the console does.
+// TestDocs_console: docs/guides/accounts.md names buttons and pages as the console does.
 func TestDocs_console(t *testing.T) {
 	t.Parallel()
 	root := rootDir(t)
-	page, err := os.ReadFile(filepath.Join(root, "docs", "accounts.md"))
+	page, err := os.ReadFile(filepath.Join(root, "docs", "guides", "accounts.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -149,7 +160,7 @@ func TestDocs_console(t *testing.T) {
 		for _, m := range regexp.MustCompile(`\*\*([^*]+)\*\*`).FindAllStringSubmatch(line, -1) {
 			named++
 			if !strings.Contains(console.String(), m[1]) {
-				t.Errorf("docs/accounts.md says **%s**, which the console does not", m[1])
+				t.Errorf("docs/guides/accounts.md says **%s**, which the console does not", m[1])
 			}
 		}
 	}

@@ -11,13 +11,13 @@ import (
 // formatRow is a row of the table of formats: version, file and constant.
 var formatRow = regexp.MustCompile("\\| ([\\w-]+) \\| `([\\w/]+\\.go)` `(\\w+)` \\| [\\w.]+ \\|$")
 
-// TestFormats: docs/formats.md says which version of each format is written. Who
+// TestFormats: docs/reference/formats.md says which version of each format is written. Who
 // changes one keeps reading the versions before: TestReleased_state and its
 // neighbours in cmd/internal/node do that with what releases wrote.
 func TestFormats(t *testing.T) {
 	t.Parallel()
 	root := filepath.Join("..", "..", "..")
-	page, err := os.ReadFile(filepath.Join(root, "docs", "formats.md"))
+	page, err := os.ReadFile(filepath.Join(root, "docs", "reference", "formats.md"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -2,7 +2,7 @@
 
 BELFRY_API_KEY=... NOTICE_SECRET=whsec_... python3 app.py [PORT]
 
-It has no sign-in, so it listens on loopback only. See docs/guide.md.
+It has no sign-in, so it listens on loopback only. See docs/start/guide.md.
 """
 
 import html
@@ -99,7 +99,7 @@ class App(BaseHTTPRequestHandler):
 
 if __name__ == "__main__":
     if missing := [name for name in ("BELFRY_API_KEY", "NOTICE_SECRET") if not os.environ.get(name)]:
-        sys.exit(f"Set {' and '.join(missing)}, as docs/guide.md shows.")
+        sys.exit(f"Set {' and '.join(missing)}, as docs/start/guide.md shows.")
     server = ThreadingHTTPServer(("127.0.0.1", int(sys.argv[1]) if sys.argv[1:] else 3000), App)
     say(f"Open http://127.0.0.1:{server.server_port}/")
     server.serve_forever()

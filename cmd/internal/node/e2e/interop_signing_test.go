@@ -67,10 +67,10 @@ func verifications(t *testing.T, dir string, got dispatchtest.Arrival, secrets .
 
 var codeBlock = regexp.MustCompile("(?s)```([a-z]+)\n(.*?)```")
 
-// receivingCode are the code blocks of docs/receiving.md by language.
+// receivingCode are the code blocks of docs/guides/receiving.md by language.
 func receivingCode(t *testing.T) map[string][]string {
 	t.Helper()
-	page, err := os.ReadFile("../../../../docs/receiving.md")
+	page, err := os.ReadFile("../../../../docs/guides/receiving.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -79,7 +79,7 @@ func receivingCode(t *testing.T) map[string][]string {
 		out[m[1]] = append(out[m[1]], m[2])
 	}
 	if want := []string{"go", "java", "js", "php", "python", "sh"}; !slices.Equal(slices.Sorted(maps.Keys(out)), want) {
-		t.Fatalf("docs/receiving.md has code in %q, want %q", slices.Sorted(maps.Keys(out)), want)
+		t.Fatalf("docs/guides/receiving.md has code in %q, want %q", slices.Sorted(maps.Keys(out)), want)
 	}
 	return out
 }
@@ -172,7 +172,7 @@ func runIn(t *testing.T, dir, name string, args ...string) string {
 	return string(out)
 }
 
-// Real deliveries of a real node are verified by the code of docs/receiving.md in every
+// Real deliveries of a real node are verified by the code of docs/guides/receiving.md in every
 // language, and by the libraries that follow Standard Webhooks.
 func TestInterop_signatures(t *testing.T) {
 	c := nodetest.NewCluster(t, 1)

@@ -23,7 +23,7 @@ func exportSigning(ctx context.Context, o *cmdutil.Options, c *client.Client, ob
 		if !model.ScopeSecurityReveal.Allows(me.Scopes) {
 			return model.Errorf(model.CodeForbidden, "--signing-secrets requires the scope %s", model.ScopeSecurityReveal)
 		}
-		fmt.Fprintln(o.Stderr, "belfry: note: the account's own secret is not exported: if you post events with a webhook.url, move it as docs/signing.md describes")
+		fmt.Fprintln(o.Stderr, "belfry: note: the account's own secret is not exported: if you post events with a webhook.url, move it as docs/reference/signing.md describes")
 	}
 	hmac := map[string]bool{}
 	for _, s := range objects.Security {
