@@ -38,7 +38,7 @@ type Config struct {
 	PeerAdvertise string `flag:"peer-advertise" arg:"HOST:PORT" help:"Peer address that other nodes connect to. Default: --peer-addr. Required if that is a wildcard such as 0.0.0.0."`
 	AdminAddr     string `flag:"admin-addr" arg:"HOST:PORT" help:"Listen address for pprof and metrics without authentication. Empty: off. Use a loopback address."`
 
-	MasterKeyFile string       `section:"Keys and TLS" flag:"master-key-file" arg:"FILE" help:"Master key ring that protects stored secrets, the same on every node. Create it with \"belfry keys create\". Required unless --dev or --auto-tls is set; these create master.keys in the data directory by default."`
+	MasterKeyFile string       `section:"Keys and TLS" flag:"master-key-file" arg:"FILE" help:"Master key ring that protects stored secrets, the same on every node. Create it with \"belfry cluster master-keys create\". Required unless --dev or --auto-tls is set; these create master.keys in the data directory by default."`
 	AdminKey      model.Secret `flag:"admin-key" reload:"first" secret:"true" help:"First admin API key of account \"default\", at least 16 characters. Only used at bootstrap; without it, a key is generated and printed once."`
 	AdminKeyFile  string       `flag:"admin-key-file" reload:"first" arg:"FILE" help:"File with the first admin API key, instead of BELFRY_ADMIN_KEY."`
 	PeerTLSCert   string       `flag:"peer-tls-cert" arg:"FILE" help:"PEM certificate chain of this node for peer traffic. Required unless --dev or --auto-tls is set, or the node runs alone with a loopback peer address."`

@@ -195,7 +195,7 @@ func (v *validator) keysAndTLS() {
 		return
 	}
 	if c.MasterKeyFile == "" {
-		v.add("--master-key-file", `is required unless --dev or --auto-tls is set: if this node's cluster uses --auto-tls, add that flag. For a new cluster, create a file with "belfry keys create --out FILE", keep a copy, and use the same file on every node`)
+		v.add("--master-key-file", `is required unless --dev or --auto-tls is set: if this node's cluster uses --auto-tls, add that flag. For a new cluster, create a file with "belfry cluster master-keys create --out FILE", keep a copy, and use the same file on every node`)
 	}
 	if c.PeerTLSCert+c.PeerTLSKey+c.PeerTLSCA == "" && v.hasPeers() {
 		v.add("--peer-tls-cert, --peer-tls-key and --peer-tls-ca", "are required unless --dev or --auto-tls is set, or the node runs alone with a loopback --peer-addr")

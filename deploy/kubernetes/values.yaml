@@ -33,7 +33,7 @@ restoreFrom: ""
 # With restoreFrom: a practice cluster, which sends nothing. That cannot be undone.
 restoreDrill: false
 
-# Secret with master.keys (from "belfry keys create") and admin.key (the first
+# Secret with master.keys (from "belfry cluster master-keys create") and admin.key (the first
 # admin API key, at least 16 characters). Empty: the first installation makes one.
 # No upgrade, rollback or uninstallation touches it: without it, stored secrets are lost.
 existingSecret: ""

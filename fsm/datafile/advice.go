@@ -17,7 +17,7 @@ const (
 		`then replace the node or, if it is the only one, use "belfry backup restore" (see docs/operations/recovery.md)`
 	// AdviceRecover is for a cluster that has lost its majority for good. The node that
 	// gives it may have the oldest data.
-	AdviceRecover = `stop all remaining nodes, run "belfry recover --node-id ID --data-dir DIR --peer-addr ADDRESS" with the settings of the one ` +
+	AdviceRecover = `stop all remaining nodes, run "belfry cluster recover --node-id ID --data-dir DIR --peer-addr ADDRESS" with the settings of the one ` +
 		"that has the latest entries (the command shows them before it changes anything), and start only that one; the rest join it as new nodes"
 	// AdviceNoCluster is for a node without data that has no cluster to join.
 	AdviceNoCluster = `If all nodes have lost their data, use "belfry backup restore" with the old master key file. ` +

@@ -260,7 +260,7 @@ func erasureWire(x model.Erasure, members []model.ErasureProgress) client.Erasur
 	switch {
 	case x.FinishedAt.IsZero():
 	case x.Unreadable:
-		out.State, out.Problems = client.ErasureFailed, []string{"a node could not decrypt the search term: check belfry keys status, then start the erasure again"}
+		out.State, out.Problems = client.ErasureFailed, []string{"a node could not decrypt the search term: check belfry cluster master-keys status, then start the erasure again"}
 	default:
 		out.State = client.ErasureDone
 	}

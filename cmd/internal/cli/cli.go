@@ -107,8 +107,6 @@ func command(o *Options) *cobra.Command {
 		server.ConfigCommand(o),
 		server.DebugCommand(o),
 		server.DemoCommand(o),
-		server.KeysCommand(o),
-		server.RecoverCommand(o),
 		server.ServeCommand(o),
 
 		objects.APICommand(o),
@@ -145,6 +143,7 @@ func command(o *Options) *cobra.Command {
 		cmdutil.ContextCommand(o),
 		versionCommand(o),
 	)
+	root.AddCommand(server.OldNames(o)...)
 	cmdutil.CompleteRemoteFlags(o, root)
 	flagrules.Prepare(root)
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error { return o.CheckFlags(cmd) }

@@ -47,7 +47,7 @@ func remoteLines(t *testing.T, other string) map[*cobra.Command][]string {
 	}
 	lines := map[*cobra.Command][]string{}
 	for _, cmd := range allCommands(cli.Root()) {
-		if cmd.Flag("url") == nil || cmd.PersistentFlags().Lookup("url") != nil { // the latter only holds commands
+		if cmd.Flag("url") == nil || cmd.PersistentFlags().Lookup("url") != nil || pathOf(cmd) == "cluster" { // the last two only hold commands
 			continue
 		}
 		args, ok := needs[pathOf(cmd)]

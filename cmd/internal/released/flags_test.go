@@ -23,17 +23,24 @@ var (
 	subCommand = regexp.MustCompile(`^  ([a-z][\w-]*)  `)
 )
 
+// allFlags is flagsOf for the whole command line, with the released commands that the help does not list.
+func allFlags(help func(args ...string) string) []string {
+	return slices.Concat(flagsOf(help), flagsOf(help, "keys"), flagsOf(help, "recover"))
+}
+
 // flagsOf lists the commands and flags below a command: one line each, of
 // command, flag, argument, variable and default.
 func flagsOf(help func(args ...string) string, command ...string) []string {
 	name := "belfry " + strings.Join(command, " ")
+	_, usage, _ := strings.Cut(help(append(slices.Clone(command), "--help")...), "Usage:\n")
+	if !strings.HasPrefix(usage, "  "+name) {
+		return nil // an unknown command gets the help of its parent
+	}
 	out := []string{strings.TrimSpace(name)}
 	commands := false
-	for line := range strings.SplitSeq(help(append(slices.Clone(command), "--help")...), "\n") {
-		if strings.HasPrefix(line, "Available Commands:") {
-			commands = true
-		} else if line == "" {
-			commands = false
+	for line := range strings.SplitSeq(usage, "\n") {
+		if !strings.HasPrefix(line, " ") { // a heading: commands stand under that of their group
+			commands = line != "Aliases:" && line != "Examples:"
 		}
 		if m := subCommand.FindStringSubmatch(line); commands && m != nil {
 			out = append(out, flagsOf(help, append(slices.Clone(command), m[1])...)...)
@@ -57,7 +64,7 @@ func first(r *regexp.Regexp, s string) string {
 func TestFlags(t *testing.T) {
 	t.Parallel()
 	if *write != "" {
-		writeLines(t, flagsOf(func(args ...string) string {
+		writeLines(t, allFlags(func(args ...string) string {
 			out, err := exec.CommandContext(t.Context(), *of, args...).CombinedOutput()
 			if err != nil {
 				t.Fatal(err)
@@ -66,7 +73,7 @@ func TestFlags(t *testing.T) {
 		}))
 		return
 	}
-	have := flagsOf(func(args ...string) string {
+	have := allFlags(func(args ...string) string {
 		var out bytes.Buffer
 		if code := cli.Run(t.Context(), cli.Options{Stdout: &out, Stderr: &out}, args); code != cli.ExitOK {
 			t.Fatalf("%v: exit code %d: %s", args, code, out.String())

@@ -21,7 +21,7 @@ func TestAdvise(t *testing.T) {
 		move    = "mv /d /d.aside|"
 		token   = "belfry cluster token|--join-token TOKEN|"
 		join    = "--join ADDRESS|"
-		damaged = move + "belfry recover --node-id ID --data-dir DIR --peer-addr ADDRESS|"
+		damaged = move + "belfry cluster recover --node-id ID --data-dir DIR --peer-addr ADDRESS|"
 		restore = "belfry backup restore --file BACKUP --node-id n1 --data-dir /d --peer-addr n1:1 --master-key-file "
 		ownKey  = "mkdir -p -m 700 /d/etc|cp -p /d.aside/etc/k /d/etc/k|"
 	)

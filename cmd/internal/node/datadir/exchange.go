@@ -175,7 +175,7 @@ func exists(path string) (bool, error) {
 // CheckRecovery refuses a data directory whose files are being exchanged.
 func CheckRecovery(dir string) error {
 	if (exchange{dir: dir}).begun() {
-		return fmt.Errorf("--data-dir %s: a recovery is in progress or was interrupted: run \"belfry recover\" again, which continues it", dir)
+		return fmt.Errorf("--data-dir %s: a recovery is in progress or was interrupted: run \"belfry cluster recover\" again, which continues it", dir)
 	}
 	return nil
 }

@@ -100,7 +100,7 @@ func (out *NodeOutput) Announce(stdout io.Writer, text string, hasKey bool) {
 		case <-time.After(BriefFlush):
 		}
 		if _, err := io.WriteString(stdout, text); err != nil && hasKey {
-			out.queue.Keep(logLine(out.json, hclog.Error, "cannot print the first admin key; get another with \"belfry keys recover-admin\"", "error", err))
+			out.queue.Keep(logLine(out.json, hclog.Error, "cannot print the first admin key; get another with \"belfry cluster recover-admin\"", "error", err))
 		}
 	}()
 }

@@ -18,7 +18,7 @@ func TestAnnounce_closedOutput(t *testing.T) {
 	r.Close()
 	out.Announce(w, "blf_first", true)
 	o.FlushOutput(t.Context())
-	if got := log.String(); !strings.Contains(got, "belfry keys recover-admin") || strings.Contains(got, "blf_first") {
+	if got := log.String(); !strings.Contains(got, "belfry cluster recover-admin") || strings.Contains(got, "blf_first") {
 		t.Errorf("the log: %q", got)
 	}
 }

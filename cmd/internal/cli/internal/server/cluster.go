@@ -20,13 +20,27 @@ import (
 func ClusterCommand(o *cmdutil.Options) *cobra.Command {
 	cmd := cmdutil.Group(&cobra.Command{
 		Use:   "cluster",
-		Short: "Manage the nodes of a cluster",
+		Short: "Manage nodes and master keys, and recover a cluster",
 		Long: "Inspect or change the cluster through any of its nodes.\n\n" +
-			"Requires an API key with the admin:cluster scope, from " + cmdutil.EnvAPIKey + " or --key-file.",
+			"Commands that call a node require an API key with the admin:cluster scope, from " + cmdutil.EnvAPIKey + " or\n" +
+			"--key-file.",
 	})
+	// The flags may stand before a command's name. They are not inherited, because a command that works on
+	// this machine's files must refuse --url and --context.
 	r := &cmdutil.Remote{}
-	r.Register(cmd.PersistentFlags())
-	cmd.AddCommand(nodesCommand(o, r), groupsCommand(o, r), digestsCommand(o, r), copiesCommand(o, r), drainCommand(o, r), undrainCommand(o, r), transferCommand(o, r), removeCommand(o, r), tokenCommand(o, r), caCommand(o, r))
+	r.Register(cmd.Flags())
+	remote := []*cobra.Command{
+		nodesCommand(o, r), tokenCommand(o, r), caCommand(o, r), drainCommand(o, r), undrainCommand(o, r), copiesCommand(o, r),
+		removeCommand(o, r), transferCommand(o, r), groupsCommand(o, r), digestsCommand(o, r),
+	}
+	for _, sub := range remote {
+		r.Register(sub.Flags())
+		for _, below := range sub.Commands() {
+			r.Register(below.Flags())
+		}
+	}
+	cmd.AddCommand(remote...)
+	cmd.AddCommand(masterKeysCommand(o), recoverAdminCommand(o), recoverCommand(o))
 	return cmd
 }
 

@@ -11,8 +11,21 @@ import (
 	"example.com/belfry/fsm/seal"
 )
 
-// KeysCommand returns the command "belfry keys".
-func KeysCommand(o *cmdutil.Options) *cobra.Command {
+func masterKeysCommand(o *cmdutil.Options) *cobra.Command {
+	admin := recoverAdminCommand(o)
+	admin.Hidden = true // it makes an API key, so it is listed as "cluster recover-admin"
+	return cmdutil.Group(&cobra.Command{
+		Use:   "master-keys",
+		Short: "Create and rotate the master keys that encrypt stored secrets",
+		Long:  "Master keys encrypt stored secrets. Every node of a cluster has the same file of them.\n\n" + notAPIKeys,
+	}, createKeysCommand(o), addKeyCommand(o), rotateKeysCommand(o), keyStatusCommand(o), admin)
+}
+
+// notAPIKeys is for those who look for API keys among the master keys.
+const notAPIKeys = "For API keys, use \"belfry create key\" and \"belfry get keys\". If all admin keys are lost, use\n" +
+	"\"belfry cluster recover-admin\"."
+
+func createKeysCommand(o *cmdutil.Options) *cobra.Command {
 	var out string
 	create := &cobra.Command{
 		Use:   "create",
@@ -20,7 +33,7 @@ func KeysCommand(o *cmdutil.Options) *cobra.Command {
 		Long: "Create a master key file that only its owner can read. Master keys encrypt stored secrets, and every\n" +
 			"node of a cluster needs the same file. Secrets cannot be read without it, so keep a copy separate\n" +
 			"from your backups. An existing file is never overwritten.",
-		Example: "  belfry keys create --out /etc/belfry/master.keys",
+		Example: "  belfry cluster master-keys create --out /etc/belfry/master.keys",
 		Args:    cmdutil.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			if out == "" {
@@ -37,5 +50,5 @@ func KeysCommand(o *cmdutil.Options) *cobra.Command {
 		},
 	}
 	create.Flags().StringVar(&out, "out", "", "`FILE` to write; it must not exist")
-	return cmdutil.Group(&cobra.Command{Use: "keys", Short: "Manage master keys and recover admin access"}, create, addKeyCommand(o), rotateKeysCommand(o), keyStatusCommand(o), recoverAdminCommand(o))
+	return create
 }

@@ -23,7 +23,7 @@ func recoverAdminCommand(o *cmdutil.Options) *cobra.Command {
 			"if you start it within an hour.\n\n" +
 			"The key expires after 24 hours, so use it to create a permanent one. The audit log records when and\n" +
 			"on which node it was created.",
-		Example: "  belfry keys recover-admin --data-dir /var/lib/belfry",
+		Example: "  belfry cluster recover-admin --data-dir /var/lib/belfry",
 		Args:    cmdutil.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if dir == "" {

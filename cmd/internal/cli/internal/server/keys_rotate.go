@@ -23,9 +23,9 @@ func addKeyCommand(o *cmdutil.Options) *cobra.Command {
 		Use:   "add",
 		Short: "Add a new master key to a master key file",
 		Long: "Append a new key to the file and keep the existing ones. Do this once, on one machine, then copy the\n" +
-			"file to all nodes. They load it automatically. The new key is used after you run \"belfry keys\n" +
-			"rotate\".",
-		Example: "  belfry keys add --file /etc/belfry/master.keys",
+			"file to all nodes. They load it automatically. The new key is used after you run\n" +
+			"\"belfry cluster master-keys rotate\".",
+		Example: "  belfry cluster master-keys add --file /etc/belfry/master.keys",
 		Args:    cmdutil.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			if file == "" {
@@ -33,12 +33,12 @@ func addKeyCommand(o *cmdutil.Options) *cobra.Command {
 			}
 			number, err := seal.AddKey(file)
 			if errors.Is(err, fs.ErrNotExist) {
-				return cmdutil.Usagef("--file: %w; use \"belfry keys create\" to create one", err)
+				return cmdutil.Usagef("--file: %w; use \"belfry cluster master-keys create\" to create one", err)
 			}
 			if err != nil {
 				return fmt.Errorf("--file: %w", err)
 			}
-			_, err = fmt.Fprintf(o.Stdout, "added master key %d to %s; copy the file to every node and to your backup of it, then run \"belfry keys rotate\"\n", number, file)
+			_, err = fmt.Fprintf(o.Stdout, "added master key %d to %s; copy the file to every node and to your backup of it, then run \"belfry cluster master-keys rotate\"\n", number, file)
 			return err
 		},
 	}
@@ -111,7 +111,7 @@ func masterKeysTable(w *tabwriter.Writer, st client.MasterKeys) {
 		case accounts[number] > 0:
 			state = "needed"
 		case number > st.InUse:
-			state = "new: run \"belfry keys rotate\" when every node has it"
+			state = "new: run \"belfry cluster master-keys rotate\" when every node has it"
 		}
 		fmt.Fprintf(w, "%d\t%d\t%s\n", number, accounts[number], state)
 	}
@@ -127,7 +127,7 @@ func rotateKeysCommand(o *cmdutil.Options) *cobra.Command {
 			"must have that key in its file; otherwise nothing changes and the error names the node. Stored\n" +
 			"secrets, API keys and sessions stay valid. Afterwards you can remove the old key from the files.\n\n" +
 			"Requires an API key with the admin:cluster scope, from " + cmdutil.EnvAPIKey + " or --key-file.",
-		Example: "  belfry keys add --file /etc/belfry/master.keys    # then copy the file to the other nodes\n  belfry keys rotate",
+		Example: "  belfry cluster master-keys add --file /etc/belfry/master.keys    # then copy the file to the other nodes\n  belfry cluster master-keys rotate",
 		Args:    cmdutil.NoArgs,
 		RunE: r.WithClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
 			before, err := c.MasterKeys(ctx)
@@ -142,7 +142,7 @@ func rotateKeysCommand(o *cmdutil.Options) *cobra.Command {
 				return err
 			}
 			if st.InUse == before.InUse {
-				return r.PrintMessage(o, "master key %d is the newest and already in use; \"belfry keys add\" creates a new one", st.InUse)
+				return r.PrintMessage(o, "master key %d is the newest and already in use; \"belfry cluster master-keys add\" creates a new one", st.InUse)
 			}
 			return r.PrintMessage(o, "master key %d is in use and no account needs an older one: you can remove older keys from the file on every node", st.InUse)
 		}),
@@ -171,7 +171,7 @@ func awaitRewrapped(ctx context.Context, c *client.Client, limit time.Duration) 
 			if err != nil {
 				return st, fmt.Errorf("the new master key is in use, but it is not known whether all accounts use it yet: %w", err)
 			}
-			return st, fmt.Errorf("master key %d is in use, but %d accounts still need an older one after %s; they switch automatically, see \"belfry keys status\"", st.InUse, left, limit)
+			return st, fmt.Errorf("master key %d is in use, but %d accounts still need an older one after %s; they switch automatically, see \"belfry cluster master-keys status\"", st.InUse, left, limit)
 		}
 	}
 }

@@ -15,7 +15,7 @@ import (
 func TestKeys_add(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "keys")
-	clitest.Run(t, "", nil, "keys", "add", "--file", file).Expect(t, cli.ExitUsage, "\"belfry keys create\" to create one")
+	clitest.Run(t, "", nil, "keys", "add", "--file", file).Expect(t, cli.ExitUsage, "\"belfry cluster master-keys create\" to create one")
 	clitest.Run(t, "", nil, "keys", "create", "--out", file).Expect(t, cli.ExitOK, "")
 	if got := clitest.Run(t, "", nil, "keys", "add", "--file", file); got.Code != cli.ExitOK || !strings.HasPrefix(got.Out, "added master key 2 to "+file) {
 		t.Errorf("%+v", got)
@@ -36,7 +36,7 @@ func TestKeys_status(t *testing.T) {
 	}
 	want := []string{
 		"NODE MASTER KEYS PROBLEM", "n1 1, 2, 3", "n2 2, 3 (differs from the key on n1) no file", "n3 - no response", "",
-		"KEY ACCOUNTS STATE", "1 0 not needed: can be removed from the files", "2 5 in use", `3 0 new: run "belfry keys rotate" when every node has it`,
+		"KEY ACCOUNTS STATE", "1 0 not needed: can be removed from the files", "2 5 in use", `3 0 new: run "belfry cluster master-keys rotate" when every node has it`,
 	}
 	if strings.Join(rows, "\n") != strings.Join(want, "\n") {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(rows, "\n"), strings.Join(want, "\n"))

@@ -14,8 +14,7 @@ import (
 // maxAnswer is how long the answer to a question may be.
 const maxAnswer = 100
 
-// RecoverCommand returns the command "belfry recover".
-func RecoverCommand(o *cmdutil.Options) *cobra.Command {
+func recoverCommand(o *cmdutil.Options) *cobra.Command {
 	var r cmdutil.RecoverOptions
 	var yes bool
 	cmd := &cobra.Command{
@@ -28,8 +27,9 @@ func RecoverCommand(o *cmdutil.Options) *cobra.Command {
 			"First stop all other nodes and move their data directories aside. Old nodes that reach the new cluster\n" +
 			"stop, but a majority that cannot reach it would keep running as the old cluster.\n\n" +
 			"The command works on copies and keeps the old files in the data directory. If it is interrupted, run\n" +
-			"it again to continue.",
-		Example: "  belfry recover --node-id n3 --data-dir /var/lib/belfry --peer-addr 10.0.0.3:8700",
+			"it again to continue.\n\n" +
+			"To send a profile the events that it has missed, use \"belfry recover-events\" instead.",
+		Example: "  belfry cluster recover --node-id n3 --data-dir /var/lib/belfry --peer-addr 10.0.0.3:8700",
 		Args:    cmdutil.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			for _, f := range []struct{ name, value string }{{"node-id", r.NodeID}, {"data-dir", r.DataDir}, {"peer-addr", r.PeerAddress}} {

@@ -54,7 +54,7 @@ func ReadFile(c config.Config) (File, error) {
 	case c.AutoTLS:
 		f.label = "master key file"
 	default:
-		return f, errors.New("--master-key-file is required without --dev and --auto-tls: create one with \"belfry keys create --out FILE\" and give every node the same file")
+		return f, errors.New("--master-key-file is required without --dev and --auto-tls: create one with \"belfry cluster master-keys create --out FILE\" and give every node the same file")
 	}
 	if _, err := os.Stat(f.path); (c.MasterKeyFile == "" || c.AutoTLS) && errors.Is(err, fs.ErrNotExist) {
 		return f, nil

@@ -218,7 +218,7 @@ func (k *Keyring) reload(context.Context) error {
 		if ks, err := k.store.TokenKeys(); err != nil {
 			return err
 		} else if len(ks) == 0 {
-			return fmt.Errorf("%s %s lacks master key %d, which signs session tokens: run \"belfry keys rotate\" first", k.file.label, k.file.path, old.Keys()[0].Number)
+			return fmt.Errorf("%s %s lacks master key %d, which signs session tokens: run \"belfry cluster master-keys rotate\" first", k.file.label, k.file.path, old.Keys()[0].Number)
 		}
 	}
 	k.use(r)

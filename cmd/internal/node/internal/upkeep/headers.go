@@ -59,7 +59,7 @@ func (h HeaderSealer) Run(ctx context.Context, _ uint64) error {
 			}
 			pause = LevelInterval
 		} else if left > 0 && pause >= time.Minute {
-			h.Logger.Warn("secret headers of profiles stay unencrypted, because the data keys of their accounts cannot be decrypted: see belfry keys status", "profiles", left)
+			h.Logger.Warn("secret headers of profiles stay unencrypted, because the data keys of their accounts cannot be decrypted: see belfry cluster master-keys status", "profiles", left)
 		}
 		next, pause, masked = time.Now().Add(pause), min(2*pause, maxSealPause), true
 		return nil
