@@ -57,6 +57,9 @@ func (v *Visit) doorPage(status int, view doorView) *Answer {
 	view.Action = Address(At("/open"), q)
 	q.Set("token", view.Token)
 	view.Link = Address(At("/open"), q)
+	if view.Token != "" {
+		v.revisit = view.Link
+	}
 	view.Opens, view.Framed = view.State == doorReady && len(v.c.brand.FrameOrigins) > 0, v.framed()
 	v.Caller = client.Caller{} // so that the page has no menu
 	return &Answer{Status: status, title: "Your webhooks", File: doorFile, View: view}

@@ -41,6 +41,8 @@ type Visit struct {
 	fleetErr      error
 	pageHealth    PageHealth
 	pageCatalogue pageCatalogue
+	// revisit replaces the request's address in [Page.Revisit], unless it is empty.
+	revisit string
 }
 
 // Ctx returns the request's context.

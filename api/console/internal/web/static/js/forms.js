@@ -1,5 +1,9 @@
 import { icon, make } from "./dom.js";
 
+// A page that answers a form takes the place of an ordinary one in the history, so that Back and a
+// reload send nothing again; see history.go.
+if (document.body.dataset.revisitHref) history.replaceState(history.state, "", document.body.dataset.revisitHref + location.hash);
+
 // A form is sent once; its button says that it is being sent.
 document.addEventListener("submit", (e) => {
   if (e.defaultPrevented || e.target.method !== "post") return;
