@@ -54,7 +54,8 @@ func Number(v any) string {
 	return sign + s
 }
 
-// Percent formats a share from 0 to 1 as a percentage, and nil as a dash. It never rounds up to 100 %.
+// Percent formats a share from 0 to 1 as a percentage, and nil as a dash. It never rounds to 0 % or
+// to 100 %.
 func Percent(share *float64) string {
 	switch {
 	case share == nil:
@@ -63,6 +64,10 @@ func Percent(share *float64) string {
 		return "100 %"
 	case *share > 0.9999:
 		return "99.99 %"
+	case *share <= 0:
+		return "0 %"
+	case *share < 0.0001:
+		return "0.01 %"
 	}
 	return strconv.FormatFloat(*share*100, 'f', 2, 64) + " %"
 }

@@ -17,7 +17,7 @@ var ChartScripts = []string{"vendor/uplot.min.js", "js/chart.js"}
 type chart struct {
 	// Title is the caption of the table.
 	Title string
-	// Unit is the suffix of the numbers on the axis.
+	// Unit is the suffix of the numbers on the axis. It is empty for counts.
 	Unit    string
 	Columns []chartColumn
 	Rows    []chartRow
@@ -39,15 +39,12 @@ type chartRow struct {
 // chartsOf returns the throughput and latency charts of a series. withAccepted adds a line for
 // accepted events.
 func chartsOf(s event.Series, withAccepted bool) []chart {
-	// Hours and days are shown as counts, minutes as rates.
-	unit, counts := "second", s.StepSeconds > 60
-	rate := func(n int64) string {
-		return strconv.FormatFloat(float64(n)/float64(max(s.StepSeconds, 1)), 'f', 3, 64)
-	}
-	if counts {
-		unit, rate = "hour", func(n int64) string { return strconv.FormatInt(n, 10) }
-	}
-	if time.Duration(s.StepSeconds)*time.Second == format.Day {
+	step := time.Duration(s.StepSeconds) * time.Second
+	unit := "minute"
+	switch step {
+	case time.Hour:
+		unit = "hour"
+	case format.Day:
 		unit = "day (UTC)"
 	}
 	flow := chart{Title: "Deliveries per " + unit, Columns: []chartColumn{{"Delivered", "ok", true}, {"Failed attempts", "bad", false}}}
@@ -56,16 +53,16 @@ func chartsOf(s event.Series, withAccepted bool) []chart {
 		flow.Columns = append(flow.Columns, chartColumn{"Accepted", "info", false})
 	}
 	took := chart{Title: "Attempt latency", Unit: " ms", Columns: []chartColumn{{"p50", "info", true}, {"p90", "warn", false}, {"p99", "bad", false}}}
-	// The last minute is incomplete. Its rates would look like a drop, so they are drawn only if the
+	// The last minute is incomplete. Its counts would look like a drop, so they are drawn only if the
 	// earlier minutes had no activity. Its latencies are always drawn.
 	points := s.Points
-	if full := points[:max(len(points)-1, 0)]; !counts && slices.ContainsFunc(full, func(p event.SeriesPoint) bool { return p.Accepted+p.Attempts > 0 }) {
+	if full := points[:max(len(points)-1, 0)]; step <= time.Minute && slices.ContainsFunc(full, func(p event.SeriesPoint) bool { return p.Accepted+p.Attempts > 0 }) {
 		points = full
 	}
 	for _, p := range points {
-		values := []string{rate(p.Delivered), rate(p.Failed)}
+		values := []string{format.Text(p.Delivered), format.Text(p.Failed)}
 		if withAccepted {
-			values = append(values, rate(p.Accepted))
+			values = append(values, format.Text(p.Accepted))
 		}
 		flow.Rows = append(flow.Rows, chartRow{p.At, values})
 	}

@@ -1,7 +1,7 @@
 package health
 
 import (
-	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -44,13 +44,16 @@ func (Period) All() []Period { return periods }
 // charted returns the time range of the period's charts, which is at least an hour.
 func (p Period) charted() time.Duration { return max(p.Length, time.Hour) }
 
-// flow returns the tile for a count. For periods of up to an hour its main figure is the rate per
-// second, which is of more interest there.
+// flow returns the tile for a count. Its note adds the rate, if that is at least one a second.
 func (p Period) flow(label string, n int64, rate float64, one, many string) web.Tile {
-	if p.Length > time.Hour {
-		return web.Tile{Label: label, Value: format.Number(n), Note: "in " + p.Label}
+	if n == 1 {
+		many = one
 	}
-	return web.Tile{Label: label, Value: perSecond(rate), Note: format.Plural(n, one, many)}
+	t := web.Tile{Label: label, Value: format.Number(n), Note: many + " in " + p.Label}
+	if rate >= 1 {
+		t.Note += ", " + format.Number(int64(math.Round(rate))) + "\u00a0/s"
+	}
+	return t
 }
 
 // Statistics holds the tiles and charts of the platform, an account or a profile for one period.
@@ -163,13 +166,6 @@ func healthTiles(t event.ProfileStats, p Period, now time.Time) []web.Tile {
 		tiles[5].Note += "; " + format.Number(t.Dead) + " failed in " + p.Label
 	}
 	return tiles
-}
-
-func perSecond(rate float64) string {
-	if rate > 0 && rate < 10 {
-		return fmt.Sprintf("%.2f /s", rate)
-	}
-	return format.Number(fmt.Sprintf("%.0f", rate)) + " /s"
 }
 
 // RateTone returns the tone of a success rate between 0 and 1, or "" if rate is nil.

@@ -21,9 +21,26 @@ func TestAccepted_rate(t *testing.T) {
 		series.To, series.Points[60].Accepted = series.To.Add(time.Duration(seconds)*time.Second), seconds
 		s := Statistics{Period: periods[0]}
 		s.addAccepted(series)
-		if s.Tiles[0].Value != "1.00 /s" {
+		if s.Tiles[0].Note != "events in 5 minutes, 1\u00a0/s" {
 			t.Errorf("%d s into the minute: %+v", seconds, s.Tiles[0])
 		}
+	}
+}
+
+// One event is shown as one, and not as a rate that rounds to nothing.
+func TestStatistics_oneEvent(t *testing.T) {
+	t.Parallel()
+	series := fakeapi.Series(0)
+	series.Points[60].Accepted, series.Points[60].Delivered = 1, 1
+	s := Statistics{Period: periods[0], Tiles: healthTiles(fakeapi.Figures("", 1, 1), periods[0], fakeapi.Now)}
+	s.addAccepted(series)
+	want := []web.Tile{{Label: "Accepted", Value: "1", Note: "event in 5 minutes"}, {Label: "Delivered", Value: "1", Note: "delivery in 5 minutes"}}
+	if !slices.Equal(s.Tiles[:2], want) {
+		t.Errorf("the tiles are %+v, want %+v", s.Tiles[:2], want)
+	}
+	flow := s.Charts[0]
+	if last := flow.Rows[len(flow.Rows)-1].Values; flow.Title != "Events and deliveries per minute" || !slices.Equal(last, []string{"1", "0", "1"}) {
+		t.Errorf("%s ends with %q", flow.Title, last)
 	}
 }
 

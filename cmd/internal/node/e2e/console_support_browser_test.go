@@ -162,8 +162,8 @@ func TestBrowser_operator(t *testing.T) {
 	figures := func() {
 		t.Helper()
 		// A partition that moves may repeat a delivery.
-		u.Until(fmt.Sprint(`Number(document.querySelector(".tiles")?.innerText.match(/(\d+) deliveries/)?.[1]) >= `, profiles*reports))
-		u.See(fmt.Sprint(reports, " events"))
+		u.Until(fmt.Sprint(`Number(document.querySelector(".tiles")?.innerText.match(/(\d+)\s+deliveries/)?.[1]) >= `, profiles*reports))
+		u.Until(fmt.Sprintf(`/Accepted\s+%d\s+events/.test(document.querySelector(".tiles").innerText)`, reports))
 	}
 	u.Fill("#f-key", nodetest.AdminKey)
 	u.Press("form:has(#f-key) button")

@@ -66,7 +66,7 @@ class Chart extends HTMLElement {
       scales: { y: { range: (_, min, max) => [0, max > 0 ? max * 1.1 : 1] } },
       axes: [
         { ...axis, ...(daily && { splits: days }), values: (_, at) => at.map((s) => timeText(s)) },
-        { ...axis, size: 56, values: (_, at) => at.map((v) => short(v) + unit) },
+        { ...axis, size: 56, ...(!unit && { incrs: wholeSteps }), values: (_, at) => at.map((v) => short(v) + unit) },
       ],
       series: [
         { label: "Time", value: (_, s) => (s == null ? "–" : timeText(s)) },
@@ -75,7 +75,7 @@ class Chart extends HTMLElement {
           return {
             label: h.textContent, stroke, width: 1.5, points: { show: false, size: 6, fill: stroke, filter: alone }, spanGaps: false,
             fill: h.dataset.fill === undefined ? undefined : stroke.replace(/^rgb\((.*)\)$/, "rgba($1, 0.12)"),
-            value: (_, v) => (v == null ? "–" : short(v) + unit),
+            value: (_, v) => (v == null ? "–" : unit ? short(v) + unit : v.toLocaleString("en").replaceAll(",", "\u202f")),
           };
         }),
       ],
@@ -89,6 +89,9 @@ class Chart extends HTMLElement {
     if (this.#plot && width > 0 && width !== this.#plot.width) this.#plot.setSize({ width, height: 160 });
   }
 }
+
+/** The distances between the marks on an axis of counts: 1, 2, 5, 10, 20 and so on. */
+const wholeSteps = Array.from({ length: 39 }, (_, i) => [1, 2, 5][i % 3] * 10 ** Math.floor(i / 3));
 
 /** The points that have no neighbour, and so are on no line. */
 function alone(u, series) {
