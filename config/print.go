@@ -72,7 +72,7 @@ file, and the file over the default. A list is replaced as a whole.
 **Reload.** A node reloads the configuration file and the files that it names on SIGHUP, and automatically a few seconds after they change. The table says which settings
 a reload applies; the log lists changed settings that need a restart. An invalid file or value changes nothing, and the log says why.
 
-**Shared settings.** The nodes [compare](../operations/operations.md#shared-settings) the settings that must be the same on every node, and warn of a difference.
+**Shared settings.** The nodes [compare](../operations/nodes.md#shared-settings) the settings that must be the same on every node, and warn of a difference.
 `)
 	section := ""
 	for _, f := range table {

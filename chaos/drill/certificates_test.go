@@ -143,7 +143,7 @@ func (s *Site) vouched(ns []*Node, authority string) bool {
 	return true
 }
 
-// TestDrill_authority: the peer authority is replaced as docs/operations/operations.md says,
+// TestDrill_authority: the peer authority is replaced as docs/operations/keys.md says,
 // without a signal. No event is refused, and the old authority opens no
 // connection any more.
 func TestDrill_authority(t *testing.T) {

@@ -172,7 +172,7 @@ func TestDrill_wrongKeyFileAtReleased(t *testing.T) {
 }
 
 // TestDrill_keyRotation: the master key is changed on three nodes under load, and
-// the old one is taken out, as docs/operations/operations.md says.
+// the old one is taken out, as docs/operations/keys.md says.
 func TestDrill_keyRotation(t *testing.T) {
 	s := New(t)
 	files := map[string]string{}

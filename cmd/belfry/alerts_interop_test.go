@@ -256,7 +256,7 @@ func (m *monitor) checkDashboard(t *testing.T) {
 // checkAlertPage compares rules, alerts that fired and the page of remedies.
 func checkAlertPage(t *testing.T, rules string, seen map[string]bool) {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/operations/operations.md")
+	page, err := os.ReadFile("../../docs/operations/alerts.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -265,8 +265,8 @@ func checkAlertPage(t *testing.T, rules string, seen map[string]bool) {
 		if !seen[n[1]] {
 			t.Errorf("%s never fired", n[1])
 		}
-		if !strings.Contains(string(page), "\n| `"+n[1]+"` |") {
-			t.Errorf("docs/operations/operations.md has no remedy for %s", n[1])
+		if !strings.Contains(string(page), "\n## "+n[1]+"\n") {
+			t.Errorf("docs/operations/alerts.md has no remedy for %s", n[1])
 		}
 	}
 	if len(names) == 0 {

@@ -17,7 +17,7 @@ config: {}
   # egressProxy: http://proxy.egress:3128 # its credentials go in extraEnv
   # historyArchive: s3://my-bucket/belfry # credentials in extraEnvFrom, or by serviceAccountName
 
-# Scheduled backups, which the nodes take and verify themselves: see docs/operations/recovery.md.
+# Scheduled backups, which the nodes take and verify themselves: see docs/operations/backups.md.
 # BelfryBackupTooOld in deploy/prometheus/alerts.yaml fires when they stop.
 backup:
   # s3://BUCKET/PREFIX turns them on. Credentials go in extraEnvFrom, or come by
@@ -28,7 +28,7 @@ backup:
   keep: 14 # in a directory; a bucket needs a lifecycle rule
 
 # A backup, such as s3://BUCKET/PREFIX, that the first node is made of. It needs replicas: 1
-# and an empty volume: follow "Restoring in Kubernetes" in docs/operations/recovery.md.
+# and an empty volume: follow "Restoring in Kubernetes" in docs/operations/kubernetes.md.
 restoreFrom: ""
 # With restoreFrom: a practice cluster, which sends nothing. That cannot be undone.
 restoreDrill: false

@@ -1,5 +1,5 @@
-# Alert rules for belfry. Each alert has a row in docs/operations/operations.md, under
-# "Alerts", that says what to do. The job of the nodes is named belfry; the label
+# Alert rules for belfry. Each alert has a section in docs/operations/alerts.md
+# that says what to do. The job of the nodes is named belfry; the label
 # "cluster" tells several clusters apart and may be missing. Adjust thresholds to
 # your platform.
 groups:

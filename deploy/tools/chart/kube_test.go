@@ -65,7 +65,7 @@ func (s *site) follow(notes, verb string) {
 // rotate changes to a new master key with the commands of the manual, and deletes the old one.
 func (s *site) rotate(secret string) map[string][]byte {
 	s.t.Helper()
-	manual, err := os.ReadFile("../../../docs/operations/deployment.md")
+	manual, err := os.ReadFile("../../../docs/operations/kubernetes.md")
 	must(s.t, err)
 	block := regexp.MustCompile("(?s)```sh\n(umask 077\n.*?\n([^\n]*kubectl patch[^\n]*)\n)```").FindStringSubmatch(strings.ReplaceAll(string(manual), "belfry-keys", secret))
 	if block == nil {
@@ -193,9 +193,9 @@ func rendered(s *site) {
 // A scheduled backup is restored with the commands of the manual.
 func restored(s *site) {
 	const folder = "/var/lib/belfry/backups" // the files of a claim outlive it here
-	manual, err := os.ReadFile("../../../docs/operations/recovery.md")
+	manual, err := os.ReadFile("../../../docs/operations/kubernetes.md")
 	must(s.t, err)
-	_, section, _ := strings.Cut(string(manual), "### Restoring in Kubernetes")
+	_, section, _ := strings.Cut(string(manual), "## Restoring in Kubernetes")
 	section = strings.NewReplacer("deploy/kubernetes", "$NEW", "s3://BUCKET/PREFIX", folder, "-f values.yaml", "--set config.shutdownDelay=0s", " --wait", "").Replace(section)
 	steps := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(section, 3)
 

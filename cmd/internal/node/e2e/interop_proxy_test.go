@@ -59,7 +59,7 @@ func runProxy(t *testing.T, name string, args ...string) {
 // manualExample is the manual's example for a proxy, with the nodes, addresses and files of a test.
 func manualExample(t *testing.T, name string, nodes []*nodetest.Node, replace map[string]string) string {
 	t.Helper()
-	manual, err := os.ReadFile("../../../../docs/operations/deployment.md")
+	manual, err := os.ReadFile("../../../../docs/operations/load-balancer.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,7 +14,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// eventLine is a line of unmatched/, and the beginning of one of deliveries/. docs/operations/archive.md
+// eventLine is a line of unmatched/, and the beginning of one of deliveries/. docs/reference/storage.md
 // describes the fields. Every line has all of them, because readers guess columns from a sample.
 type eventLine struct {
 	RecordID          string  `json:"recordId"`
