@@ -16,10 +16,7 @@ import (
 func accountScreens() []web.Screen {
 	const admin = model.ScopeAdminAccounts
 	return []web.Screen{
-		{
-			Path: "/accounts", File: "accounts.html", Title: "Accounts", Scope: admin, Get: listAccounts,
-			Nav: &web.NavItem{Group: web.NavAccess, Label: "Accounts", Icon: "account", Order: 1},
-		},
+		{Path: "/accounts", File: "accounts.html", Title: "Accounts", Scope: admin, Get: listAccounts},
 		{Path: "/new-account", File: "account_form.html", Title: "New account", Scope: admin, Get: newAccount, Post: createAccount},
 		web.ProposalScreen("/new-account", model.ScopeAdminAccounts, proposeAccount),
 		{Path: "/accounts/{account}", File: "account.html", Title: "Account", Get: showAccount},

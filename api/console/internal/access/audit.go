@@ -15,13 +15,12 @@ import (
 func auditScreens() []web.Screen {
 	return []web.Screen{{
 		Path: "/audit", File: "audit.html", Title: "Audit log", Scope: model.ScopeAuditRead, Get: listAudit,
-		Nav: &web.NavItem{Group: web.NavAccess, Label: "Audit log", Icon: "audit", Key: 'l', Order: 4},
 	}, {
 		Path: "/deleted-accounts", File: "deleted_accounts.html", Title: "Deleted accounts", Scope: model.ScopeAdminAccounts, Get: listDeletedAccounts,
 	}, {
 		Path: "/deleted-accounts/{id}", File: "audit.html", Title: "Deleted account audit log", Scope: model.ScopeAdminAccounts, Get: listAudit,
 	}, {
-		Path: "/export/audit", Scope: model.ScopeAuditRead, Form: true, Get: exportAudit,
+		Path: "/export/audit", Scope: model.ScopeAuditRead, Get: exportAudit,
 	}}
 }
 

@@ -17,10 +17,7 @@ import (
 func keyScreens() []web.Screen {
 	const manage = model.ScopeAccountsManage
 	return []web.Screen{
-		{
-			Path: "/keys", File: "keys.html", Title: "API keys", Scope: manage, Get: listKeys,
-			Nav: &web.NavItem{Group: web.NavAccess, Label: "API keys", Icon: "key", Key: 'k', Order: 2},
-		},
+		{Path: "/keys", File: "keys.html", Title: "API keys", Scope: manage, Get: listKeys},
 		{Path: "/new-key", File: "key_form.html", Title: "New API key", Scope: manage, Get: newKey, Post: createKey},
 		{Path: "/keys/{key}", File: "key.html", Title: "API key", Scope: manage, Get: showKey},
 		{Path: "/keys/{key}/edit", File: "key_form.html", Title: "Edit API key", Scope: manage, Get: editKey, Post: updateKey},

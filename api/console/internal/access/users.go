@@ -12,10 +12,7 @@ import (
 func userScreens() []web.Screen {
 	const manage = model.ScopeAccountsManage
 	return []web.Screen{
-		{
-			Path: "/users", File: "users.html", Title: "Users", Scope: manage, Get: listUsers,
-			Nav: &web.NavItem{Group: web.NavAccess, Label: "Users", Icon: "users", Key: 'u', Order: 3},
-		},
+		{Path: "/users", File: "users.html", Title: "Users", Scope: manage, Get: listUsers},
 		{Path: "/new-user", File: "user_form.html", Title: "New user", Scope: manage, Get: newUser, Post: createUser},
 		{Path: "/users/{user}", File: "user.html", Title: "User", Scope: manage, Get: showUser},
 		{Path: "/users/{user}/edit", File: "user_form.html", Title: "Edit user", Scope: manage, Get: editUser, Post: updateUser},

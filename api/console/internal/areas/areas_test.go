@@ -15,21 +15,6 @@ import (
 	"example.com/belfry/api/console/internal/web"
 )
 
-// Every screen of the menu has a key of its own: g and that letter.
-func TestScreens_keys(t *testing.T) {
-	t.Parallel()
-	seen := map[rune]string{}
-	for _, s := range consoletest.Screens() {
-		if s.Nav == nil || s.Nav.Key == 0 {
-			continue
-		}
-		if other := seen[s.Nav.Key]; other != "" {
-			t.Errorf("g %c leads to %s and to %s", s.Nav.Key, other, s.Nav.Label)
-		}
-		seen[s.Nav.Key] = s.Nav.Label
-	}
-}
-
 // answersOnly are the templates that no address shows, with the browser test that looks at each.
 var answersOnly = map[string]string{
 	"selection.html": "TestBrowser_dailyWork", "key_created.html": "TestBrowser_keyShownOnce", "portal_door.html": "TestBrowser_portal", "problem.html": "TestBrowser_screens",

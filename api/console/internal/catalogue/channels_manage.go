@@ -18,10 +18,7 @@ import (
 func channelScreens() []web.Screen {
 	const admin, one = model.ScopeAdminAccounts, "/channels/{channel}"
 	all := []web.Screen{
-		{
-			Path: "/channels", File: "channels.html", Title: "Channels", Get: listChannels,
-			Nav: &web.NavItem{Group: web.NavEvents, Label: "Channels", Icon: "bell", Key: 'm', Order: 8},
-		},
+		{Path: "/channels", File: "channels.html", Title: "Channels", Get: listChannels},
 		{Path: "/new-channel", File: "channel_form.html", Title: "New channel", Scope: admin, Get: newChannel, Post: createChannel},
 		{Path: "/built-in-channels", Scope: admin, Post: hideBuiltIn},
 		{Path: "/import-event-types", File: "channel_import.html", Title: "Import event types", Scope: admin, MaxBody: maxImportForm, Get: askImport, Post: importTypes},

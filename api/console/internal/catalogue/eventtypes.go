@@ -16,10 +16,7 @@ import (
 // eventTypeScreens returns the screens on which the receivers of events browse the catalogue.
 func eventTypeScreens() []web.Screen {
 	return []web.Screen{
-		{
-			Path: "/event-catalogue", File: "event_types.html", Title: "Event catalogue", Form: true,
-			Nav: &web.NavItem{Group: web.NavPortal, Label: "Event catalogue", Icon: "audit", Front: 3}, Get: listEventTypes,
-		},
+		{Path: "/event-catalogue", File: "event_types.html", Title: "Event catalogue", Get: listEventTypes},
 		{Path: "/event-catalogue/{channel}", File: "event_type.html", Title: "Event type", PostScope: model.ScopeEventsTest, Anytime: true, Get: showEventType, Post: testEventType},
 	}
 }

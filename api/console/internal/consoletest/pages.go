@@ -83,11 +83,17 @@ func (p Pages) short() []Fixture {
 // content, not in colours, and are checked only in a narrow window.
 func (f Fixture) everyLook() bool { return f.Kind == "one" }
 
-// listKinds are the kinds of fixture that every list in the menu must have.
+// lists are the screens of the menu and of the views of Events that show a list.
+var lists = []string{
+	"/", "/subscriptions", "/profiles", "/authentication", "/certificates", "/hierarchy", "/endpoints", "/events", "/dead-letters", "/replays", "/erasures",
+	"/channels", "/cluster", "/accounts", "/keys", "/users", "/audit",
+}
+
+// listKinds are the kinds of fixture that each of lists must have.
 var listKinds = []string{"empty", "one", "many", "unicode", "rtl"}
 
 // testFixtures checks that every page of the area has a fixture that the browser opens in every
-// look, and that every list of the menu has one of each of listKinds.
+// look, and that each of lists has one of each of listKinds.
 func (p Pages) testFixtures(t *testing.T) {
 	t.Helper()
 	screens, kinds := Screens(), map[string][]string{}
@@ -102,7 +108,7 @@ func (p Pages) testFixtures(t *testing.T) {
 			continue
 		}
 		want := []string{"one"}
-		if s.Nav != nil && !s.Form {
+		if slices.Contains(lists, s.Path) {
 			want = listKinds
 		}
 		for _, k := range want {

@@ -19,6 +19,6 @@ func Area() web.Area {
 	return web.Area{
 		Screens:   slices.Concat(eventScreens(), erasureScreens()),
 		Templates: templates,
-		Funcs:     template.FuncMap{"erasable": erasable, "statusWord": statusWord},
+		Funcs:     template.FuncMap{"erasable": erasable, "statusWord": statusWord, "eventViews": viewsOf},
 	}
 }

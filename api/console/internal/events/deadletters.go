@@ -14,10 +14,7 @@ import (
 
 func deadLetterScreens() []web.Screen {
 	return []web.Screen{
-		{
-			Path: "/dead-letters", File: "deadletters.html", Title: "Dead letters", Scope: model.ScopeEventsRead, ForOperators: true,
-			Nav: &web.NavItem{Group: web.NavEvents, Label: "Dead letters", Icon: "dead", Key: 'd', Order: 3}, Get: listDeadLetters,
-		},
+		{Path: "/dead-letters", File: "deadletters.html", Title: "Dead letters", Scope: model.ScopeEventsRead, ForOperators: true, Get: listDeadLetters},
 		{Path: "/dead-letters/{id}", File: "deadletter.html", Title: "Dead letter", Scope: model.ScopeEventsRead, Get: showDeadLetter},
 		{Path: "/dead-letters/{id}/replay", Scope: model.ScopeEventsRead, PostScope: model.ScopeEventsResend, Get: backToDeadLetter, Post: replayDeadLetter},
 	}
@@ -132,5 +129,5 @@ func replayDeadLetter(v *web.Visit) (*web.Answer, error) {
 	if s := v.Form().Value("back"); s != "" {
 		back = web.LocalPath(s)
 	}
-	return v.Done(back, "The delivery %s was queued for replay.", id), nil
+	return v.Done(back, "The delivery %s was queued for resending.", id), nil
 }

@@ -22,10 +22,7 @@ const maxErasureForm = event.MaxTermFile + web.MaxForm
 func erasureScreens() []web.Screen {
 	const scope = model.ScopeEventsErase
 	return []web.Screen{
-		{
-			Path: "/erasures", File: "erasures.html", Title: "Erasures", Scope: scope, Get: listErasures,
-			Nav: &web.NavItem{Group: web.NavEvents, Label: "Erasures", Icon: "trash", Order: 9},
-		},
+		{Path: "/erasures", File: "erasures.html", Title: "Erasures", Scope: scope, Get: listErasures},
 		{Path: "/new-erasure", File: "erasure_form.html", Title: "New erasure", Scope: scope, MaxBody: maxErasureForm, Get: newErasure, Post: startErasure},
 		{Path: "/erasures/{id}", File: "erasure.html", Title: "Erasure", Scope: scope, Get: showErasure},
 	}

@@ -18,16 +18,10 @@ import (
 // eventScreens returns all screens of this area except those for erasures.
 func eventScreens() []web.Screen {
 	return slices.Concat([]web.Screen{
-		{
-			Path: "/events", File: "events.html", Title: "Events", Scope: model.ScopeEventsRead,
-			Nav: &web.NavItem{Group: web.NavEvents, Label: "Events", Icon: "events", Key: 'e', Order: 1, Front: 2}, Get: searchEvents,
-		},
+		{Path: "/events", File: "events.html", Title: "Events", Scope: model.ScopeEventsRead, Get: searchEvents},
 		{Path: "/events/{id}", File: "event.html", Title: "Event", Scope: model.ScopeEventsRead, Get: showEvent},
 		{Path: "/events/{id}/deliveries/{delivery}/{attempt}", File: "attempt.html", Title: "Attempt", Scope: model.ScopeEventsRead, Scripts: signatureScripts, Get: showAttempt},
-		{
-			Path: "/signature", File: "signature.html", Title: "Verify signature", Scope: model.ScopeEventsRead, Scripts: signatureScripts, Form: true,
-			Nav: &web.NavItem{Group: web.NavEvents, Label: "Verify signature", Icon: "shield", Order: 7}, Get: showSignature,
-		},
+		{Path: "/signature", File: "signature.html", Title: "Verify signature", Scope: model.ScopeEventsRead, Scripts: signatureScripts, Get: showSignature},
 	}, tailScreens(), exportScreens(), deadLetterScreens(), replayScreens(), testEventScreens(), matchScreens(), expressionScreens())
 }
 

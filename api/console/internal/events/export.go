@@ -10,8 +10,8 @@ import (
 
 func exportScreens() []web.Screen {
 	return []web.Screen{
-		{Path: "/export/events", Scope: model.ScopeEventsRead, Form: true, Get: exportEvents},
-		{Path: "/export/dead-letters", Scope: model.ScopeEventsRead, Form: true, Get: exportDeadLetters},
+		{Path: "/export/events", Scope: model.ScopeEventsRead, Get: exportEvents},
+		{Path: "/export/dead-letters", Scope: model.ScopeEventsRead, Get: exportDeadLetters},
 	}
 }
 

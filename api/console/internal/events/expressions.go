@@ -41,7 +41,7 @@ func tryExpressions(v *web.Visit, f *web.Form) (*web.Answer, error) {
 	f.Set("transform", x.Transform)
 	view := &expressionsView{Form: f, Tried: x.Filter+x.Transform != ""}
 	if !view.Tried {
-		return v.Show(view), nil
+		return v.Show(view).Under("Events", web.At("/events")), nil
 	}
 	tried, err := v.API.Evaluate(v.Ctx(), x)
 	if err != nil {
@@ -53,7 +53,7 @@ func tryExpressions(v *web.Visit, f *web.Form) (*web.Answer, error) {
 			view.Passed++
 		}
 	}
-	return v.Show(view), nil
+	return v.Show(view).Under("Events", web.At("/events")), nil
 }
 
 // asSent returns e with the payload that an attempt sent. If the attempt used a transform that has

@@ -10,8 +10,7 @@ import (
 
 func matchScreens() []web.Screen {
 	return []web.Screen{{
-		Path: "/match", File: "match.html", Title: "Preview matches", Scope: model.ScopeEventsRead, Form: true,
-		Nav: &web.NavItem{Group: web.NavEvents, Label: "Preview matches", Icon: "filter", Key: 'w', Order: 6}, Get: showMatch,
+		Path: "/match", File: "match.html", Title: "Preview matches", Scope: model.ScopeEventsRead, Get: showMatch,
 	}}
 }
 
@@ -38,14 +37,14 @@ func showMatch(v *web.Visit) (*web.Answer, error) {
 	f := v.Filters(matchNames...)
 	view := matchView{Form: f}
 	if !anySet(f, matchNames...) {
-		return v.Show(&view), nil
+		return v.Show(&view).Under("Events", web.At("/events")), nil
 	}
 	rep, err := askMatch(v, f)
 	if err != nil {
 		return v.BadFilter(&view, f, err, matchNames...)
 	}
 	view.Report = rep
-	return v.Show(&view), nil
+	return v.Show(&view).Under("Events", web.At("/events")), nil
 }
 
 // askMatch asks the API which subscriptions match the event in a form.

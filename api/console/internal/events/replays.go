@@ -16,10 +16,7 @@ import (
 
 func replayScreens() []web.Screen {
 	return []web.Screen{
-		{
-			Path: "/replays", File: "replays.html", Title: "Replays", Scope: model.ScopeEventsRead, ForOperators: true,
-			Nav: &web.NavItem{Group: web.NavEvents, Label: "Replays", Icon: "replay", Key: 'r', Order: 4}, Get: listReplays,
-		},
+		{Path: "/replays", File: "replays.html", Title: "Replays", Scope: model.ScopeEventsRead, ForOperators: true, Get: listReplays},
 		{Path: "/new-replay", File: "new_replay.html", Title: "New replay", Scope: model.ScopeEventsResend, ForOperators: true, Get: newReplay, Post: startReplay},
 		{
 			Path: "/subscriptions/{channel}/{id}/catch-up", File: "catch_up.html", Title: "Catch up",

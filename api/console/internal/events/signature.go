@@ -17,7 +17,9 @@ var signatureScripts = []string{"js/signature.js"}
 // script does the work, so that the secret stays in the browser.
 type signatureView struct{ Body, ID, Timestamp, Header, Scheme, URL string }
 
-func showSignature(v *web.Visit) (*web.Answer, error) { return v.Show(signatureView{}), nil }
+func showSignature(v *web.Visit) (*web.Answer, error) {
+	return v.Show(signatureView{}).Under("Events", web.At("/events")), nil
+}
 
 // schemeRow is a signing scheme with its definition as JSON, which the script uses to verify.
 type schemeRow struct {

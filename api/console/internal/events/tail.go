@@ -13,10 +13,7 @@ const tailPath = "/events/1/tail"
 
 func tailScreens() []web.Screen {
 	return []web.Screen{
-		{
-			Path: "/tail", File: "tail.html", Title: "Live tail", Scope: model.ScopeEventsRead, Scripts: []string{"js/tail.js"}, Form: true,
-			Nav: &web.NavItem{Group: web.NavEvents, Label: "Live tail", Icon: "tail", Key: 't', Order: 2}, Get: showTail,
-		},
+		{Path: "/tail", File: "tail.html", Title: "Live tail", Scope: model.ScopeEventsRead, Scripts: []string{"js/tail.js"}, Get: showTail},
 		{Path: "/tail/stream", Scope: model.ScopeEventsRead, Get: streamTail},
 	}
 }

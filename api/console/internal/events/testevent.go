@@ -17,8 +17,7 @@ func testEventScreens() []web.Screen {
 	const one = "/test-event/{channel}/{event}"
 	return []web.Screen{
 		{
-			Path: "/test-event", File: "catalogue.html", Title: "Send test event", Scope: model.ScopeEventsWrite, Form: true,
-			Nav: &web.NavItem{Group: web.NavEvents, Label: "Send test event", Icon: "send", Key: 'x', Order: 5}, Get: showCatalogue,
+			Path: "/test-event", File: "catalogue.html", Title: "Send test event", Scope: model.ScopeEventsWrite, Get: showCatalogue,
 		},
 		{Path: one, File: "test_event.html", Title: "Test event", Scope: model.ScopeEventsWrite, Get: showTestEvent, Post: publishTestEvent},
 		{Path: one + "/preview", Scope: model.ScopeEventsRead, Anytime: true, Get: backToTestEvent, Post: previewTestEvent},

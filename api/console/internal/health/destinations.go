@@ -13,7 +13,6 @@ import (
 func destinationScreens() []web.Screen {
 	return []web.Screen{{
 		Path: "/destinations", File: "destinations.html", Title: "Destinations", Scope: model.ScopeEventsRead, ForOperators: true, Get: listDestinations,
-		Nav: &web.NavItem{Group: web.NavTop, Label: "Destinations", Icon: "chart", Key: 'b', Order: 1},
 	}}
 }
 

@@ -24,7 +24,7 @@ const (
 
 func overviewScreens() []web.Screen {
 	return []web.Screen{{
-		Path: "/", File: "overview.html", Title: "Overview", ForOperators: true, Scripts: ChartScripts, Nav: &web.NavItem{Group: web.NavTop, Label: "Overview", Icon: "gauge", Key: 'o'}, Get: showOverview,
+		Path: "/", File: "overview.html", Title: "Overview", ForOperators: true, Scripts: ChartScripts, Get: showOverview,
 	}}
 }
 

@@ -16,9 +16,8 @@ func platformScreens() []web.Screen {
 	return []web.Screen{
 		{
 			Path: "/platform", File: "platform.html", Title: "Platform", Scope: model.ScopeAdminEvents, AlsoScope: model.ScopeEventsRead, Only: web.Operators, Scripts: ChartScripts, Get: showPlatform,
-			Nav: &web.NavItem{Group: web.NavTop, Label: "Platform", Icon: "account", Order: 2},
 		},
-		{Path: "/export/usage", Scope: model.ScopeEventsRead, Form: true, Get: exportUsage},
+		{Path: "/export/usage", Scope: model.ScopeEventsRead, Get: exportUsage},
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 )
 
 func backupScreens() []web.Screen {
-	return []web.Screen{{Path: "/cluster/backup", Scope: model.ScopeAdminCluster, Form: true, Get: backUp}}
+	return []web.Screen{{Path: "/cluster/backup", Scope: model.ScopeAdminCluster, Get: backUp}}
 }
 
 // backUp sends a backup as a download. Without a quorum it is a backup of this node's state.

@@ -15,10 +15,7 @@ import (
 func clusterScreens() []web.Screen {
 	const admin = model.ScopeAdminCluster
 	return append(backupScreens(), []web.Screen{
-		{
-			Path: "/cluster", File: "cluster.html", Title: "Cluster", Scope: admin, Get: showCluster,
-			Nav: &web.NavItem{Group: web.NavCluster, Label: "Nodes", Icon: "nodes", Key: 'n', Order: 1},
-		},
+		{Path: "/cluster", File: "cluster.html", Title: "Cluster", Scope: admin, Get: showCluster},
 		{Path: "/cluster/transfer", File: "confirm.html", Title: "Transfer leadership", Scope: admin, Get: askTransfer, Post: transferLeadership},
 		{Path: "/cluster/nodes/{node}/drain", File: "confirm.html", Title: "Drain node", Scope: admin, Get: askDrain, Post: drainNode},
 		{Path: "/cluster/nodes/{node}/undrain", File: "confirm.html", Title: "Undrain node", Scope: admin, Get: askUndrain, Post: undrainNode},

@@ -22,8 +22,7 @@ func endpointScreens() []web.Screen {
 	tree := []string{"js/eventtree.js"}
 	return []web.Screen{
 		{
-			Path: "/endpoints", File: "endpoints.html", Title: "Endpoints", Scope: read, Scripts: tree,
-			Nav: &web.NavItem{Group: web.NavPortal, Label: "Endpoints", Icon: "hook", Front: 1}, Get: listEndpoints,
+			Path: "/endpoints", File: "endpoints.html", Title: "Endpoints", Scope: read, Scripts: tree, Get: listEndpoints,
 		},
 		{Path: "/new-endpoint", File: "endpoint_form.html", Title: "Add endpoint", Scope: manage, Scripts: tree, MaxBody: web.MaxEventsForm, Get: newEndpoint, Post: createEndpoint},
 		{Path: one, File: endpointFile, Title: "Endpoint", Scope: read, Scripts: health.ChartScripts, Get: showEndpoint},

@@ -154,7 +154,7 @@ func TestPortal_entries(t *testing.T) {
 		c := consoletest.New(t, api)
 		first := strings.TrimPrefix(consoletest.PortalRequest(t, c, "GET", "/open?token=blfp_link1_secret").Header().Get("Location"), consoletest.Portal)
 		menu, _, _ := strings.Cut(consoletest.PortalRequest(t, c, "GET", first).Body.String(), "</nav>")
-		front, _, _ := strings.Cut(menu, `<details class="more advanced"><summary>Advanced`)
+		front, _, _ := strings.Cut(menu, "<h2>Advanced")
 		var labels []string
 		for _, m := range entry.FindAllStringSubmatch(front, -1) {
 			labels = append(labels, m[1])

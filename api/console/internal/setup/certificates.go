@@ -17,10 +17,7 @@ import (
 func certificateScreens() []web.Screen {
 	const read, manage = model.ScopeSubscriptionsRead, model.ScopeSubscriptionsManage
 	return []web.Screen{
-		{
-			Path: "/certificates", File: "certificates.html", Title: "Certificates", Scope: read,
-			Nav: &web.NavItem{Group: web.NavSubscriptions, Label: "Certificates", Icon: "cert", Key: 'c', Order: 4}, Get: listCertificates,
-		},
+		{Path: "/certificates", File: "certificates.html", Title: "Certificates", Scope: read, Get: listCertificates},
 		{Path: "/new-certificate", File: "certificate_form.html", Title: "Upload certificate", Scope: manage, Get: newCertificate, Post: uploadCertificate},
 		{Path: "/certificates/{id}", File: "certificate.html", Title: "Certificate", Scope: read, Get: showCertificate, Post: testCertificate, PostScope: manage, Anytime: true},
 		{Path: "/certificates/{id}/delete", File: "setup_delete.html", Title: "Delete", Scope: manage, Get: askDeleteCertificate, Post: deleteCertificate},
@@ -88,14 +85,13 @@ func (r certificateRow) StatusTone() string {
 
 type certificatesView struct {
 	Pager  web.Pager
-	Tabs   []tab
 	Filter *web.Form
 	Rows   []certificateRow
 }
 
 func listCertificates(v *web.Visit) (*web.Answer, error) {
 	f, q := v.Filters("q"), url.Values{}
-	view := certificatesView{Tabs: setupTabs(v, "/certificates"), Filter: f}
+	view := certificatesView{Filter: f}
 	if s := f.Text("q"); s != "" {
 		q.Set("search", s)
 	}

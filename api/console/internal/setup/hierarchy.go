@@ -10,15 +10,13 @@ import (
 
 func hierarchyScreens() []web.Screen {
 	return []web.Screen{{
-		Path: "/hierarchy", File: "hierarchy.html", Title: "Hierarchy", Scope: model.ScopeSubscriptionsRead, ForOperators: true,
-		Nav: &web.NavItem{Group: web.NavSubscriptions, Label: "Hierarchy", Icon: "graph", Key: 'h', Order: 5}, Get: showHierarchy,
+		Path: "/hierarchy", File: "hierarchy.html", Title: "Hierarchy", Scope: model.ScopeSubscriptionsRead, ForOperators: true, Get: showHierarchy,
 	}}
 }
 
 // hierarchyView is the picture of one page of profiles and the objects connected to them.
 type hierarchyView struct {
 	Pager   web.Pager
-	Tabs    []tab
 	Filter  *web.Form
 	Picture *picture
 	// More is the number of subscriptions that match the search, set only if some of their profiles
@@ -33,7 +31,7 @@ type hierarchyView struct {
 func showHierarchy(v *web.Visit) (*web.Answer, error) {
 	f, r, page := v.Filters("q"), newReading(v), v.ListPage().Page
 	q := f.Text("q")
-	view := hierarchyView{Tabs: setupTabs(v, "/hierarchy"), Filter: f}
+	view := hierarchyView{Filter: f}
 	found, err := v.API.Profiles(v.Ctx(), client.ProfileFilter{Search: q}, r.part(page, drawnMost))
 	if err != nil {
 		return v.BadFilter(&view, f, web.MoveErrors(err, "search", "q"), "q")
@@ -56,7 +54,7 @@ func showHierarchy(v *web.Visit) (*web.Answer, error) {
 		}
 	}
 	view.Picture = draw(s)
-	return v.Show(&view), nil
+	return v.Show(&view).Under("Subscriptions", web.At("/subscriptions")), nil
 }
 
 // addProfiles adds to the scene the profiles of the subscriptions that match the search q.

@@ -9,7 +9,6 @@ import (
 // profilesView is the list of profiles.
 type profilesView struct {
 	Pager    web.Pager
-	Tabs     []tab
 	Filter   *web.Form
 	Rows     []client.Profile
 	Webhooks map[string]health.RowWebhook // by profile
@@ -21,7 +20,7 @@ var profileFilters = []string{"q", "authId", "clientCertificateId"}
 
 func listProfiles(v *web.Visit) (*web.Answer, error) {
 	f := v.Filters(profileFilters...)
-	view := profilesView{Tabs: setupTabs(v, "/profiles"), Filter: f}
+	view := profilesView{Filter: f}
 	p, err := v.API.Profiles(v.Ctx(), client.ProfileFilter{Search: f.Text("q"), AuthID: f.Text("authId"), ClientCertificateID: f.Text("clientCertificateId")}, v.SortedPage())
 	if err != nil {
 		return v.BadFilter(&view, f, web.MoveErrors(err, "search", "q"), profileFilters[:1]...)

@@ -18,10 +18,7 @@ import (
 func securityScreens() []web.Screen {
 	const read, manage = model.ScopeSubscriptionsRead, model.ScopeSubscriptionsManage
 	return []web.Screen{
-		{
-			Path: "/authentication", File: "securities.html", Title: "Authentication settings", Scope: read,
-			Nav: &web.NavItem{Group: web.NavSubscriptions, Label: "Authentication", Icon: "key", Key: 'a', Order: 3}, Get: listSecurity,
-		},
+		{Path: "/authentication", File: "securities.html", Title: "Authentication settings", Scope: read, Get: listSecurity},
 		{Path: "/new-authentication", File: "security_form.html", Title: "New authentication setting", Scope: manage, Get: newSecurity, Post: createSecurity},
 		{Path: "/authentication/{id}", File: "security.html", Title: "Authentication setting", Scope: read, Get: showSecurity},
 		{Path: "/authentication/{id}/edit", File: "security_form.html", Title: "Edit authentication setting", Scope: manage, Get: editSecurity, Post: changeSecurity},
@@ -33,14 +30,13 @@ func securityScreens() []web.Screen {
 
 type securitiesView struct {
 	Pager  web.Pager
-	Tabs   []tab
 	Filter *web.Form
 	Rows   []client.Security
 }
 
 func listSecurity(v *web.Visit) (*web.Answer, error) {
 	f := v.Filters("q")
-	view := securitiesView{Tabs: setupTabs(v, "/authentication"), Filter: f}
+	view := securitiesView{Filter: f}
 	p, err := v.API.SecuritySettings(v.Ctx(), client.SecurityFilter{Search: f.Text("q")}, v.SortedPage())
 	if err != nil {
 		return v.BadFilter(&view, f, web.MoveErrors(err, "search", "q"), "q")

@@ -104,31 +104,6 @@ func authOf(p client.Profile) string {
 	return p.Security.AuthID
 }
 
-// tab is one of the tabs above the lists.
-type tab struct {
-	Label, Href string
-	Current     bool
-}
-
-// setupTabs returns the tabs above this area's lists, with the one at the path current marked. The
-// portal has none, because most of the lists are the operator's.
-func setupTabs(v *web.Visit, current string) []tab {
-	if v.InPortal() {
-		return nil
-	}
-	tabs := []tab{
-		{Label: "Subscriptions", Href: web.At("/subscriptions")},
-		{Label: "Notification profiles", Href: web.At("/profiles")},
-		{Label: "Authentication settings", Href: web.At("/authentication")},
-		{Label: "Certificates", Href: web.At("/certificates")},
-		{Label: "Hierarchy", Href: web.At("/hierarchy")},
-	}
-	for i := range tabs {
-		tabs[i].Current = tabs[i].Href == web.At(current)
-	}
-	return tabs
-}
-
 // askView is the confirmation of a deletion, with a picture of the connected objects.
 type askView struct {
 	web.Confirmation

@@ -26,10 +26,7 @@ func subscriptionScreens() []web.Screen {
 	const read, manage = model.ScopeSubscriptionsRead, model.ScopeSubscriptionsManage
 	const one = "/subscriptions/{channel}/{id}"
 	return []web.Screen{
-		{
-			Path: "/subscriptions", File: "subscriptions.html", Title: "Subscriptions", Scope: read, ForOperators: true,
-			Nav: &web.NavItem{Group: web.NavSubscriptions, Label: "Subscriptions", Icon: "rules", Key: 's', Order: 1}, Get: listSubscriptions,
-		},
+		{Path: "/subscriptions", File: "subscriptions.html", Title: "Subscriptions", Scope: read, ForOperators: true, Get: listSubscriptions},
 		{Path: "/new-subscription", File: "subscription_form.html", Title: "New subscription", Scope: manage, ForOperators: true, Get: newSubscription, Post: createSubscription, Scripts: subscriptionScripts, MaxBody: web.MaxEventsForm},
 		{Path: one, File: "subscription.html", Title: "Subscription", Scope: read, Get: showSubscription},
 		{Path: one + "/edit", File: "subscription_form.html", Title: "Edit subscription", Scope: manage, Get: editSubscription, Post: changeSubscription, Scripts: subscriptionScripts, MaxBody: web.MaxEventsForm},
@@ -44,7 +41,6 @@ var subscriptionFilters = []string{"q", "channel", "event", "applicationId", "en
 // subscriptionsView is the list of subscriptions.
 type subscriptionsView struct {
 	Pager    web.Pager
-	Tabs     []tab
 	Filter   *web.Form
 	Channels []web.Option
 	Events   []web.Option
@@ -57,7 +53,7 @@ type chip struct{ Name, Value string }
 
 func listSubscriptions(v *web.Visit) (*web.Answer, error) {
 	f := v.Filters(subscriptionFilters...)
-	view := subscriptionsView{Tabs: setupTabs(v, "/subscriptions"), Filter: f, Channels: []web.Option{{Value: "", Label: "All channels"}}, Events: []web.Option{{Value: "", Label: "All events"}}}
+	view := subscriptionsView{Filter: f, Channels: []web.Option{{Value: "", Label: "All channels"}}, Events: []web.Option{{Value: "", Label: "All events"}}}
 	cat, err := v.Catalogue()
 	if err != nil {
 		return nil, err

@@ -3,7 +3,7 @@ package web
 import "example.com/belfry/fsm/model"
 
 func passwordScreens() []Screen {
-	return []Screen{{Path: "/password", Only: Operators, File: "password.html", Title: "Change password", Form: true, Get: askOwnPassword, Post: changeOwnPassword}}
+	return []Screen{{Path: "/password", Only: Operators, File: "password.html", Title: "Change password", Get: askOwnPassword, Post: changeOwnPassword}}
 }
 
 // ownPassword is the form in which users change their own password. Name is empty for a caller who

@@ -18,7 +18,7 @@ func TestPortal_answersUnchanged(t *testing.T) {
 	t.Parallel()
 	const said = `/console/a: belfry has disabled the profile on this node, href="/console/b"`
 	area := web.Area{
-		Screens: []web.Screen{{Path: "/x", File: "x.html", Nav: &web.NavItem{Front: 1}, Get: func(v *web.Visit) (*web.Answer, error) {
+		Screens: []web.Screen{{Path: "/events", File: "x.html", Get: func(v *web.Visit) (*web.Answer, error) {
 			job, err := v.API.Replay(v.Ctx(), "r")
 			return v.Show(job.Reason), err
 		}}},
@@ -33,7 +33,7 @@ func TestPortal_answersUnchanged(t *testing.T) {
 		"failure": {model.Errorf(model.CodeUnavailable, "%s", said), 0},
 	} {
 		c := serving(t, area, fakeapi.New().AsCustomer().Set("GET /events/1/replays/r", tt.answer))
-		body := html.UnescapeString(consoletest.PortalRequest(t, c, "GET", "/x").Body.String())
+		body := html.UnescapeString(consoletest.PortalRequest(t, c, "GET", "/events").Body.String())
 		if n := strings.Count(body, said); n != tt.times || n == 0 && !strings.Contains(body, "temporarily unavailable") {
 			t.Errorf("%s: the text is there %d times, want %d\n%s", name, n, tt.times, body)
 		}

@@ -23,25 +23,25 @@ func TestScreen_audiences(t *testing.T) {
 	}
 	area := web.Area{
 		Screens: []web.Screen{
-			{Path: "/front", File: "x.html", Nav: &web.NavItem{Label: "Front", Front: 1}, Get: show},
-			{Path: "/back", File: "x.html", Nav: &web.NavItem{Label: "Backstage"}, ForOperators: true, Get: show},
+			{Path: "/events", File: "x.html", Get: show},
+			{Path: "/audit", File: "x.html", ForOperators: true, Get: show},
 			{Path: "/attic", File: "x.html", Title: "Attic", ForOperators: true, Get: show},
 		},
 		Templates: fstest.MapFS{"templates/x.html": {Data: []byte(`{{define "content"}}{{.V}} {{profileWord}} <a href="{{profileHref "a/b"}}"></a>{{end}}`)}},
 	}
-	console := consoletest.Get(t, serving(t, area, fakeapi.New()), "/back").Body.String()
-	for _, want := range []string{"[profile /console/profiles/a%2Fb", `profile <a href="/console/profiles/a%2Fb"`, "<span>Backstage", "Attic"} {
+	console := consoletest.Get(t, serving(t, area, fakeapi.New()), "/audit").Body.String()
+	for _, want := range []string{"[profile /console/profiles/a%2Fb", `profile <a href="/console/profiles/a%2Fb"`, "<span>Audit log", "Attic"} {
 		if !strings.Contains(console, want) {
 			t.Errorf("the console lacks %s", want)
 		}
 	}
-	portal := consoletest.PortalRequest(t, serving(t, area, fakeapi.New().AsCustomer()), "GET", "/back").Body.String()
+	portal := consoletest.PortalRequest(t, serving(t, area, fakeapi.New().AsCustomer()), "GET", "/audit").Body.String()
 	for _, want := range []string{"[endpoint /console/endpoints/a%2Fb", `endpoint <a href="` + consoletest.Portal + `/endpoints/a%2Fb"`} {
 		if !strings.Contains(portal, want) {
 			t.Errorf("the portal lacks %s", want)
 		}
 	}
-	if strings.Contains(portal, "Backstage") || strings.Contains(portal, "Attic") {
+	if strings.Contains(portal, "Audit log") || strings.Contains(portal, "Attic") {
 		t.Error("the portal offers an operator's screen")
 	}
 }

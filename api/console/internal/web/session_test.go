@@ -238,30 +238,6 @@ func TestOutage_between(t *testing.T) {
 	}
 }
 
-// INV console-scopes: screens and menu entries that the scopes do not open are not
-// there.
-func TestScopes_menu(t *testing.T) {
-	t.Parallel()
-	for _, have := range [][]model.Scope{nil, {model.ScopeEventsRead}, {model.ScopeSubscriptionsRead}, {model.ScopeAdminCluster}, model.AllScopes()} {
-		api := fakeapi.New()
-		api.Caller.Scopes = have
-		c := consoletest.New(t, api)
-		body := consoletest.Get(t, c, "/settings").Body.String()
-		for _, s := range consoletest.Screens() {
-			if s.Nav == nil || s.Nav.Group == web.NavPortal {
-				continue
-			}
-			shown := strings.Contains(body, `<a href="`+web.Prefix+s.Path+`"`)
-			if shown != s.Allows(have) {
-				t.Errorf("scopes %v: %s in the menu: %v", have, s.Path, shown)
-			}
-			if res := consoletest.Get(t, c, s.Path); !s.Allows(have) && res.Code != http.StatusForbidden {
-				t.Errorf("scopes %v: %s answers %d", have, s.Path, res.Code)
-			}
-		}
-	}
-}
-
 // A page says in time that the session ends.
 func TestSession_ends(t *testing.T) {
 	t.Parallel()

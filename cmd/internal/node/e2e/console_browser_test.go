@@ -5,6 +5,7 @@ package e2e
 import (
 	"encoding/json"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
@@ -24,10 +25,15 @@ type consoleUser struct {
 
 func (u consoleUser) url() string { return "http://" + u.node.APIAddr() }
 
-// menu goes to a screen by the menu.
+// menu goes to a screen by the menu, and to a view or tool of Events by its link there.
 func (u consoleUser) menu(path string) {
 	u.c.TB.Helper()
-	u.Press(`.side a[href="/console/` + path + `"]`)
+	where := ".side"
+	if slices.Contains([]string{"tail", "dead-letters", "replays", "test-event"}, path) {
+		u.menu("events")
+		where = "main"
+	}
+	u.Press(where + ` a[href="/console/` + path + `"]`)
 	u.at("/console/" + path)
 }
 
@@ -187,8 +193,9 @@ func (u consoleUser) findsAndReplays(t *testing.T) {
 
 	u.menu("dead-letters")
 	u.Until(`document.querySelectorAll("#list tbody tr").length === 1`)
-	u.Press(".head .button.primary")
-	u.Fill("#f-filter-profileId", "shop")
+	u.Fill("#f-profileId", "shop")
+	u.Until(`document.querySelector('#views a').search === "?profileId=shop"`)
+	u.Press(`#list a[href*="/new-replay"]`)
 	u.Press("main form .button.primary")
 	u.See("1 of 1 replayed.")
 	u.hook.Next(t)

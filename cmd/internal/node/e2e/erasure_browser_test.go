@@ -40,7 +40,8 @@ func TestBrowser_erasure(t *testing.T) {
 	u.See("Erase 1 event in account acme?")
 	u.Fill("#f-confirm", "erase\r")
 	u.See("1 event erased in account acme.")
-	u.Press(`.side a[href^="/console/erasures"]`)
+	u.Press(`.side a[href^="/console/events"]`)
+	u.Press(`#views a[href^="/console/erasures"]`)
 	u.See("A new one covers only the account acme.") // the page before it names the event too
 	look("list", "Event sms-3")
 	u.Press(`a[href^="/console/new-erasure"]`)

@@ -1,7 +1,7 @@
 import { make, typing } from "./dom.js";
 import { rowKey, rowKeys } from "./rows.js";
 
-/** <blf-keys>: the keyboard, and the sheet that explains it. */
+/** <blf-keys>: the keyboard, and the sheet that explains it. Its hidden links are the shortcuts. */
 class Keys extends HTMLElement {
   #pending = 0;
 
@@ -35,7 +35,7 @@ class Keys extends HTMLElement {
     } else rowKey(e.key);
   }
 
-  #links() { return [...document.querySelectorAll(".side a[data-key]")]; }
+  #links() { return [...this.querySelectorAll("a[data-key]")]; }
 
   #help() {
     if (!this.dialog) {
