@@ -6,15 +6,11 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"github.com/spf13/cobra"
 
 	"example.com/belfry/cmd/internal/cli/internal/cmdutil"
-	"example.com/belfry/cmd/internal/cli/internal/events"
 	"example.com/belfry/cmd/internal/cli/internal/flagrules"
-	"example.com/belfry/cmd/internal/cli/internal/objects"
-	"example.com/belfry/cmd/internal/cli/internal/server"
 )
 
 // The exit codes of belfry.
@@ -84,6 +80,13 @@ func command(o *Options) *cobra.Command {
 		Long: "belfry stores your customers' event subscriptions, accepts events from your services and delivers\n" +
 			"them to webhooks at least once. It is a single binary that runs on one to five nodes and needs no\n" +
 			"external database.",
+		Example: cmdutil.Examples(
+			"belfry serve --node-id n1 --data-dir data/n1 --bootstrap --dev    # prints an admin key",
+			"belfry context add local --url http://127.0.0.1:8600              # in another terminal; asks for it",
+			"belfry create profile shop --webhook http://127.0.0.1:9000/in",
+			"belfry create subscription reports --channel SMS --event DELIVERY --profile shop",
+			`echo '{"messageId":"m-1"}' | belfry send --channel SMS --event DELIVERY --payload -`,
+		),
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	})
@@ -100,64 +103,10 @@ func command(o *Options) *cobra.Command {
 		}
 		return cmdutil.Usagef("%w; see \"%s --help\"", err, cmd.CommandPath())
 	})
-	root.AddCommand(
-		server.BackupCommand(o),
-		server.BenchCommand(o),
-		server.ClusterCommand(o),
-		server.ConfigCommand(o),
-		server.DebugCommand(o),
-		server.DemoCommand(o),
-		server.ServeCommand(o),
-
-		objects.APICommand(o),
-		objects.ApplyCommand(o),
-		objects.ConnectionTestCommand(o),
-		objects.CreateCommand(o),
-		objects.DeleteCommand(o),
-		objects.DiffCommand(o),
-		objects.ExportCommand(o),
-		objects.GetCommand(o),
-		objects.ImportCommand(o),
-		objects.PortalCommand(o),
-		objects.RenewCommand(o),
-		objects.UpdateCommand(o),
-
-		events.CatchUpCommand(o),
-		events.DeadLettersCommand(o),
-		events.EraseCommand(o),
-		events.EvaluateCommand(o),
-		events.EventCommand(o),
-		events.HealthCommand(o),
-		events.ListenCommand(o),
-		events.MatchCommand(o),
-		events.RecoverEventsCommand(o),
-		events.ReplayCommand(o),
-		events.ResendCommand(o),
-		events.SearchCommand(o),
-		events.SendCommand(o),
-		events.StatsCommand(o),
-		events.TailCommand(o),
-		events.UsageCommand(o),
-		events.VerifyCommand(o),
-
-		cmdutil.ContextCommand(o),
-		versionCommand(o),
-	)
-	root.AddCommand(server.OldNames(o)...)
+	root.SetUsageFunc(cmdutil.Usage)
+	addCommands(root, o)
 	cmdutil.CompleteRemoteFlags(o, root)
 	flagrules.Prepare(root)
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error { return o.CheckFlags(cmd) }
 	return root
-}
-
-func versionCommand(o *Options) *cobra.Command {
-	return &cobra.Command{
-		Use:   "version",
-		Short: "Print the version",
-		Args:  cmdutil.NoArgs,
-		RunE: func(*cobra.Command, []string) error {
-			_, err := fmt.Fprintln(o.Stdout, cmdutil.VersionLine(o))
-			return err
-		},
-	}
 }

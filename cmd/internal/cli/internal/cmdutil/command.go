@@ -38,7 +38,7 @@ func (o *Options) FlagWarnings() []string { return o.flagWarnings }
 func Group(cmd *cobra.Command, subs ...*cobra.Command) *cobra.Command {
 	cmd.Args = NoArgs
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
-	cmd.AddCommand(subs...)
+	Add(cmd, subs...)
 	return cmd
 }
 
@@ -53,7 +53,7 @@ func NoArgs(cmd *cobra.Command, args []string) error {
 	}
 	var names, aliases []string
 	for _, sub := range cmd.Commands() {
-		if sub.IsAvailableCommand() {
+		if !sub.Hidden {
 			names, aliases = append(names, sub.Name()), append(aliases, sub.Aliases...)
 		}
 	}

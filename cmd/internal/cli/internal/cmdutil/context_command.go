@@ -31,6 +31,7 @@ func ContextCommand(o *Options) *cobra.Command {
 			"Commands use the current context, unless --context or " + envContext + " selects another one.\n\n" +
 			"Other flags and BELFRY_* variables override the context. If they specify a different URL, the\n" +
 			"context is used only if you select it explicitly.",
+		Example: Examples("belfry context add local --url http://127.0.0.1:8600", "belfry context use production"),
 	}, addContextCommand(o), useContextCommand(o), listContextsCommand(o), removeContextCommand(o))
 }
 
@@ -153,6 +154,7 @@ func (c *savedContext) warnIfAccountUnusable(ctx context.Context, o *Options, no
 func useContextCommand(o *Options) *cobra.Command {
 	return &cobra.Command{
 		Use: "use NAME", Short: "Switch to another context", Args: ExactArgs(1, "one name"), ValidArgsFunction: completeContexts(o),
+		Example: "  belfry context use production",
 		RunE: func(_ *cobra.Command, args []string) error {
 			saved, err := loadContexts(o)
 			if err != nil {
@@ -173,6 +175,7 @@ func useContextCommand(o *Options) *cobra.Command {
 func removeContextCommand(o *Options) *cobra.Command {
 	return &cobra.Command{
 		Use: "remove NAME", Short: "Remove a context and any API key saved with it", Args: ExactArgs(1, "one name"), ValidArgsFunction: completeContexts(o),
+		Example: "  belfry context remove staging",
 		RunE: func(_ *cobra.Command, args []string) error {
 			saved, err := loadContexts(o)
 			if err != nil {
@@ -201,7 +204,10 @@ func removeContextCommand(o *Options) *cobra.Command {
 
 func listContextsCommand(o *Options) *cobra.Command {
 	r := &Remote{}
-	cmd := &cobra.Command{Use: "list", Short: "List the contexts", Args: NoArgs}
+	cmd := &cobra.Command{
+		Use: "list", Short: "List the contexts", Args: NoArgs,
+		Example: "  belfry context list",
+	}
 	r.registerOutput(cmd.Flags())
 	cmd.RunE = func(*cobra.Command, []string) error {
 		saved, err := loadContexts(o)

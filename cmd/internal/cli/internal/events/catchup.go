@@ -21,7 +21,7 @@ func CatchUpCommand(o *cmdutil.Options) *cobra.Command {
 	x := newRunner(o)
 	cmd := &cobra.Command{
 		Use: "catch-up SUBSCRIPTION --from TIME", Short: "Send past events to a new or corrected subscription",
-		Long: recoverEventsHint + "This sends one subscription the kept events that it matches and its profile does not have, oldest\n" +
+		Long: usualWays + "This sends one subscription the kept events that it matches and its profile does not have, oldest\n" +
 			"first. It counts them, asks for confirmation, and starts a replay (see \"belfry replay\").",
 		Example: "  belfry catch-up reports --from 2h --dry-run\n  belfry catch-up reports --channel SMS --from 2026-12-31T00:00:00Z --yes",
 		Args:    cmdutil.ExactArgs(1, "the ID of a subscription"), ValidArgsFunction: objects.CompleteIDs(o, x.r, "subscription"),

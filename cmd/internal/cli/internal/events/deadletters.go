@@ -16,7 +16,8 @@ func DeadLettersCommand(o *cmdutil.Options) *cobra.Command {
 	r := &cmdutil.Remote{}
 	cmd := objects.ListCommand(o, r, "dead-letter", "dead-letters [ID]", "List, show or export dead letters")
 	cmd.Long = "Dead letters are deliveries that are no longer retried. List them, newest first, or show one with\n" +
-		"its event. Use \"belfry replay\" to deliver them again."
+		"its event. Use \"belfry recover-events\" to deliver them, with all else that their profile has missed."
+	cmd.Example = cmdutil.Examples("belfry dead-letters --profile shop --from 24h", "belfry dead-letters 019ab5c0-7e11-7c3a-9d52-6f1b2a8c4e07")
 	r.RegisterWithAccount(cmd, model.ScopeAdminEvents)
 	cmd.AddCommand(exportDeadLettersCommand(o))
 	return cmd

@@ -13,9 +13,9 @@ import (
 	"example.com/belfry/dispatch/event"
 )
 
-// recoverEventsHint is the first line of the help of the commands that do a part of what recover-events
-// does.
-const recoverEventsHint = "To send a profile all that it has missed, use \"belfry recover-events\".\n"
+// usualWays begins the help of the commands that send events again in special cases.
+const usualWays = "This command is for a special case. To send a profile the events that it has missed, use\n" +
+	"\"belfry recover-events\". To send delivered events again, use \"belfry resend\".\n\n"
 
 // RecoverEventsCommand returns the command "belfry recover-events".
 func RecoverEventsCommand(o *cmdutil.Options) *cobra.Command {
@@ -25,7 +25,8 @@ func RecoverEventsCommand(o *cmdutil.Options) *cobra.Command {
 		Use: "recover-events PROFILE --from TIME", Short: "Send a profile the events that it has missed",
 		Long: "Send a profile each event that failed, is waiting or was never sent, once, in all its channels. Events\n" +
 			"that failed since --from are included however old they are. The command counts the events, asks for\n" +
-			"confirmation, and starts a replay (see \"belfry replay\").",
+			"confirmation, and starts a replay (see \"belfry replay\").\n\n" +
+			"To send delivered events again, use \"belfry resend\".",
 		Example: "  belfry recover-events shop --from 2h\n  belfry recover-events shop --from 2026-12-31T00:00:00Z --yes",
 		Args:    cmdutil.ExactArgs(1, "the ID of a profile"), ValidArgsFunction: objects.CompleteIDs(o, x.r, "profile"),
 	}

@@ -20,14 +20,16 @@ import (
 // ReplayCommand returns the command "belfry replay".
 func ReplayCommand(o *cmdutil.Options) *cobra.Command {
 	cmd := cmdutil.Group(&cobra.Command{
-		Use: "replay", Short: "Deliver dead letters again",
-		Long: recoverEventsHint + "This starts, follows or cancels a replay, which runs in the cluster. \"belfry get replays\" lists them.",
+		Use: "replay", Short: "Deliver only dead letters again, or follow or cancel a running replay",
+		Long: usualWays + "A replay is a job that runs in the cluster. \"start\" makes one for dead letters only. \"follow\" and\n" +
+			"\"cancel\" also take the jobs of recover-events, resend and catch-up. \"belfry get replays\" lists them.",
+		Example: cmdutil.Examples("belfry replay start --profile shop --from 2h", "belfry replay cancel REPLAYID"),
 	})
 	for _, sub := range []func(*runner) *cobra.Command{startReplayCommand, followReplayCommand, cancelReplayCommand} {
 		x := newRunner(o)
 		c := sub(x)
 		x.r.RegisterWithAccount(c, model.ScopeAdminEvents)
-		cmd.AddCommand(c)
+		cmdutil.Add(cmd, c)
 	}
 	return cmd
 }
@@ -39,7 +41,7 @@ func startReplayCommand(x *runner) *cobra.Command {
 	)
 	cmd := &cobra.Command{
 		Use: "start [DELIVERY...]", Short: "Replay dead letters by ID or by filter",
-		Long: "Replay individual dead letters by delivery ID, or all that match the flags. With flags, the command\n" +
+		Long: usualWays + "Replay individual dead letters by delivery ID, or all that match the flags. With flags, the command\n" +
 			"shows progress until all of them are pending again.",
 		Example:           "  belfry replay start --profile shop --from 2h\n  belfry replay start --all --rate 10",
 		ValidArgsFunction: objects.CompleteIDs(x.o, x.r, "dead-letter"),
@@ -127,14 +129,16 @@ func (x *runner) followOrDetach(ctx context.Context, job *event.ReplayJob, run r
 func followReplayCommand(x *runner) *cobra.Command {
 	return &cobra.Command{
 		Use: "follow ID", Short: "Wait until a replay is done", Args: cmdutil.ExactArgs(1, "one ID"), ValidArgsFunction: objects.CompleteIDs(x.o, x.r, "replay"),
-		RunE: x.opened(func(cmd *cobra.Command, args []string) error { return x.follow(cmd.Context(), args[0], false) }),
+		Example: "  belfry replay follow REPLAYID",
+		RunE:    x.opened(func(cmd *cobra.Command, args []string) error { return x.follow(cmd.Context(), args[0], false) }),
 	}
 }
 
 func cancelReplayCommand(x *runner) *cobra.Command {
 	return &cobra.Command{
 		Use: "cancel ID", Short: "Cancel a replay", Long: "Cancel a replay. Deliveries that were already replayed are not affected.",
-		Args: cmdutil.ExactArgs(1, "one ID"), ValidArgsFunction: objects.CompleteIDs(x.o, x.r, "replay"),
+		Example: "  belfry replay cancel REPLAYID",
+		Args:    cmdutil.ExactArgs(1, "one ID"), ValidArgsFunction: objects.CompleteIDs(x.o, x.r, "replay"),
 		RunE: x.opened(func(cmd *cobra.Command, args []string) error {
 			job, err := x.client.CancelReplay(cmd.Context(), args[0])
 			if err != nil {

@@ -39,9 +39,10 @@ func ResendCommand(o *cmdutil.Options) *cobra.Command {
 	)
 	x := newRunner(o)
 	cmd := &cobra.Command{
-		Use: "resend [DELIVERY...]", Short: "Send pending deliveries now, or resend delivered and dead ones",
-		Long: recoverEventsHint + "This resends deliveries by ID (see \"belfry event\"), or starts a replay of all that match the flags,\n" +
-			"oldest first (see \"belfry replay\").",
+		Use: "resend [DELIVERY...]", Short: "Send delivered events again, or chosen pending and dead ones now",
+		Long: "Resend deliveries by ID (see \"belfry event\"), or start a replay of all that match the flags, oldest\n" +
+			"first (see \"belfry replay\"). Flags select delivered events only with --status DELIVERED or ANY.\n\n" +
+			"To send a profile the events that it has missed, use \"belfry recover-events\".",
 		Example: "  belfry resend 019ab5c0-7e11-7c3a-9d52-6f1b2a8c4e07\n  belfry resend --profile shop --status DELIVERED --from 2h\n" +
 			"  belfry resend --profile shop --try",
 		ValidArgsFunction: cobra.NoFileCompletions,

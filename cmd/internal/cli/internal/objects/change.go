@@ -24,7 +24,7 @@ const objectFileHelp = "`FILE` with the object's API fields in YAML or JSON; - f
 
 // CreateCommand returns the command "belfry create".
 func CreateCommand(o *cmdutil.Options) *cobra.Command {
-	return kindCommand(o, "create", "Create an object",
+	return kindCommand(o, "create", "Create a profile, subscription, API key or other object",
 		"Create an object from flags, a file or both. Secrets come from "+envNewSecret+", a file or a prompt.",
 		func(x *objects) *cobra.Command {
 			if x.k.members == nil {
@@ -35,7 +35,7 @@ func CreateCommand(o *cmdutil.Options) *cobra.Command {
 			var files certificateFiles
 			arg := strings.ToUpper(cmp.Or(x.k.arg, "id"))
 			cmd := &cobra.Command{
-				Use: x.k.name + " [" + arg + "]", Short: "Create " + article(x.k), Example: "  belfry create " + x.k.example,
+				Use: x.k.name + " [" + arg + "]", Short: "Create " + article(x.k),
 				Args: x.atMostOne, ValidArgsFunction: cobra.NoFileCompletions,
 			}
 			RegisterOptions(x.o, x.r, cmd, x.k.members)

@@ -14,7 +14,10 @@ import (
 // ConnectionTestCommand returns the command "belfry test".
 func ConnectionTestCommand(o *cmdutil.Options) *cobra.Command {
 	r := &cmdutil.Remote{}
-	cmd := cmdutil.Group(&cobra.Command{Use: "test", Short: "Test a client certificate against an endpoint"})
+	cmd := cmdutil.Group(&cobra.Command{
+		Use: "test", Short: "Test a client certificate against an endpoint",
+		Example: "  belfry test certificate shop-client --profile shop",
+	})
 	r.Register(cmd.PersistentFlags())
 	cmd.AddCommand(testCertificateCommand(o, r))
 	return cmd

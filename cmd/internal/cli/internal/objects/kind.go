@@ -36,9 +36,8 @@ type kind struct {
 	replaced bool
 	// rows is the member of an answer that has a part of the list, for lists of events,
 	// which may be long: part of them are shown unless somebody asks for more.
-	rows    string
-	part    int
-	example string // of create, without "belfry create"
+	rows string
+	part int
 	// own has the commands, by verb, of a kind that the shared ones do not fit; nil: there is none.
 	own map[string]func(*objects) *cobra.Command
 }
@@ -82,7 +81,6 @@ func kinds() []*kind {
 				{Flag: "filter", Field: "filter", Help: "deliver only events for which this CEL expression is true"},
 				{Flag: "all-accounts", Field: "allAccounts", Form: FormBool, Help: "on channel BELFRY, deliver the notices of every account; requires admin:events"},
 			},
-			example: "subscription reports --channel SMS --event DELIVERY --profile shop",
 		},
 		{
 			name: "profile", plural: "profiles", aliases: []string{"prof"},
@@ -109,8 +107,7 @@ func kinds() []*kind {
 				{Flag: "envelope", Field: "envelope", Help: "RESULTS, or NONE to send batched events one by one without the results array", Values: func() []string { return []string{"RESULTS", "NONE"} }},
 				{Flag: "computed-header", Field: "computedHeaders", Form: FormPairs, Help: "header with a value computed from the event, as `NAME=CEL`; NAME= removes it; can be repeated"},
 			}, requestOptions()...),
-			secret:  func(map[string]any) (string, bool) { return "signing.secret", false },
-			example: "profile shop --webhook https://hooks.shop.example/belfry",
+			secret: func(map[string]any) (string, bool) { return "signing.secret", false },
 		},
 		{
 			name: "security", plural: "security-settings", aliases: []string{"sec", "security-setting"},
@@ -127,7 +124,6 @@ func kinds() []*kind {
 				{Flag: "client-id", Field: "credentials.clientId", Help: "client `ID`, for OAUTH"},
 				{Flag: "client-auth-method", Field: "credentials.clientAuthMethod", Help: "`METHOD` for OAUTH: " + strings.Join(model.ClientAuthMethods(), ", "), Values: model.ClientAuthMethods},
 			},
-			example: "security shop-hmac --type HMAC --algorithm HMAC_SHA_256 --secret-file shop.secret",
 		},
 		{
 			name: "certificate", plural: "certificates", aliases: []string{"cert", "certs"},
@@ -135,7 +131,6 @@ func kinds() []*kind {
 			columns: []column{{"CERTIFICATE", "certificateId"}, {"STATUS", "certificateStatus"}, {"VALID UNTIL", "validUntil"}, {"ISSUED TO", "issuedTo"}},
 			filters: []Option{search, {Flag: "expires-before", Field: "expiresBefore", Form: FormTime, Help: "only those that expire before this `TIME`, such as 2026-12-31T00:00:00Z, or 720h from now"}, {Flag: "in-use", Field: "inUse", Form: FormBool, Help: "only those that a profile uses"}},
 			members: []Option{},
-			example: "certificate shop-client --cert shop.crt --private-key shop.key\n  belfry create certificate shop-client --cert shop.p12 --secret-file passphrase.txt",
 		},
 		{
 			name: "channel", plural: "channels", path: "/catalogue/1/channels", id: "name", members: []Option{}, fixed: []string{"builtIn"},
@@ -156,7 +151,6 @@ func kinds() []*kind {
 				{Flag: "routing", Field: "routing", Help: "which matching subscriptions without a group get an event: ALL, or the BEST one"},
 				{Flag: "payload-retention", Field: "payloadRetentionSeconds", Form: FormRetention, Help: "`DURATION` for which the history keeps payloads, such as 24h; until-delivered; or default, for as long as their events"},
 			},
-			example: "account acme --name \"Acme Ltd\"",
 		},
 		{
 			name: "key", plural: "keys", aliases: []string{"api-key", "api-keys"},
@@ -169,7 +163,6 @@ func kinds() []*kind {
 				{Flag: "request-rate", Field: "requestRate", Form: FormNumber, Help: "rate limit in requests per second on each node; 0 for the default"},
 				disabled,
 			},
-			example: "key event-service --scope events:write > service.key",
 		},
 		{
 			name: "user", plural: "users",
@@ -177,7 +170,6 @@ func kinds() []*kind {
 			secret:  func(map[string]any) (string, bool) { return "password", true },
 			columns: []column{{"USER", "username"}, {"SCOPES", "scopes"}, {"DISABLED", "disabled"}, {"CREATED", "createdAt"}},
 			members: []Option{scopes, disabled},
-			example: "user dev@acme --account acme --scope subscriptions:manage --scope events:read",
 		},
 		{
 			name: "audit", plural: "audit-log",

@@ -3,6 +3,7 @@
 package objects
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -32,7 +33,7 @@ type objects struct {
 
 // kindCommand makes the command of a verb, with one below it for every kind that has it.
 func kindCommand(o *cmdutil.Options, verb, short, long string, sub func(*objects) *cobra.Command) *cobra.Command {
-	cmd := cmdutil.Group(&cobra.Command{Use: verb, Short: short, Long: long})
+	cmd := cmdutil.Group(&cobra.Command{Use: verb, Short: short, Long: long, Example: exampleOf(verb)})
 	for _, k := range kinds() {
 		x := &objects{o: o, r: &cmdutil.Remote{}, k: k}
 		build, special := k.own[verb]
@@ -46,6 +47,7 @@ func kindCommand(o *cmdutil.Options, verb, short, long string, sub func(*objects
 		if c == nil {
 			continue
 		}
+		c.Example = cmp.Or(c.Example, exampleOf(verb+" "+k.name))
 		c.Aliases = append([]string{k.plural}, k.aliases...)
 		if strings.HasSuffix(k.path, "{channel}") {
 			c.Flags().StringVar(&x.channel, "channel", "", "channel of the subscription, such as SMS")
@@ -58,7 +60,7 @@ func kindCommand(o *cmdutil.Options, verb, short, long string, sub func(*objects
 			x.r.RegisterAccount(c.Flags(), model.ScopeAdminEvents)
 		}
 		x.r.Register(c.Flags())
-		cmd.AddCommand(c)
+		cmdutil.Add(cmd, c)
 	}
 	return cmd
 }

@@ -16,7 +16,10 @@ import (
 // PortalCommand returns the command "belfry portal".
 func PortalCommand(o *cmdutil.Options) *cobra.Command {
 	r := &cmdutil.Remote{}
-	cmd := cmdutil.Group(&cobra.Command{Use: "portal", Short: "Create and revoke links to a customer's portal"})
+	cmd := cmdutil.Group(&cobra.Command{
+		Use: "portal", Short: "Create and revoke links to a customer's portal",
+		Example: "  belfry portal link acme",
+	})
 	r.Register(cmd.PersistentFlags())
 	cmd.AddCommand(portalLinkCommand(o, r), portalRevokeCommand(o, r))
 	return cmd
@@ -70,7 +73,8 @@ func portalLinkCommand(o *cmdutil.Options, r *cmdutil.Remote) *cobra.Command {
 func portalRevokeCommand(o *cmdutil.Options, r *cmdutil.Remote) *cobra.Command {
 	return &cobra.Command{
 		Use: "revoke ACCOUNT LINK", Short: "Revoke a link and its session, by the ID after /portal/ in its URL",
-		Args: cmdutil.ExactArgs(2, "an account ID and a link ID"),
+		Example: "  belfry portal revoke acme LINKID",
+		Args:    cmdutil.ExactArgs(2, "an account ID and a link ID"),
 		RunE: r.WithClient(o, func(ctx context.Context, c *client.Client, args []string) error {
 			if err := c.RevokePortalLink(ctx, args[0], args[1]); err != nil {
 				return err

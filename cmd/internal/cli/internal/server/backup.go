@@ -29,6 +29,7 @@ func BackupCommand(o *cmdutil.Options) *cobra.Command {
 			"file, which is not part of the backup.\n\n" +
 			"Pending deliveries, dead letters and event IDs are included only with \"save --events\".\n\n" +
 			"For scheduled backups, start the nodes with --backup-to.",
+		Example: cmdutil.Examples("belfry backup save --out backups/", "belfry backup verify backups/"),
 	}, saveCommand(o), checkCommand(o), restoreCommand(o))
 }
 
@@ -145,7 +146,8 @@ func checkCommand(o *cmdutil.Options) *cobra.Command {
 		Use: "verify FILE", Short: "Check that a backup is complete",
 		Long: "Check that a backup is complete. FILE may be s3://BUCKET/KEY. A directory or a prefix in a bucket\n" +
 			"stands for its newest backup. The output includes the backup's time and age.",
-		Args: cmdutil.ExactArgs(1, "one file name"),
+		Example: cmdutil.Examples("belfry backup verify belfry.backup", "belfry backup verify s3://my-bucket/belfry/"),
+		Args:    cmdutil.ExactArgs(1, "one file name"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			found, c, err := readBackup(cmd.Context(), o, "the backup", args[0], func(path string) (cmdutil.Contents, error) {
 				c, err := o.CheckBackup(path)

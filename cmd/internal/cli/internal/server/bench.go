@@ -163,6 +163,7 @@ func fleetDefaults(f *pflag.FlagSet, l *bench.Load) error {
 func referenceCommand(o *cmdutil.Options) *cobra.Command {
 	return &cobra.Command{
 		Use: "reference DIR [WEBHOOK...]", Short: "Run the program that --reference compares with", Hidden: true, Args: cobra.MinimumNArgs(1),
+		Example: "  belfry bench reference /var/tmp http://127.0.0.1:9000/in",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			webhooks := bench.Webhooks{All: args[1:]}
 			if len(webhooks.All) == 0 { // those of a fleet are too many for a command line

@@ -24,6 +24,7 @@ func ClusterCommand(o *cmdutil.Options) *cobra.Command {
 		Long: "Inspect or change the cluster through any of its nodes.\n\n" +
 			"Commands that call a node require an API key with the admin:cluster scope, from " + cmdutil.EnvAPIKey + " or\n" +
 			"--key-file.",
+		Example: cmdutil.Examples("belfry cluster nodes", "belfry cluster drain n2", "belfry cluster master-keys status"),
 	})
 	// The flags may stand before a command's name. They are not inherited, because a command that works on
 	// this machine's files must refuse --url and --context.
@@ -39,14 +40,15 @@ func ClusterCommand(o *cmdutil.Options) *cobra.Command {
 			r.Register(below.Flags())
 		}
 	}
-	cmd.AddCommand(remote...)
-	cmd.AddCommand(masterKeysCommand(o), recoverAdminCommand(o), recoverCommand(o))
+	cmdutil.Add(cmd, remote...)
+	cmdutil.Add(cmd, masterKeysCommand(o), recoverAdminCommand(o), recoverCommand(o))
 	return cmd
 }
 
 func nodesCommand(o *cmdutil.Options, r *cmdutil.Remote) *cobra.Command {
 	return &cobra.Command{
 		Use: "nodes", Short: "List the nodes with role, state, lag, partitions and disk", Args: cmdutil.NoArgs,
+		Example: "  belfry cluster nodes --url http://n1.internal:8600",
 		RunE: r.WithClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
 			nodes, err := c.Nodes(ctx)
 			if err != nil {
@@ -175,7 +177,8 @@ func digestsCommand(o *cmdutil.Options, r *cmdutil.Remote) *cobra.Command {
 		Use: "digests", Short: "Check that all nodes have the same state",
 		Long: "Compare checksums of each node's entire state. Nodes at the same log index must have the same\n" +
 			"digest. Fails if they differ, or if no two nodes could be compared.",
-		Args: cmdutil.NoArgs,
+		Example: "  belfry cluster digests",
+		Args:    cmdutil.NoArgs,
 		RunE: r.WithClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
 			groups, err := stateNames(ctx, c)
 			if err != nil {
@@ -282,7 +285,9 @@ func awaitEmpty(ctx context.Context, o *cmdutil.Options, c *client.Client, id st
 }
 
 func undrainCommand(o *cmdutil.Options, r *cmdutil.Remote) *cobra.Command {
-	return nodeCommand(o, r, "undrain NODE", "Let a drained node deliver again", "%s is no longer drained", (*client.Client).UndrainNode)
+	cmd := nodeCommand(o, r, "undrain NODE", "Let a drained node deliver again", "%s is no longer drained", (*client.Client).UndrainNode)
+	cmd.Example = "  belfry cluster undrain n2"
+	return cmd
 }
 
 func removeCommand(o *cmdutil.Options, r *cmdutil.Remote) *cobra.Command {
@@ -290,6 +295,7 @@ func removeCommand(o *cmdutil.Options, r *cmdutil.Remote) *cobra.Command {
 	cmd.Long = "A running node finishes its requests in flight and then stops. It cannot rejoin with its old data\n" +
 		"directory. The command fails while the node has history that no other node has. See\n" +
 		"\"belfry cluster copies\"."
+	cmd.Example = "  belfry cluster copies --wait 30m && belfry cluster remove n3"
 	return cmd
 }
 
@@ -309,6 +315,7 @@ func nodeCommand(o *cmdutil.Options, r *cmdutil.Remote, use, short, done string,
 func transferCommand(o *cmdutil.Options, r *cmdutil.Remote) *cobra.Command {
 	return &cobra.Command{
 		Use: "transfer", Short: "Transfer leadership to another node", Args: cmdutil.NoArgs,
+		Example: "  belfry cluster transfer",
 		RunE: r.WithClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
 			if err := c.TransferLeadership(ctx); err != nil {
 				return err

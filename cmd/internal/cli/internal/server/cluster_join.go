@@ -41,6 +41,7 @@ func tokenCommand(o *cmdutil.Options, r *cmdutil.Remote) *cobra.Command {
 func tokenListCommand(o *cmdutil.Options, r *cmdutil.Remote) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List join tokens from the last 24 hours", Args: cmdutil.NoArgs,
+		Example: "  belfry cluster token list",
 		RunE: r.WithClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
 			ts, err := c.JoinTokens(ctx)
 			if err != nil {
@@ -60,7 +61,8 @@ func tokenListCommand(o *cmdutil.Options, r *cmdutil.Remote) *cobra.Command {
 func tokenRevokeCommand(o *cmdutil.Options, r *cmdutil.Remote) *cobra.Command {
 	return &cobra.Command{
 		Use: "revoke TOKEN", Short: "Revoke a join token by the ID that \"list\" shows",
-		Args: cmdutil.ExactArgs(1, "one token ID from \"belfry cluster token list\""),
+		Example: "  belfry cluster token revoke TOKENID",
+		Args:    cmdutil.ExactArgs(1, "one token ID from \"belfry cluster token list\""),
 		RunE: r.WithClient(o, func(ctx context.Context, c *client.Client, args []string) error {
 			if err := c.RevokeJoinToken(ctx, args[0]); err != nil {
 				return err

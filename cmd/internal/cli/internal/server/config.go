@@ -17,13 +17,15 @@ import (
 // ConfigCommand returns the command "belfry config".
 func ConfigCommand(o *cmdutil.Options) *cobra.Command {
 	return cmdutil.Group(&cobra.Command{
-		Use:   "config",
-		Short: "Check and print the configuration",
+		Use:     "config",
+		Short:   "Check and print the settings of a node",
+		Example: "  belfry config check --config /etc/belfry/belfry.yaml",
 	}, configPrintCommand(o), configCheckCommand(o), &cobra.Command{
-		Use:   "docs",
-		Short: "Print the settings reference in Markdown",
-		Args:  cmdutil.NoArgs,
-		RunE:  func(*cobra.Command, []string) error { return config.WriteDocs(o.Stdout) },
+		Use:     "docs",
+		Short:   "Print the settings reference in Markdown",
+		Example: "  belfry config docs > settings.md",
+		Args:    cmdutil.NoArgs,
+		RunE:    func(*cobra.Command, []string) error { return config.WriteDocs(o.Stdout) },
 	})
 }
 
@@ -34,7 +36,8 @@ func configPrintCommand(o *cmdutil.Options) *cobra.Command {
 		Short: "Print the effective configuration as a configuration file",
 		Long: "Print the configuration that results from flags, environment variables and the configuration file.\n" +
 			"You can use the output as a configuration file. Secrets are omitted.",
-		Args: cmdutil.NoArgs,
+		Example: "  belfry config print --config /etc/belfry/belfry.yaml --sources",
+		Args:    cmdutil.NoArgs,
 	}
 	cmd.Flags().SortFlags = false
 	cmd.Flags().BoolVar(&sources, "sources", false, "show where each value comes from")
@@ -56,7 +59,8 @@ func configCheckCommand(o *cmdutil.Options) *cobra.Command {
 		Long: "Check that a node could start with this configuration: values and their combinations, key and\n" +
 			"certificate files, write access to the data directory, and free addresses. Nothing is started or\n" +
 			"changed.",
-		Args: cmdutil.NoArgs,
+		Example: "  belfry config check --config /etc/belfry/belfry.yaml",
+		Args:    cmdutil.NoArgs,
 	}
 	cmd.Flags().SortFlags = false
 	l := config.Bind(cmd.Flags())

@@ -31,7 +31,10 @@ const (
 
 // DebugCommand returns the command "belfry debug".
 func DebugCommand(o *cmdutil.Options) *cobra.Command {
-	return cmdutil.Group(&cobra.Command{Use: "debug", Short: "Collect diagnostics for support"}, bundleCommand(o))
+	return cmdutil.Group(&cobra.Command{
+		Use: "debug", Short: "Collect diagnostics for support",
+		Example: "  belfry debug bundle",
+	}, bundleCommand(o))
 }
 
 func bundleCommand(o *cmdutil.Options) *cobra.Command {
@@ -45,8 +48,9 @@ func bundleCommand(o *cmdutil.Options) *cobra.Command {
 			"contains no secrets and no account, subscription or event data. Nodes that do not respond are listed\n" +
 			"in errors.txt. You can include logs with --add; review them before you share the archive.\n\n" +
 			"Requires an API key with the admin:cluster scope.",
-		Args: cmdutil.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return writeBundle(cmd.Context(), o, &r, out, add) },
+		Example: "  belfry debug bundle --out support.tar.gz --add n1.log",
+		Args:    cmdutil.NoArgs,
+		RunE:    func(cmd *cobra.Command, _ []string) error { return writeBundle(cmd.Context(), o, &r, out, add) },
 	}
 	r.Register(cmd.Flags())
 	cmd.Flags().StringVar(&out, "out", "", "`FILE` to write; it must not exist (default belfry-debug-TIME.tar.gz)")

@@ -19,7 +19,8 @@ func DemoCommand(o *cmdutil.Options) *cobra.Command {
 		Long: "Start development nodes and a webhook receiver on loopback, create subscriptions, and post sample\n" +
 			"events on many channels. The demo verifies and prints each delivery, then keeps running until you\n" +
 			"press Ctrl-C. It starts with empty data unless you pass --keep.",
-		Args: cmdutil.NoArgs,
+		Example: cmdutil.Examples("belfry demo", "belfry demo --nodes 3"),
+		Args:    cmdutil.NoArgs,
 	}
 	f := cmd.Flags()
 	f.SortFlags = false

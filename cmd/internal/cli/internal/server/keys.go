@@ -18,6 +18,10 @@ func masterKeysCommand(o *cmdutil.Options) *cobra.Command {
 		Use:   "master-keys",
 		Short: "Create and rotate the master keys that encrypt stored secrets",
 		Long:  "Master keys encrypt stored secrets. Every node of a cluster has the same file of them.\n\n" + notAPIKeys,
+		Example: cmdutil.Examples(
+			"belfry cluster master-keys create --out /etc/belfry/master.keys",
+			"belfry cluster master-keys status",
+		),
 	}, createKeysCommand(o), addKeyCommand(o), rotateKeysCommand(o), keyStatusCommand(o), admin)
 }
 

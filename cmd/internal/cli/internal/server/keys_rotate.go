@@ -53,7 +53,8 @@ func keyStatusCommand(o *cmdutil.Options) *cobra.Command {
 		Short: "Show which master keys the nodes have and which are needed",
 		Long: "List each node's master keys by number, and how many accounts need each key.\n\n" +
 			"Requires an API key with the admin:cluster scope, from " + cmdutil.EnvAPIKey + " or --key-file.",
-		Args: cmdutil.NoArgs,
+		Example: "  belfry cluster master-keys status",
+		Args:    cmdutil.NoArgs,
 		RunE: r.WithClient(o, func(ctx context.Context, c *client.Client, _ []string) error {
 			st, err := c.MasterKeys(ctx)
 			if err != nil {
