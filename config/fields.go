@@ -14,6 +14,9 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
+// sharedHelp ends the help of a shared field.
+const sharedHelp = " Must be the same on every node."
+
 // maxList is the most entries that a list may have.
 const maxList = 64
 
@@ -98,7 +101,7 @@ func buildTable(t reflect.Type) []*field {
 			f.arg = strings.Join(f.enum, "|")
 		}
 		if f.shared {
-			f.help += " Must be the same on every node."
+			f.help += sharedHelp
 		}
 		f.env = "BELFRY_" + strings.ToUpper(strings.ReplaceAll(f.flag, "-", "_"))
 		f.key = camel(f.flag)
