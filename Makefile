@@ -56,7 +56,7 @@ cluster: build ## the same with three nodes (PORT=8600)
 	@bin/belfry demo --nodes 3 --port $(PORT)
 # It first compiles what the three jobs share, without linking. Tests of whole nodes and the
 # smoke run mostly wait, so they run beside the other packages.
-test: ## the Go tests except the long ones, and the chaos smoke run; needs only Go (about ten minutes at first)
+test: ## the Go tests except the long ones, and the chaos smoke run; needs only Go (about eight minutes at first)
 	GOGC=300 go list -export ./... > /dev/null
 	@$(MAKE) --no-print-directory -j3 $(TEST_JOBS:%=logged-%) TEST_LOGS=$(TEST_LOGS)
 	@.ci/failures $(TEST_LOGS) $(TEST_JOBS)

@@ -10,9 +10,12 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
 )
 
 // parsed is one source file.
@@ -311,17 +314,19 @@ func TestDependencies_documented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	direct := 0
+	var direct, explained []string
 	for line := range bytes.Lines(mod) {
 		fields := strings.Fields(string(line))
 		if len(fields) == 2 && strings.HasPrefix(fields[1], "v") && line[0] == '\t' {
-			direct++
-			if !bytes.Contains(doc, []byte("| `"+fields[0]+"` | "+fields[1]+" |")) {
-				t.Errorf("docs/dependencies.md has no row for %s %s", fields[0], fields[1])
-			}
+			direct = append(direct, fields[0])
 		}
 	}
-	if rows := bytes.Count(doc, []byte("\n| `")); rows != direct {
-		t.Errorf("docs/dependencies.md has %d rows for %d direct dependencies", rows, direct)
+	for _, m := range regexp.MustCompile("(?m)^- `(.+?)`: \\S").FindAllStringSubmatch(string(doc), -1) {
+		explained = append(explained, strings.Split(m[1], "`, `")...)
+	}
+	slices.Sort(direct)
+	slices.Sort(explained)
+	if diff := cmp.Diff(direct, explained); diff != "" || len(direct) == 0 {
+		t.Errorf("go.mod (-) and docs/dependencies.md (+) differ:\n%s", diff)
 	}
 }
