@@ -81,7 +81,7 @@ func TestInterop_alerts(t *testing.T) {
 	p.seen["BelfryArchiveIncomplete"] = true
 	// The tests of drift, diskguard and logqueue show what these count, and TestInterop_alertRules fires them.
 	p.seen["BelfrySettingsDiffer"], p.seen["BelfryFileDescriptorsLow"], p.seen["BelfryLogLinesDropped"] = true, true, true
-	checkAlertPage(t, p.rules, p.seen)
+	checkAllFired(t, p.rules, p.seen)
 }
 
 // fullNode is a cluster of one node, without room for events or backups, with an API
@@ -253,20 +253,13 @@ func (m *monitor) checkDashboard(t *testing.T) {
 	}
 }
 
-// checkAlertPage compares rules, alerts that fired and the page of remedies.
-func checkAlertPage(t *testing.T, rules string, seen map[string]bool) {
+// checkAllFired fails for each of the rules that was not seen to fire.
+func checkAllFired(t *testing.T, rules string, seen map[string]bool) {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/operations/alerts.md")
-	if err != nil {
-		t.Fatal(err)
-	}
 	names := regexp.MustCompile(`(?m)- alert: (\w+)$`).FindAllStringSubmatch(rules, -1)
 	for _, n := range names {
 		if !seen[n[1]] {
 			t.Errorf("%s never fired", n[1])
-		}
-		if !strings.Contains(string(page), "\n## "+n[1]+"\n") {
-			t.Errorf("docs/operations/alerts.md has no remedy for %s", n[1])
 		}
 	}
 	if len(names) == 0 {
@@ -323,49 +316,49 @@ tests:
         alertname: BelfrySettingsDiffer
         exp_alerts:
           - exp_labels: {severity: warning, setting: egress-allow}
-            exp_annotations: {summary: "the nodes have different values of --egress-allow: see belfry cluster nodes"}
+            exp_annotations: {summary: "the nodes have different values of --egress-allow: see belfry cluster nodes", runbook: "docs/operations/alerts.md#belfrysettingsdiffer"}
       - {eval_time: 91m, alertname: BelfryBackupTooOld, exp_alerts: []}
       - eval_time: 120m
         alertname: BelfryBackupTooOld
         exp_alerts:
           - exp_labels: {severity: warning, cluster: stopped}
-            exp_annotations: {summary: "the last good backup is 1h 59m 0s old"}
+            exp_annotations: {summary: "the last good backup is 1h 59m 0s old", runbook: "docs/operations/alerts.md#belfrybackuptooold"}
       - eval_time: 10m
         alertname: BelfryEventsRefused
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1}
-            exp_annotations: {summary: "n1 rejects 100m events a second: see belfry health --all-accounts"}
+            exp_annotations: {summary: "n1 rejects 100m events a second: see belfry health --all-accounts", runbook: "docs/operations/alerts.md#belfryeventsrefused"}
           - exp_labels: {severity: warning, instance: n3}
-            exp_annotations: {summary: "n3 rejects 2 events a second: see belfry health --all-accounts"}
+            exp_annotations: {summary: "n3 rejects 2 events a second: see belfry health --all-accounts", runbook: "docs/operations/alerts.md#belfryeventsrefused"}
           - exp_labels: {severity: critical, instance: n3}
-            exp_annotations: {summary: "n3 does not accept 2 events or requests a second: see belfry health --all-accounts"}
+            exp_annotations: {summary: "n3 does not accept 2 events or requests a second: see belfry health --all-accounts", runbook: "docs/operations/alerts.md#belfryeventsrefused"}
       - eval_time: 16m
         alertname: BelfryHistoryNotCopied
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1}
-            exp_annotations: {summary: "n1 has 2kiB of history that no other node has"}
+            exp_annotations: {summary: "n1 has 2kiB of history that no other node has", runbook: "docs/operations/alerts.md#belfryhistorynotcopied"}
       - eval_time: 90m
         alertname: BelfryArchiveIncomplete
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1}
-            exp_annotations: {summary: "n1 has removed history before it was archived"}
+            exp_annotations: {summary: "n1 has removed history before it was archived", runbook: "docs/operations/alerts.md#belfryarchiveincomplete"}
           - exp_labels: {severity: warning, instance: n3}
-            exp_annotations: {summary: "n3 has removed history before it was archived"}
+            exp_annotations: {summary: "n3 has removed history before it was archived", runbook: "docs/operations/alerts.md#belfryarchiveincomplete"}
       - eval_time: 5m
         alertname: BelfryLimitReached
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1, limit: slots}
-            exp_annotations: {summary: "n1 is held back by its limit: slots"}
+            exp_annotations: {summary: "n1 is held back by its limit: slots", runbook: "docs/operations/alerts.md#belfrylimitreached"}
       - eval_time: 16m
         alertname: BelfryConnectionsClosedEarly
         exp_alerts:
           - exp_labels: {severity: info, instance: n2, limit: connections}
-            exp_annotations: {summary: "n2 has more webhook hosts than it can keep connections to"}
+            exp_annotations: {summary: "n2 has more webhook hosts than it can keep connections to", runbook: "docs/operations/alerts.md#belfryconnectionsclosedearly"}
       - eval_time: 5m
         alertname: BelfryClockOff
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1}
-            exp_annotations: {summary: "the clock of n1 is off by 9s"}
+            exp_annotations: {summary: "the clock of n1 is off by 9s", runbook: "docs/operations/alerts.md#belfryclockoff"}
   - interval: 1m
     input_series:
       - {series: 'up{job="belfry",cluster="down",instance="n1"}', values: '1x5 0x15'}
@@ -382,13 +375,13 @@ tests:
         alertname: BelfryLogLinesDropped
         exp_alerts:
           - exp_labels: {severity: warning, instance: n4}
-            exp_annotations: {summary: "n4 drops log lines, because its standard error is not read"}
+            exp_annotations: {summary: "n4 drops log lines, because its standard error is not read", runbook: "docs/operations/alerts.md#belfryloglinesdropped"}
       - {eval_time: 5m, alertname: BelfryClusterDown, exp_alerts: []}
       - eval_time: 8m
         alertname: BelfryClusterDown
         exp_alerts:
           - exp_labels: {severity: critical, cluster: down}
-            exp_annotations: &down {summary: "no node answers: nothing is accepted or delivered"}
+            exp_annotations: &down {summary: "no node answers: nothing is accepted or delivered", runbook: "docs/operations/alerts.md#belfryclusterdown"}
           - {exp_labels: {severity: critical, cluster: gone}, exp_annotations: *down}
       - eval_time: 2h
         alertname: BelfryClusterDown
@@ -398,9 +391,9 @@ tests:
         alertname: BelfryFileDescriptorsLow
         exp_alerts:
           - exp_labels: {severity: warning, job: belfry, instance: n3}
-            exp_annotations: {summary: "n3 is running out of file descriptors, without which its deliveries wait"}
+            exp_annotations: {summary: "n3 is running out of file descriptors, without which its deliveries wait", runbook: "docs/operations/alerts.md#belfryfiledescriptorslow"}
           - exp_labels: {severity: warning, job: belfry, instance: n4}
-            exp_annotations: {summary: "n4 is running out of file descriptors, without which its deliveries wait"}
+            exp_annotations: {summary: "n4 is running out of file descriptors, without which its deliveries wait", runbook: "docs/operations/alerts.md#belfryfiledescriptorslow"}
 `, rules)
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)

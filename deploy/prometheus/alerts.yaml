@@ -1,7 +1,6 @@
-# Alert rules for belfry. Each alert has a section in docs/operations/alerts.md
-# that says what to do. The job of the nodes is named belfry; the label
-# "cluster" tells several clusters apart and may be missing. Adjust thresholds to
-# your platform.
+# Alert rules for belfry. The annotation "runbook" names the section of the manual
+# that says what to do. The job of the nodes is named belfry; the label "cluster"
+# tells several clusters apart and may be missing. Adjust thresholds to your platform.
 groups:
   - name: belfry
     rules:
@@ -11,6 +10,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} does not answer"
+          runbook: docs/operations/alerts.md#belfrynodedown
 
       # Service discovery drops the targets of nodes that are gone. The range remembers their
       # cluster, and the last line takes over when there has been no target at all for as long.
@@ -22,6 +22,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "no node answers: nothing is accepted or delivered"
+          runbook: docs/operations/alerts.md#belfryclusterdown
 
       - alert: BelfryMemberMissing
         expr: max by (cluster) (belfry_cluster_members{live="false"}) > 0
@@ -29,6 +30,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "the leader does not hear from {{ $value }} of the cluster's nodes"
+          runbook: docs/operations/alerts.md#belfrymembermissing
 
       - alert: BelfryNoLeader
         expr: sum by (cluster, group) (belfry_raft_leader) == 0
@@ -36,6 +38,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "the Raft group {{ $labels.group }} has no leader: nothing can be {{ if eq $labels.group \"config\" }}configured{{ else }}accepted or delivered{{ end }}"
+          runbook: docs/operations/alerts.md#belfrynoleader
 
       - alert: BelfryEventsRefused
         expr: sum by (instance) (rate(belfry_disk_refused_total[5m])) > 0 or sum by (instance) (rate(belfry_publish_events_total{outcome=~"refused|unknown|rejected|conflict"}[5m])) > 1
@@ -43,6 +46,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} does not accept {{ $value | humanize }} events or requests a second: see belfry health --all-accounts"
+          runbook: docs/operations/alerts.md#belfryeventsrefused
 
       # A rejected event is lost, so one is enough. It wakes nobody, because any key that posts can cause it.
       - alert: BelfryEventsRefused
@@ -51,6 +55,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} rejects {{ $value | humanize }} events a second: see belfry health --all-accounts"
+          runbook: docs/operations/alerts.md#belfryeventsrefused
 
       - alert: BelfryLimitReached
         expr: avg_over_time(belfry_limit_reached{limit!="connections"}[5m]) > 0.5
@@ -58,6 +63,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is held back by its limit: {{ $labels.limit }}"
+          runbook: docs/operations/alerts.md#belfrylimitreached
 
       - alert: BelfryConnectionsClosedEarly
         expr: avg_over_time(belfry_limit_reached{limit="connections"}[5m]) > 0.5
@@ -65,6 +71,7 @@ groups:
         labels: {severity: info}
         annotations:
           summary: "{{ $labels.instance }} has more webhook hosts than it can keep connections to"
+          runbook: docs/operations/alerts.md#belfryconnectionsclosedearly
 
       - alert: BelfryDiskNearlyFull
         expr: belfry_disk_free_bytes < 2 * belfry_disk_reserve_bytes
@@ -72,6 +79,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B left and refuses events soon"
+          runbook: docs/operations/alerts.md#belfrydisknearlyfull
 
       # A process without descriptors cannot count them, and may miss scrapes: hence the second line.
       - alert: BelfryFileDescriptorsLow
@@ -82,12 +90,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is running out of file descriptors, without which its deliveries wait"
+          runbook: docs/operations/alerts.md#belfryfiledescriptorslow
 
       - alert: BelfryLogLinesDropped
         expr: increase(belfry_log_lines_dropped_total[15m]) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} drops log lines, because its standard error is not read"
+          runbook: docs/operations/alerts.md#belfryloglinesdropped
 
       - alert: BelfryWebhooksFailing
         expr: |
@@ -97,6 +107,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "more than half of the requests to webhooks fail"
+          runbook: docs/operations/alerts.md#belfrywebhooksfailing
 
       - alert: BelfryEgressProxyDown
         expr: belfry_webhook_proxy_down == 1
@@ -104,6 +115,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} cannot use its egress proxy, so its deliveries wait"
+          runbook: docs/operations/alerts.md#belfryegressproxydown
 
       - alert: BelfryDeliveriesLate
         expr: max by (cluster) (belfry_outbox_oldest_pending_seconds) > 3600
@@ -111,12 +123,14 @@ groups:
         labels: {severity: info}
         annotations:
           summary: "a delivery has been pending for {{ $value | humanizeDuration }}"
+          runbook: docs/operations/alerts.md#belfrydeliverieslate
 
       - alert: BelfryDeadLettersDropped
         expr: sum by (cluster) (increase(belfry_outbox_dead_letters_forgotten_total{reason!="age"}[1h])) > 0
         labels: {severity: warning}
         annotations:
           summary: "dead letters are deleted before their time, for lack of room"
+          runbook: docs/operations/alerts.md#belfrydeadlettersdropped
 
       - alert: BelfryHistoryNotCopied
         expr: belfry_history_uncopied_bytes > 0
@@ -124,6 +138,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B of history that no other node has"
+          runbook: docs/operations/alerts.md#belfryhistorynotcopied
 
       - alert: BelfryArchiveBehind
         expr: belfry_archive_lag_seconds > 600
@@ -131,6 +146,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "history on {{ $labels.instance }} has been waiting to be archived for {{ $value | humanizeDuration }}"
+          runbook: docs/operations/alerts.md#belfryarchivebehind
 
       # The second line is for a loss before the first scrape of a process.
       - alert: BelfryArchiveIncomplete
@@ -140,6 +156,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has removed history before it was archived"
+          runbook: docs/operations/alerts.md#belfryarchiveincomplete
 
       # Only nodes with --backup-to have these metrics. Before the first good backup, its time is 0.
       # The range bridges restarts, and the minimum keeps a short interval above the age of a scrape.
@@ -149,6 +166,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ if gt $value 1e9 }}no scheduled backup has succeeded yet{{ else }}the last good backup is {{ $value | humanizeDuration }} old{{ end }}"
+          runbook: docs/operations/alerts.md#belfrybackuptooold
 
       - alert: BelfryCertificateExpires
         expr: belfry_certificate_end_timestamp_seconds - time() < 14 * 86400
@@ -156,6 +174,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "the {{ $labels.use }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          runbook: docs/operations/alerts.md#belfrycertificateexpires
 
       # The wait is for a change that is rolled out one node at a time.
       - alert: BelfrySettingsDiffer
@@ -164,6 +183,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "the nodes have different values of --{{ $labels.setting }}: see belfry cluster nodes"
+          runbook: docs/operations/alerts.md#belfrysettingsdiffer
 
       - alert: BelfryClockOff
         expr: abs(belfry_cluster_clock_ahead_seconds) > 5
@@ -171,3 +191,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "the clock of {{ $labels.instance }} is off by {{ $value | humanizeDuration }}"
+          runbook: docs/operations/alerts.md#belfryclockoff

@@ -29,32 +29,32 @@ func manualPages(t *testing.T) []string {
 	return pages
 }
 
+// slug is the fragment that leads to a heading.
+func slug(title string) string {
+	return strings.ReplaceAll(notInSlug.ReplaceAllString(strings.ToLower(title), ""), " ", "-")
+}
+
 // anchors are the fragments that a page can be linked with.
 func anchors(page string) map[string]bool {
 	found := map[string]bool{}
 	for _, m := range heading.FindAllStringSubmatch(codeBlock.ReplaceAllString(page, ""), -1) {
-		found[strings.ReplaceAll(notInSlug.ReplaceAllString(strings.ToLower(m[1]), ""), " ", "-")] = true
+		found[slug(m[1])] = true
 	}
 	return found
 }
 
-// TestDocs_links: what the manual links to is there, and so is its heading. Every
+// TestDocs_links: what any Markdown file links to is there, and so is its heading. Every
 // file in docs/screenshots is used by a page.
 func TestDocs_links(t *testing.T) {
 	t.Parallel()
 	root := rootDir(t)
-	pages := manualPages(t)
-	top, err := filepath.Glob(filepath.Join(root, "*.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
 	linked := map[string]bool{}
-	for _, page := range append(pages, top...) {
-		b, err := os.ReadFile(page)
-		if err != nil {
-			t.Fatal(err)
+	for _, f := range textFiles(t) {
+		if filepath.Ext(f.path) != ".md" {
+			continue
 		}
-		for _, m := range pageLink.FindAllStringSubmatch(codeBlock.ReplaceAllString(string(b), ""), -1) {
+		page := filepath.Join(root, f.path)
+		for _, m := range pageLink.FindAllStringSubmatch(codeBlock.ReplaceAllString(f.text, ""), -1) {
 			link := m[1] + m[2] + m[3]
 			path, fragment, _ := strings.Cut(link, "#")
 			target := page
@@ -63,7 +63,7 @@ func TestDocs_links(t *testing.T) {
 			}
 			linked[target] = true
 			if _, err := os.Stat(target); err != nil {
-				t.Errorf("%s links to %s: %v", filepath.Base(page), link, err)
+				t.Errorf("%s links to %s: %v", f.path, link, err)
 				continue
 			}
 			if fragment == "" {
@@ -74,7 +74,7 @@ func TestDocs_links(t *testing.T) {
 				t.Fatal(err)
 			}
 			if !anchors(string(there))[fragment] {
-				t.Errorf("%s links to %s, which has no such heading", filepath.Base(page), link)
+				t.Errorf("%s links to %s, which has no such heading", f.path, link)
 			}
 		}
 	}
