@@ -60,7 +60,7 @@ func TestScopes_documents(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	manual, err := os.ReadFile("../docs/start/concepts.md")
+	manual, err := os.ReadFile("../docs/reference/accounts.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +70,7 @@ func TestScopes_documents(t *testing.T) {
 			t.Errorf("openapi.yaml says of %s: %s\nwant: %s", s, got, s.Text())
 		}
 		if row := "| `" + string(s) + "` | " + s.Text() + " |\n"; !strings.Contains(string(manual), row) {
-			t.Errorf("docs/start/concepts.md lacks the row\n%s", row)
+			t.Errorf("docs/reference/accounts.md lacks the row\n%s", row)
 		}
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// This file is docs/guides/routing.md as a model. It shares no code with belfry's matching.
+// This file is docs/reference/routing.md as a model. It shares no code with belfry's matching.
 
 const (
 	report  = "DELIVERY"

@@ -8,7 +8,7 @@ import (
 	"example.com/belfry/chaos/history"
 )
 
-// The rule of docs/guides/incidents.md: retries are released when any attempt succeeds after at
+// The rule of docs/reference/delivery.md: retries are released when any attempt succeeds after at
 // least outageFailures failures in a row, the first at least outageLength ago; at most every
 // releasePause while deliveries keep waiting; those due within releaseSpare keep their time.
 const (

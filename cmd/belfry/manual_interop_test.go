@@ -92,10 +92,11 @@ func (r reader) interrupt(terminals ...running) {
 	}
 }
 
-// TestInterop_firstHour follows the quickstart and then the guide, in one folder and on the same ports.
+// TestInterop_firstHour follows the README, the quickstart and the guide, in one folder and on the same ports.
 func TestInterop_firstHour(t *testing.T) {
 	t.Parallel()
 	r := newReader(t)
+	followReadme(t, r)
 	left := followQuickstart(t, r)
 	pageSays(t, "start/guide.md", "stop its nodes and its webhook")
 	r.interrupt(left...)

@@ -3,53 +3,34 @@
 package main
 
 import (
-	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
-
-	"example.com/belfry/api/client"
 )
 
-// TestInterop_readme runs the program of the README in a module of its own, twice: the second
-// event is a duplicate.
-func TestInterop_readme(t *testing.T) {
-	t.Parallel()
-	page, err := os.ReadFile("../../README.md")
-	if err != nil {
-		t.Fatal(err)
+// followReadme runs the commands of the README's first screen: they create a subscription and
+// post an event, and the customer's server prints the verified webhook.
+func followReadme(t *testing.T, r reader) {
+	t.Helper()
+	const page, maxLines = "../README.md", 30
+	screen, rest, _ := strings.Cut(readFile(t, "../../README.md"), "prints `verified ")
+	if n := strings.Count(screen, "\n") + 1; n > maxLines {
+		t.Errorf("the README shows the webhook in line %d, at most %d", n, maxLines)
 	}
-	_, code, _ := strings.Cut(string(page), "```go\n")
-	code, _, _ = strings.Cut(code, "```")
-	if lines := strings.Count(code, "\n"); lines == 0 || lines > 15 {
-		t.Errorf("the README's program has %d lines", lines)
+	body, _, _ := strings.Cut(rest, "`")
+	blocks := pageCommands(t, page)
+	run, receive, post := blocks[0], strings.TrimPrefix(blocks[1], "sh\n"), strings.TrimPrefix(blocks[2], "sh\n")
+	if !strings.HasSuffix(run, "\nmake run\n") {
+		t.Fatalf("the README does not start with make run:\n%s", run)
 	}
-	const key = "readme-test-key-0123"
-	dir := t.TempDir()
-	node, hook := startOne(t, key)
-	c, err := client.New(client.Options{BaseURLs: []string{node}, Key: client.Secret(key)})
-	if err != nil {
-		t.Fatal(err)
+	demo := r.terminal("bin/belfry demo --port 8600") // make run
+	defer r.interrupt(demo)                           // a demo that is killed leaves its node running
+	demo.waitFor(t, "Press Ctrl-C to stop.")
+	server := r.terminal(receive)
+	server.waitFor(t, "Listening on")
+	if calls := r.terminal(post); calls.exit(t) != 0 || strings.Contains(calls.out.String(), "warning") {
+		t.Fatalf("%s\n%s", post, calls.out)
 	}
-	if _, err := c.CreateSubscription(t.Context(), "SMS", client.Subscription{SubscriptionID: "s", Events: []client.EventName{}, Profile: client.Profile{ProfileID: "p", Webhook: &client.Webhook{NotifyURL: hook.URL}}}); err != nil {
-		t.Fatal(err)
-	}
-
-	program := "package main\n\nimport (\n\"context\"\n\"fmt\"\n\"log\"\n\"os\"\n\n\"example.com/belfry/api/client\"\n)\n\nfunc main() {\n" + strings.ReplaceAll(code, "http://127.0.0.1:8600", node) + "}\n"
-	root, err := filepath.Abs("../..")
-	if err != nil {
-		t.Fatal(err)
-	}
-	writeFile(t, filepath.Join(dir, "main.go"), program)
-	setUp := exec.CommandContext(t.Context(), "bash", "-euc", "go mod init service\n"+strings.Replace(found(t, "(?s)```sh\n(go mod .*?)```", string(page)), "/path/to/belfry", `"$0"`, 1), root)
-	setUp.Dir = dir
-	command(t, setUp)
-	for _, want := range []string{"ACCEPTED <nil>\n", "DUPLICATE <nil>\n"} {
-		cmd := exec.CommandContext(t.Context(), "go", "run", ".")
-		cmd.Dir, cmd.Env = dir, append(os.Environ(), "BELFRY_API_KEY="+key)
-		if out, err := cmd.CombinedOutput(); err != nil || string(out) != want {
-			t.Errorf("%v: %s, want %s", err, out, want)
-		}
-	}
+	server.waitFor(t, "verified "+body+"\n")
+	pageSays(t, "start/quickstart.md", "stop its node and its server")
+	r.interrupt(server)
 }

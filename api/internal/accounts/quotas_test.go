@@ -89,7 +89,7 @@ func TestQuotas_refused(t *testing.T) {
 // The manual lists all quotas with their defaults.
 func TestQuotas_manual(t *testing.T) {
 	t.Parallel()
-	manual, err := os.ReadFile("../../../docs/guides/accounts.md")
+	manual, err := os.ReadFile("../../../docs/reference/accounts.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -98,7 +98,7 @@ func TestQuotas_manual(t *testing.T) {
 		_, row, found := strings.Cut(string(manual), "| `"+string(q)+"` | ")
 		number, _, _ := strings.Cut(row, " |")
 		if n, err := strconv.Atoi(strings.ReplaceAll(number, ",", "")); !found || err != nil || n != defaults[q] {
-			t.Errorf("docs/guides/accounts.md says %q of %s, the default is %d", number, q, defaults[q])
+			t.Errorf("docs/reference/accounts.md says %q of %s, the default is %d", number, q, defaults[q])
 		}
 	}
 	if s := apitest.SchemaOf(t, "QuotaLimit"); s.Max == nil || int(*s.Max) != model.MaxQuota {

@@ -52,10 +52,10 @@ func TestDocs_citedTestsExist(t *testing.T) {
 	}
 }
 
-// TestDocs_catalogue: docs/start/concepts.md lists all channels with their events.
+// TestDocs_catalogue: docs/reference/catalogue.md lists all channels with their events.
 func TestDocs_catalogue(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile(filepath.Join(rootDir(t), "docs", "start", "concepts.md"))
+	page, err := os.ReadFile(filepath.Join(rootDir(t), "docs", "reference", "catalogue.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -76,7 +76,7 @@ func TestDocs_catalogue(t *testing.T) {
 			row += strings.TrimSuffix(" "+cell, " ") + " |"
 		}
 		if !strings.Contains(string(page), "\n"+row+"\n") {
-			t.Errorf("docs/start/concepts.md lacks the row\n%s", row)
+			t.Errorf("docs/reference/catalogue.md lacks the row\n%s", row)
 		}
 	}
 }

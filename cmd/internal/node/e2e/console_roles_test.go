@@ -85,7 +85,7 @@ type role struct {
 // documentedRoles reads that table. Scopes after a semicolon are optional, so such a row gives two roles.
 func documentedRoles(t *testing.T) (roles []role) {
 	t.Helper()
-	doc, err := os.ReadFile("../../../../docs/guides/accounts.md")
+	doc, err := os.ReadFile("../../../../docs/reference/accounts.md")
 	if err != nil {
 		t.Fatal(err)
 	}
