@@ -80,19 +80,6 @@ An invalid file or value changes nothing, and the log says why.
 		}
 		fmt.Fprintf(b, "| %s<br>`%s`<br>`%s` | %s | %s |\n", docsFlag(f), f.env, f.key, docsDefault(f), docsMeaning(f))
 	}
-	fmt.Fprint(b, `
-## What is required
-
-| | `+"`--dev`"+` | `+"`--auto-tls`"+` | one node | several nodes, own certificates |
-| --- | --- | --- | --- | --- |
-| `+"`--node-id`, `--data-dir`"+` | yes | yes | yes | yes |
-| `+"`--bootstrap`"+` at the first start | first node, or all | first node | yes | all |
-| `+"`--join`"+` at the first start | other nodes, or all | no | no | all, the same list |
-| `+"`--join-token`"+` at the first start | no | other nodes | no | no |
-| `+"`--master-key-file`"+` | no, made in the data directory | no, made in the data directory | yes | yes, the same file on each |
-| `+"`--peer-tls-cert`, `--peer-tls-key`, `--peer-tls-ca`"+` | no | no | no, while `+"`--peer-addr`"+` is loopback | yes |
-| loopback addresses | only | any | any | any |
-`)
 	return b.Flush()
 }
 
