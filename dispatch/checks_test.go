@@ -33,15 +33,15 @@ func TestDispatcher_blocked(t *testing.T) {
 	}{
 		"nothing pending": {want: ""},
 		"delivered":       {events: 3, want: ""},
-		"disabled":        {profile: func(p *model.Profile) { p.Disabled = true }, events: 1, want: event.BlockedDisabled, until: holdRecheck},
+		"disabled":        {profile: func(p *model.Profile) { p.Disabled = true }, events: 1, want: event.BlockedDisabled},
 		"gone":            {answer: always(webhook.ClassGone, 410), events: 3, want: event.BlockedGone, until: holdRecheck},
 		"Retry-After":     {answer: retryAfter, events: 1, want: event.BlockedRetryAfter, until: time.Hour},
-		"unauthorized":    {answer: unauthorized, events: 1, want: event.BlockedUnauthorized, until: 30 * time.Second},
+		"unauthorized":    {answer: unauthorized, events: 1, want: event.BlockedUnauthorized, until: time.Minute},
 		"circuit open":    {answer: always(webhook.ClassTemporary, 0), events: 40, after: time.Second, want: event.BlockedCircuitOpen, until: breaker.MinOpen},
 		"probe under way": {answer: breaksThenHangs(), events: 40, after: breaker.MinOpen + time.Second, want: event.BlockedCircuitOpen},
 		"window full":     {answer: slow, events: 9, want: event.BlockedWindowFull},
 		"retry scheduled": {answer: always(webhook.ClassTemporary, 500), events: 1, want: event.BlockedRetryLater, until: time.Minute},
-		"config behind":   {events: 1, ahead: true, want: event.BlockedConfigOld, until: behindRecheck},
+		"config behind":   {events: 1, ahead: true, want: event.BlockedConfigOld},
 		"rate limit":      {profile: func(p *model.Profile) { p.RateLimit = 1 }, events: 9, want: event.BlockedRateLimit, until: time.Second},
 	}
 	for name, tc := range tests {

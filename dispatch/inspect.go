@@ -122,6 +122,7 @@ func (s *scheduler) describe(k outbox.LaneKey, now time.Time) (st event.Destinat
 	}
 	_, pending := s.d.opts.Groups.PendingIn(k.Account, []outbox.LaneKey{k})
 	st.Pending = pending[0]
+	st.Blocked = s.viewOfBlock(l)
 	return st, true
 }
 
@@ -132,7 +133,6 @@ func (l *lane) state(now time.Time) event.DestinationState {
 		Partition: l.key.Partition, Breaker: event.BreakerClosed, Failed: b.Failures, Unanswered: b.Unanswered,
 		Gone: p.gone, Disabled: l.settings.state == profileDisabled || l.settings.profile.Disabled, Paused: l.settings.profile.Paused, Window: l.room(), WindowSize: l.settings.profile.WindowSize,
 		InFlight: l.inFlight, Queued: len(l.queue), RateLimit: l.settings.profile.RateLimit, Throttled: l.tokenWait(now) > 0,
-		Blocked: l.blocked.view(),
 	}
 	if b.Open {
 		st.Breaker = event.BreakerHalfOpen
@@ -147,14 +147,27 @@ func (l *lane) state(now time.Time) event.DestinationState {
 	return st
 }
 
-// view is the public form of b; nil: the lane is not blocked.
-func (b *blocked) view() *event.Blocked {
+// viewOfBlock returns why a lane is blocked, or nil if it is not. Its Until is when the next request
+// starts, which is not always when the lane is checked again.
+func (s *scheduler) viewOfBlock(l *lane) *event.Blocked {
+	b := l.blocked
 	if b.reason == "" {
 		return nil
 	}
 	v := &event.Blocked{Reason: b.reason, Since: b.since.UTC()}
-	if !b.until.IsZero() && b.reason != event.BlockedAccountDisabled { // that ends by no time
+	if b.until.IsZero() {
+		return v
+	}
+	switch b.reason { //nolint:exhaustive // the others end at no known time, and are only checked again
+	case event.BlockedRetryLater, event.BlockedFirstTries, event.BlockedRateLimit:
 		v.Until = utc(b.until)
+	case event.BlockedCircuitOpen, event.BlockedRetryAfter, event.BlockedGone, event.BlockedUnauthorized, event.BlockedProxy:
+		// The receiver is checked before the outbox is read, so the lane does not know what is due.
+		if due, ok := s.d.opts.Groups.NextDue(l.key); ok && due.After(b.until) {
+			v.Until = &due
+		} else if ok {
+			v.Until = utc(b.until)
+		}
 	}
 	return v
 }

@@ -32,7 +32,8 @@ type Blocked struct {
 	Reason BlockReason `json:"reason"`
 	// Since is when it began, as far as this node knows.
 	Since time.Time `json:"since"`
-	// Until is when the node tries again. nil: as soon as the reason is gone.
+	// Until is when the next request starts: once the reason has ended and a delivery is due. It is nil
+	// if no time is known.
 	Until *time.Time `json:"until,omitempty"`
 }
 

@@ -37,8 +37,8 @@ type Delivery struct {
 	// Reason is why the delivery ended, or will end, without another attempt: it is
 	// not wanted any more, waited too long, or its destination was full.
 	Reason string `json:"reason,omitempty"`
-	// WaitReason is why a pending delivery is not made, whatever NextAttemptAt says: its account is
-	// disabled, or its profile disabled or paused.
+	// WaitReason is why a pending delivery is not made: its account is disabled, or its profile
+	// disabled or paused. Clients then get no NextAttemptAt.
 	WaitReason    string     `json:"waitReason,omitempty"`
 	NextAttemptAt *time.Time `json:"nextAttemptAt,omitempty"`
 	Attempts      []Attempt  `json:"attempts"`

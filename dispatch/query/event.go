@@ -40,6 +40,7 @@ func (s *Service) EventAt(ctx context.Context, account string, at event.Ref) (ev
 		return event.Record{}, q.notFound(ctx, account, "event")
 	}
 	rec.Coverage, rec.Unreachable = q.coverageOf(ctx, &rec), q.unreachable()
+	q.postponeRetries(ctx, account, rec)
 	if rec.Unmatched != nil {
 		err = s.explain(ctx, &rec)
 	}

@@ -61,6 +61,7 @@ func (q *inquiry) newest(ctx context.Context, x scanQuery) (out event.Found, err
 		if err != nil {
 			return out, err
 		}
+		q.postponeRetries(ctx, of, records...)
 		out.Records = append(out.Records, records...)
 	}
 	slices.SortFunc(out.Records, func(a, b event.Record) int { return hitOf(&a).Compare(hitOf(&b)) })

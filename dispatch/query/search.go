@@ -34,7 +34,9 @@ func (s *Service) Search(ctx context.Context, account string, f event.Filter, af
 		return event.Page{}, err
 	}
 	f.ProfileIndex = profile.CreatedIndex
-	page, err := s.inquiry().page(ctx, account, f, after, limit)
+	q := s.inquiry()
+	page, err := q.page(ctx, account, f, after, limit)
+	q.postponeRetries(ctx, account, page.Records...)
 	page.Coverage = withUnknownEnds(page.Coverage, page.Records...) // a job sends these, and lacks nothing
 	return page, err
 }

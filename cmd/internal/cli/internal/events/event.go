@@ -127,7 +127,7 @@ func (x *runner) showDelivery(out io.Writer, d *event.Delivery, blocked *event.B
 	case d.WaitReason != "":
 		state += ", pending because " + cmdutil.Escape(d.WaitReason)
 	case blocked != nil && blocked.Until != nil && (blocked.Reason == event.BlockedCircuitOpen || blocked.Reason == event.BlockedRetryAfter):
-		state += fmt.Sprintf(", blocked (%s) until %s", blocked.Reason, x.r.FormatTime(*blocked.Until))
+		state += fmt.Sprintf(", blocked (%s) until %s", blocked.Reason, x.r.FormatTime(*cmp.Or(d.NextAttemptAt, blocked.Until)))
 	case blocked != nil && blocked.Reason != event.BlockedRetryLater:
 		state += fmt.Sprintf(", blocked (%s) since %s", blocked.Reason, x.r.FormatTime(blocked.Since))
 	case d.NextAttemptAt != nil:

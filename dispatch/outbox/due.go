@@ -1,0 +1,40 @@
+package outbox
+
+import "time"
+
+// NextDue returns the time before which Take hands out nothing of a lane, without taking anything. It
+// may be in the past. ok is false if no delivery of the lane is due or has a time to wait for.
+func (set *Set) NextDue(k LaneKey) (due time.Time, ok bool) {
+	var first int64
+	for _, s := range set.Of(k.Account) {
+		if at, has := s.nextDue(k); has && (!ok || at < first) {
+			first, ok = at, true
+		}
+	}
+	return time.Unix(0, first).UTC(), ok
+}
+
+func (s *Store) nextDue(k LaneKey) (at int64, ok bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	l := s.st.lanes[k.Partition][laneName{k.Account, k.Destination}]
+	if l == nil {
+		return 0, false
+	}
+	if l.order == OrderStrict {
+		s.st.sortLane(l)
+		if first := l.all.first(); first != nil {
+			return first.when.dueAt(), true
+		}
+	}
+	l.tidy()
+	if l.out > 0 || l.parked.live > 0 || l.head < len(l.fifo) {
+		return 0, true
+	}
+	for _, h := range l.retry {
+		if len(h) > 0 && (!ok || h[0].at < at) {
+			at, ok = h[0].at, true
+		}
+	}
+	return at, ok
+}
