@@ -11,6 +11,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"example.com/belfry/fsm/model"
+	"example.com/belfry/fsm/model/routing"
 )
 
 // findStep is how many rows a search reads in one transaction: while that is open, the
@@ -51,6 +52,8 @@ type finder struct {
 	// texts are the searched members of a row in lower case, each between two zeros, and
 	// whole is the Text in the same form.
 	texts, whole []byte
+	// keyword is the Text as routing compares keywords.
+	keyword string
 
 	scope, next []byte // what all keys begin with, and where to go on
 	done        bool
@@ -60,7 +63,7 @@ type finder struct {
 
 func newFinder(q model.ObjectSearch) *finder {
 	low := strings.ToLower(strings.TrimSpace(q.Text))
-	f := &finder{ObjectSearch: q, words: bytes.Fields([]byte(low)), whole: key("", low, ""), done: low == "" || searched[q.Entity].rows == nil}
+	f := &finder{ObjectSearch: q, words: bytes.Fields([]byte(low)), whole: key("", low, ""), keyword: routing.Keyword(q.Text), done: low == "" || searched[q.Entity].rows == nil}
 	if !q.Everywhere {
 		f.scope, f.next = prefix(q.Account), prefix(q.Account)
 	}
@@ -107,7 +110,7 @@ func (f *finder) rank(row []byte) (rank int, ok bool) {
 			if string(text(value)) != f.Account {
 				rank = 1
 			}
-		case "id", "name", "url", "issuedTo":
+		case "id", "name", "url", "issuedTo", "subscriptionGroupId":
 			f.add(value)
 		case "username":
 			if f.Entity == model.EntityUser {
@@ -116,6 +119,13 @@ func (f *finder) rank(row []byte) (rank int, ok bool) {
 		case "resources":
 			for resource := range elements(value) {
 				f.add(resource)
+			}
+		case "keywords":
+			for keyword := range elements(value) {
+				f.add(keyword)
+			}
+			if holdsKeyword(value, f.keyword) { // in whatever spelling, it counts as the whole text
+				f.texts = append(f.texts, f.whole[1:]...)
 			}
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"example.com/belfry/fsm/model"
+	"example.com/belfry/fsm/model/routing"
 )
 
 // found is a row that fits a filter, and its place in the sequence.
@@ -117,9 +118,13 @@ func fitsSubscription(tx *bbolt.Tx, catalogue *model.Catalogue, account string, 
 		k, row := hooks.Seek(at)
 		return bytes.Equal(k, at) && search.in(textMember(row, "url"))
 	}
+	searchedKeyword, wantedKeywords := routing.Keyword(f.Search), make([]string, len(f.Keywords))
+	for i, k := range f.Keywords {
+		wantedKeywords[i] = routing.Keyword(k)
+	}
 	return func(row []byte) (created place, ok bool) {
 		hit := search.any()
-		var in, events, criteria, resources, users []byte
+		var in, events, criteria, resources, users, group, keywords []byte
 		for name, value := range members(row) {
 			switch string(name) {
 			case "channel":
@@ -127,6 +132,15 @@ func fitsSubscription(tx *bbolt.Tx, catalogue *model.Catalogue, account string, 
 				hit = hit || channel == "" && search.in(in)
 			case "id", "name":
 				hit = hit || search.in(text(value))
+			case "subscriptionGroupId":
+				group = text(value)
+				hit = hit || search.in(group)
+			case "keywords":
+				keywords = value
+				for k := range elements(value) {
+					hit = hit || search.in(text(k))
+				}
+				hit = hit || holdsKeyword(value, searchedKeyword)
 			case "profileId": // behind all others that a search looks at
 				profile := text(value)
 				if hit = hit || search.in(profile) || inURL(profile); !hit || f.ProfileID != "" && string(profile) != f.ProfileID {
@@ -146,7 +160,8 @@ func fitsSubscription(tx *bbolt.Tx, catalogue *model.Catalogue, account string, 
 				created |= place(number(value))
 			}
 		}
-		fits := hit && takes(catalogue, f.Event, in, events) &&
+		fits := hit && takes(catalogue, f.Event, in, events) && (f.GroupID == "" || string(group) == f.GroupID) &&
+			!slices.ContainsFunc(wantedKeywords, func(want string) bool { return !holdsKeyword(keywords, want) }) &&
 			namesAll(criteria, "applicationId", f.ApplicationIDs) && namesAll(criteria, "entityId", f.EntityIDs) &&
 			namesAll(criteria, "callsConfigurationId", f.CallsConfigurationIDs) && holdsResources(resources, f.Resources) && holdsAll(users, f.Users)
 		return created, fits
@@ -180,6 +195,16 @@ func namesAll(criteria []byte, member string, wants []string) bool {
 
 func holdsAll(list []byte, wants []string) bool {
 	return !slices.ContainsFunc(wants, func(want string) bool { return !holds(list, want) })
+}
+
+// holdsKeyword reports whether a JSON list of keywords has want, which is in the form of routing.Keyword.
+func holdsKeyword(list []byte, want string) bool {
+	for value := range elements(list) {
+		if want != "" && routing.Keyword(string(text(value))) == want {
+			return true
+		}
+	}
+	return false
 }
 
 // holdsResources reports whether a JSON list of resources has all of wants. A phone number matches

@@ -51,8 +51,8 @@ func methods() map[string]method {
 			return with(c.Subscriptions(ctx, "SMS", Filter{ApplicationIDs: []string{"a", "b&c"}, EntityIDs: []string{"e"}, CallsConfigurationIDs: []string{"x"}, Resources: []string{"r"}, Users: []string{"u"}}, stale))
 		}, "GET /subscriptions/1/subscription/SMS?applicationId=a&applicationId=b%26c&callsConfigurationId=x&consistency=stale&entityId=e&page=1&resource=r&size=2&user=u", "", page, nil},
 		"Subscriptions/filters": {func(ctx context.Context, c *Client) (any, error) {
-			return with(c.Subscriptions(ctx, "SMS", Filter{Search: "a b", ProfileID: "p", Event: "DELIVERY"}, Read{}))
-		}, "GET /subscriptions/1/subscription/SMS?event=DELIVERY&profileId=p&search=a+b", "", page, nil},
+			return with(c.Subscriptions(ctx, "SMS", Filter{Search: "a b", ProfileID: "p", Event: "DELIVERY", Keywords: []string{"k"}, SubscriptionGroupID: "g"}, Read{}))
+		}, "GET /subscriptions/1/subscription/SMS?event=DELIVERY&keyword=k&profileId=p&search=a+b&subscriptionGroupId=g", "", page, nil},
 		"AllSubscriptions": {func(ctx context.Context, c *Client) (any, error) {
 			p, err := c.AllSubscriptions(ctx, Filter{Search: "x", Users: []string{"u"}}, stale)
 			return p.Results, err

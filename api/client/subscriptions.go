@@ -138,8 +138,8 @@ type Refs struct {
 // Filter narrows a list of subscriptions. A subscription must match every field that is set, and
 // every value of a list.
 type Filter struct {
-	// Search matches part of the subscription's ID or name, or of its profile's ID or URL, ignoring
-	// case. In AllSubscriptions it also matches part of the channel's name.
+	// Search matches part of the subscription's ID, name, group or keywords, or of its profile's ID or
+	// URL, ignoring case. In AllSubscriptions it also matches part of the channel's name.
 	Search string
 	// ProfileID selects the subscriptions that use this profile.
 	ProfileID string
@@ -156,18 +156,24 @@ type Filter struct {
 	Resources []string
 	// Users lists users that the subscription must name.
 	Users []string
+	// Keywords lists keywords that the subscription must have. As in routing, case and surrounding
+	// punctuation are ignored.
+	Keywords []string
+	// SubscriptionGroupID selects the subscriptions that name this group.
+	SubscriptionGroupID string
 }
 
 func (f Filter) query(r Read) url.Values {
 	q := r.query()
 	for name, values := range map[string][]string{
 		"applicationId": f.ApplicationIDs, "entityId": f.EntityIDs, "callsConfigurationId": f.CallsConfigurationIDs, "resource": f.Resources, "user": f.Users,
+		"keyword": f.Keywords,
 	} {
 		if len(values) > 0 {
 			q[name] = values
 		}
 	}
-	return set(q, "search", f.Search, "profileId", f.ProfileID, "event", f.Event)
+	return set(q, "search", f.Search, "profileId", f.ProfileID, "event", f.Event, "subscriptionGroupId", f.SubscriptionGroupID)
 }
 
 // Subscriptions returns a page of a channel's subscriptions, newest first.

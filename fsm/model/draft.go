@@ -157,22 +157,27 @@ type Refs struct {
 // SubscriptionFilter narrows a list of subscriptions. All that is set must
 // fit, repeats of one name included: a subscription must name each of them.
 type SubscriptionFilter struct {
-	// Search is a part of the id, the name or the id of the profile, in a list
-	// over all channels also of the channel. Case does not count.
+	// Search is a part of the id, the name, the group, a keyword or the id of the
+	// profile, in a list over all channels also of the channel. Case does not count.
+	// A whole keyword is also found as routing compares it.
 	Search string
 	// ProfileID is that of the profile it goes through.
 	ProfileID string
 	// Event is one that it takes: it names it, or it names none and its channel
 	// has it.
 	Event string
+	// GroupID is the group that it names.
+	GroupID string
+	// Keywords are compared as routing compares them.
+	Keywords []string
 
 	ApplicationIDs, EntityIDs, CallsConfigurationIDs, Resources, Users []string
 }
 
 // IsZero reports whether everything fits.
 func (f SubscriptionFilter) IsZero() bool {
-	return f.Search == "" && f.ProfileID == "" && f.Event == "" &&
-		len(f.ApplicationIDs)+len(f.EntityIDs)+len(f.CallsConfigurationIDs)+len(f.Resources)+len(f.Users) == 0
+	return f.Search == "" && f.ProfileID == "" && f.Event == "" && f.GroupID == "" &&
+		len(f.Keywords)+len(f.ApplicationIDs)+len(f.EntityIDs)+len(f.CallsConfigurationIDs)+len(f.Resources)+len(f.Users) == 0
 }
 
 // ProfileFilter narrows a list of profiles. All that is set must fit.

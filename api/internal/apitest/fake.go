@@ -109,7 +109,7 @@ func (f *FakeConfig) ListSubscriptions(account, channel string, fl model.Subscri
 			has(fl.ApplicationIDs, func(c model.Criterion) string { return c.ApplicationID }) &&
 			has(fl.EntityIDs, func(c model.Criterion) string { return c.EntityID }) &&
 			has(fl.CallsConfigurationIDs, func(c model.Criterion) string { return c.CallsConfigurationID }) &&
-			all(fl.Resources, s.Resources) && all(fl.Users, s.Users)
+			all(fl.Resources, s.Resources) && all(fl.Users, s.Users) && all(fl.Keywords, s.Keywords) && (fl.GroupID == "" || s.GroupID == fl.GroupID)
 	}, func(s model.Subscription) uint64 { return s.CreatedIndex }, page, size)
 }
 

@@ -129,6 +129,7 @@ func TestLists_filterLimits(t *testing.T) {
 		apitest.AllSubs + "?channel=SMS&profile=x":                  {"channel", "profile"},
 		apitest.AllSubs + "?profileId=%20&search=a&search=b&serch=": {"profileId", "search", "serch"},
 		apitest.AllSubs + "?user=" + strings.Repeat("x", most+1):    {"user"},
+		apitest.AllSubs + "?keyword=a&subscriptionGroupId=":         {"subscriptionGroupId"},
 		apitest.Security + "?unused=":                               {"unused"},
 		apitest.Security + "?unused=yes":                            {"unused"},
 		apitest.Security + "?unused=true&unused=true":               {"unused"},

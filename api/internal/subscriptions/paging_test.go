@@ -93,7 +93,7 @@ func TestListSubscriptions_filters(t *testing.T) {
 		"a":    `"criteria":[{"applicationId":"app1","entityId":"e1"}],"resources":["r1"]`,
 		"ab":   `"criteria":[{"applicationId":"app1"},{"applicationId":"app 2/ü"}],"resources":["r1","r2"],"users":["u1"]`,
 		"call": `"criteria":[{"callsConfigurationId":"cc"}]`,
-		"all":  `"users":["u1","u2"]`,
+		"all":  `"users":["u1","u2"],"keywords":["STOP","END"],"subscriptionGroupId":"g 1"`,
 	} {
 		h.Must(t, "POST", apitest.SubsSMS, apitest.KeyManage, fmt.Sprintf(`{"subscriptionId":%q,"events":[],"profile":{"profileId":"p"},%s}`, id, members), 201)
 	}
@@ -102,6 +102,7 @@ func TestListSubscriptions_filters(t *testing.T) {
 		"": {"a", "ab", "all", "call"}, "applicationId=app1": {"a", "ab"}, "applicationId=app1&applicationId=app+2%2F%C3%BC": {"ab"}, "applicationId=app1&entityId=e1": {"a"},
 		"resource=r1": {"a", "ab"}, "resource=r1&resource=r2": {"ab"}, "user=u1": {"ab", "all"}, "user=u1&user=u2": {"all"}, "callsConfigurationId=cc": {"call"},
 		"applicationId=APP1": {}, "applicationId=app1&user=u2": {}, "unknown=x&user=u2": {"all"},
+		"keyword=STOP&keyword=END": {"all"}, "keyword=STOP&keyword=GO": {}, "subscriptionGroupId=g+1": {"all"}, "subscriptionGroupId=g": {},
 	} {
 		ids, got := results(t, h.Must(t, "GET", apitest.SubsSMS+"?"+query, apitest.KeyRead, "", 200), "subscriptionId")
 		slices.Sort(ids)
@@ -114,7 +115,7 @@ func TestListSubscriptions_filters(t *testing.T) {
 func TestListSubscriptions_filterLimits(t *testing.T) {
 	t.Parallel()
 	h := apitest.New(t)
-	for name, limit := range map[string]int{"applicationId": 255, "entityId": 255, "callsConfigurationId": 128, "resource": 255, "user": 255} {
+	for name, limit := range map[string]int{"applicationId": 255, "entityId": 255, "callsConfigurationId": 128, "resource": 255, "user": 255, "keyword": 50} {
 		h.Must(t, "GET", apitest.SubsSMS+"?"+name+"="+strings.Repeat("x", limit), apitest.KeyRead, "", 200)
 		h.Must(t, "GET", apitest.SubsSMS+"?"+name+"="+url.QueryEscape(strings.Repeat("ü", limit)), apitest.KeyRead, "", 200)
 		h.Must(t, "GET", apitest.SubsSMS+"?"+strings.TrimSuffix(strings.Repeat(name+"=x&", 255), "&"), apitest.KeyRead, "", 200)

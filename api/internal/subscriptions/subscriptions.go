@@ -91,7 +91,7 @@ func (h *subscriptionHandler) listAllSubscriptions(r *rest.Request) error {
 		return err
 	}
 	q := r.StrictQuery()
-	q.Knows("page", "size", "cursor", "sortBy", "direction", "consistency", "search", "profileId", "event", "applicationId", "entityId", "callsConfigurationId", "resource", "user")
+	q.Knows("page", "size", "cursor", "sortBy", "direction", "consistency", "search", "profileId", "event", "applicationId", "entityId", "callsConfigurationId", "resource", "user", "keyword", "subscriptionGroupId")
 	f := h.subscriptionFilter(r, "", &q.Violations)
 	if err := q.Err(); err != nil {
 		return err
@@ -125,6 +125,8 @@ func (h *subscriptionHandler) subscriptionFilter(r *rest.Request, channel string
 		CallsConfigurationIDs: r.TextParams("callsConfigurationId", maxCallsConfigID, v),
 		Resources:             r.TextParams("resource", model.MaxIDLength, v),
 		Users:                 r.TextParams("user", model.MaxIDLength, v),
+		Keywords:              r.TextParams("keyword", model.MaxKeywordLength, v),
+		GroupID:               r.Filter("subscriptionGroupId", func(s string) string { return model.CheckText(s, 1, model.MaxTextLength) }, v),
 	}
 	catalogue := r.Catalogue()
 	takesPatterns := func(c model.Channel) bool { return c.Own && (channel == "" || c.Name == channel) }

@@ -60,6 +60,9 @@ func Keywords(s *model.Subscription) []string {
 	return slices.Compact(words)
 }
 
+// Keyword returns one keyword in the form of Keywords. It is empty for a keyword that they leave out.
+func Keyword(keyword string) string { return fold(keyword) }
+
 // IsWord reports whether a keyword is at most one word. Any other matches no message.
 func IsWord(keyword string) bool { return FirstWord([]byte(keyword)) == fold(keyword) }
 

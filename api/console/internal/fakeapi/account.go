@@ -120,7 +120,8 @@ func fits(q url.Values, s client.ChannelSubscription) bool {
 	c, _ := model.ChannelByName(s.Channel)
 	event := q.Get("event")
 	takes := event == "" || len(s.Events) == 0 && c.Has(event) || slices.ContainsFunc(s.Events, func(e client.EventName) bool { return e.Event == event })
-	return takes && searched(q, s.SubscriptionID, s.Name, s.Profile.ProfileID) && (!q.Has("profileId") || s.Profile.ProfileID == q.Get("profileId"))
+	return takes && searched(q, s.SubscriptionID, s.Name, s.Profile.ProfileID) && (!q.Has("profileId") || s.Profile.ProfileID == q.Get("profileId")) &&
+		(!q.Has("keyword") || slices.Contains(s.Keywords, q.Get("keyword"))) && (!q.Has("subscriptionGroupId") || s.SubscriptionGroupID == q.Get("subscriptionGroupId"))
 }
 
 // ProfileNamed returns a profile that delivers to url. auth and cert are the IDs of its authentication

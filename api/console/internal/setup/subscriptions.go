@@ -36,7 +36,7 @@ func subscriptionScreens() []web.Screen {
 
 // subscriptionFilters are the query parameters of the list. Except for q, they have the API's
 // names. The last one has no form field.
-var subscriptionFilters = []string{"q", "channel", "event", "applicationId", "entityId", "resource", "user", "profileId"}
+var subscriptionFilters = []string{"q", "channel", "event", "applicationId", "entityId", "resource", "user", "keyword", "subscriptionGroupId", "profileId"}
 
 // subscriptionsView is the list of subscriptions.
 type subscriptionsView struct {
@@ -76,6 +76,7 @@ func listSubscriptions(v *web.Visit) (*web.Answer, error) {
 	found, err := newReading(v).subscriptions(channel, client.Filter{
 		Search: f.Text("q"), Event: event, ProfileID: f.Text("profileId"),
 		ApplicationIDs: oneText(f, "applicationId"), EntityIDs: oneText(f, "entityId"), Resources: oneText(f, "resource"), Users: oneText(f, "user"),
+		Keywords: oneText(f, "keyword"), SubscriptionGroupID: f.Text("subscriptionGroupId"),
 	}, v.SortedPage())
 	if err != nil {
 		return v.BadFilter(&view, f, web.MoveErrors(err, "search", "q"), subscriptionFilters[:len(subscriptionFilters)-1]...)
@@ -124,6 +125,19 @@ func (s ChannelSubscription) Takes() string {
 
 // Only returns a summary of the subscription's other conditions and its group, or "" if it has none.
 func (s ChannelSubscription) Only() string {
+	if s.SubscriptionGroupID == "" {
+		return s.Conditions()
+	}
+	return strings.TrimPrefix(s.Conditions()+"; group "+s.SubscriptionGroupID, "; ")
+}
+
+// GroupHref returns the URL of the list of the subscription's group. A group ends at its channel.
+func (s ChannelSubscription) GroupHref() string {
+	return web.Address(web.At("/subscriptions"), url.Values{"channel": {s.Channel}, "subscriptionGroupId": {s.SubscriptionGroupID}})
+}
+
+// Conditions is [ChannelSubscription.Only] without the group.
+func (s ChannelSubscription) Conditions() string {
 	var criteria, parts []string
 	if s.AllAccounts {
 		parts = append(parts, "of all accounts")
@@ -131,7 +145,7 @@ func (s ChannelSubscription) Only() string {
 	for _, c := range s.Criteria {
 		criteria = append(criteria, criterionText(c))
 	}
-	for _, p := range []chip{{"", Several(criteria, " or ")}, {"from ", Several(s.Resources, " or ")}, {"user ", Several(s.Users, " or ")}, {"keyword ", Several(s.Keywords, " or ")}, {"if ", format.Clip(s.Filter, expressionMost)}, {"group ", s.SubscriptionGroupID}} {
+	for _, p := range []chip{{"", Several(criteria, " or ")}, {"from ", Several(s.Resources, " or ")}, {"user ", Several(s.Users, " or ")}, {"keyword ", Several(s.Keywords, " or ")}, {"if ", format.Clip(s.Filter, expressionMost)}} {
 		if p.Value != "" {
 			parts = append(parts, p.Name+p.Value)
 		}
