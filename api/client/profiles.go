@@ -3,6 +3,7 @@ package client
 import (
 	"cmp"
 	"context"
+	"net/http"
 	"time"
 
 	"example.com/belfry/dispatch/event"
@@ -12,6 +13,8 @@ import (
 const (
 	profilesPath      = "/subscriptions/1/profiles"
 	eventProfilesPath = "/events/1/profiles"
+	// maxTestTime is how long a node waits for a webhook's response to a test event.
+	maxTestTime = 45 * time.Second
 )
 
 // Profile is a notification profile: it says where and how the events of its subscriptions are
@@ -302,5 +305,7 @@ func (c *Client) TestProfile(ctx context.Context, profileID, channel, name strin
 		Channel string `json:"channel"`
 		Event   string `json:"event"`
 	}{channel, name}
-	return post[event.TestReport](ctx, c, path(eventProfilesPath, profileID, "test"), in)
+	var report event.TestReport
+	err := c.do(ctx, call{method: http.MethodPost, path: path(eventProfilesPath, profileID, "test"), in: in, out: &report, waits: maxTestTime})
+	return report, err
 }
