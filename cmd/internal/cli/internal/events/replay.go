@@ -23,7 +23,7 @@ func ReplayCommand(o *cmdutil.Options) *cobra.Command {
 		Use: "replay", Short: "Deliver only dead letters again, or follow or cancel a running replay",
 		Long: usualWays + "A replay is a job that runs in the cluster. \"start\" makes one for dead letters only. \"follow\" and\n" +
 			"\"cancel\" also take the jobs of recover-events, resend and catch-up. \"belfry get replays\" lists them.",
-		Example: cmdutil.Examples("belfry replay start --profile shop --from 2h", "belfry replay cancel REPLAYID"),
+		Example: cmdutil.Examples("belfry replay start --profile shop --from 2h", "belfry replay cancel 01a2e0a8-22d3-7918-a055-89b1e4132ba4"),
 	})
 	for _, sub := range []func(*runner) *cobra.Command{startReplayCommand, followReplayCommand, cancelReplayCommand} {
 		x := newRunner(o)
@@ -129,7 +129,7 @@ func (x *runner) followOrDetach(ctx context.Context, job *event.ReplayJob, run r
 func followReplayCommand(x *runner) *cobra.Command {
 	return &cobra.Command{
 		Use: "follow ID", Short: "Wait until a replay is done", Args: cmdutil.ExactArgs(1, "one ID"), ValidArgsFunction: objects.CompleteIDs(x.o, x.r, "replay"),
-		Example: "  belfry replay follow REPLAYID",
+		Example: "  belfry replay follow 01a2e0a8-22d3-7918-a055-89b1e4132ba4",
 		RunE:    x.opened(func(cmd *cobra.Command, args []string) error { return x.follow(cmd.Context(), args[0], false) }),
 	}
 }
@@ -137,7 +137,7 @@ func followReplayCommand(x *runner) *cobra.Command {
 func cancelReplayCommand(x *runner) *cobra.Command {
 	return &cobra.Command{
 		Use: "cancel ID", Short: "Cancel a replay", Long: "Cancel a replay. Deliveries that were already replayed are not affected.",
-		Example: "  belfry replay cancel REPLAYID",
+		Example: "  belfry replay cancel 01a2e0a8-22d3-7918-a055-89b1e4132ba4",
 		Args:    cmdutil.ExactArgs(1, "one ID"), ValidArgsFunction: objects.CompleteIDs(x.o, x.r, "replay"),
 		RunE: x.opened(func(cmd *cobra.Command, args []string) error {
 			job, err := x.client.CancelReplay(cmd.Context(), args[0])

@@ -26,7 +26,7 @@ var (
 func (q *Query) For(cmd *cobra.Command, notFound bool) (lines []string) {
 	words, args := strings.Fields(cmd.CommandPath()), cmd.Flags().Args()
 	verb := words[1]
-	ownOnly := slices.Contains(ownAccountOnly, verb)
+	ownOnly := slices.Contains(ownAccountOnly, verb) && cmd.Flag("account") == nil
 	switch {
 	case verb == "api", cmd.Flag("account") == nil && !ownOnly && verb != "search":
 		return nil

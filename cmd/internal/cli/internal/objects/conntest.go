@@ -15,11 +15,11 @@ import (
 func ConnectionTestCommand(o *cmdutil.Options) *cobra.Command {
 	r := &cmdutil.Remote{}
 	cmd := cmdutil.Group(&cobra.Command{
-		Use: "test", Short: "Test a client certificate against an endpoint",
-		Example: "  belfry test certificate shop-client --profile shop",
+		Use: "test", Short: "Test a profile's webhook, or a client certificate",
+		Example: cmdutil.Examples("belfry test profile shop", "belfry test certificate shop-client --profile shop"),
 	})
 	r.Register(cmd.PersistentFlags())
-	cmd.AddCommand(testCertificateCommand(o, r))
+	cmdutil.Add(cmd, testProfileCommand(o, r), testCertificateCommand(o, r))
 	return cmd
 }
 

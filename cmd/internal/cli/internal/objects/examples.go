@@ -45,7 +45,7 @@ func exampleOf(command string) string {
 		},
 		"update security": {"belfry update security shop-hmac --secret-file new.secret"},
 		"update account":  {"belfry update account acme --payload-retention 24h"},
-		"update key":      {"belfry update key KEYID --expires 30d"},
+		"update key":      {"belfry update key zkwys0gxvdyc --expires 30d"},
 		"update user":     {"belfry update user dev@acme --account acme --new-secret"},
 
 		"delete":              {"belfry delete subscription reports", "belfry delete profile shop --yes"},
@@ -55,7 +55,7 @@ func exampleOf(command string) string {
 		"delete certificate":  {"belfry delete certificate shop-client"},
 		"delete channel":      {"belfry delete channel BILLING"},
 		"delete account":      {"belfry delete account acme"},
-		"delete key":          {"belfry delete key KEYID"},
+		"delete key":          {"belfry delete key zkwys0gxvdyc"},
 		"delete user":         {"belfry delete user dev@acme --account acme"},
 
 		"renew": {"belfry renew certificate shop-2026 shop-2027 --cert shop.p12"},

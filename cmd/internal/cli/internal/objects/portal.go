@@ -73,7 +73,7 @@ func portalLinkCommand(o *cmdutil.Options, r *cmdutil.Remote) *cobra.Command {
 func portalRevokeCommand(o *cmdutil.Options, r *cmdutil.Remote) *cobra.Command {
 	return &cobra.Command{
 		Use: "revoke ACCOUNT LINK", Short: "Revoke a link and its session, by the ID after /portal/ in its URL",
-		Example: "  belfry portal revoke acme LINKID",
+		Example: "  belfry portal revoke acme 71u0runxm1h6",
 		Args:    cmdutil.ExactArgs(2, "an account ID and a link ID"),
 		RunE: r.WithClient(o, func(ctx context.Context, c *client.Client, args []string) error {
 			if err := c.RevokePortalLink(ctx, args[0], args[1]); err != nil {

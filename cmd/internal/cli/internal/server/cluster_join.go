@@ -61,7 +61,7 @@ func tokenListCommand(o *cmdutil.Options, r *cmdutil.Remote) *cobra.Command {
 func tokenRevokeCommand(o *cmdutil.Options, r *cmdutil.Remote) *cobra.Command {
 	return &cobra.Command{
 		Use: "revoke TOKEN", Short: "Revoke a join token by the ID that \"list\" shows",
-		Example: "  belfry cluster token revoke TOKENID",
+		Example: "  belfry cluster token revoke q3v8k1x0m2ra",
 		Args:    cmdutil.ExactArgs(1, "one token ID from \"belfry cluster token list\""),
 		RunE: r.WithClient(o, func(ctx context.Context, c *client.Client, args []string) error {
 			if err := c.RevokeJoinToken(ctx, args[0]); err != nil {
