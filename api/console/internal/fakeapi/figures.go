@@ -67,13 +67,9 @@ func Series(n int64) event.Series {
 func EmptyOverview(f *API) {
 	f.Set("GET /events/1/stats", event.Stats{From: Now.Add(-5 * time.Minute), To: Now, Total: event.ProfileStats{Outcomes: map[string]int64{}}, Profiles: []event.ProfileStats{}})
 	f.Set("GET /events/1/stats/series", Series(0))
-	f.Set("GET /subscriptions/1/certificates", Paged([]client.Certificate{}))
 	f.Set("GET /subscriptions/1/profiles", Paged([]client.Profile{}))
 	nodes := []client.Node{{NodeID: "n1", Role: "LEADER", Voter: true, Live: true, AppliedIndex: 10}}
 	f.Set("GET /cluster/1/nodes", map[string]any{"nodes": nodes}).Set("GET /cluster/1/health", HealthOfNodes(nodes))
-	f.Set("GET /cluster/1/event-groups", TwoEventGroups())
-	f.Set("GET /cluster/1/partitions", map[string]any{"partitions": []client.Partition{{Partition: 0, Owner: "n1", Epoch: 1}}})
-	f.Set("GET /accounts/1/accounts/acme/audit", Paged([]client.AuditRecord{}))
 }
 
 // BusyOverview returns a fixture for the overview of an account with n profiles whose IDs begin with
@@ -88,12 +84,6 @@ func BusyOverview(name string, n int) func(*API) {
 		f.Set("GET /events/1/stats", StatsOf(st)).Set(HealthRoute, Troubled(name))
 		f.Set("GET /events/1/stats/series", Series(5000))
 		f.Set("GET /subscriptions/1/profiles", Paged([]client.Profile{{ProfileID: name}}))
-		var certs []client.Certificate
-		for i := range max(1, n/50) {
-			certs = append(certs, client.Certificate{CertificateID: name, IssuedTo: "CN=" + name, ValidUntil: Now.Add(9 * 24 * time.Hour).Add(time.Duration(i) * time.Hour).UnixMilli(), Status: "READY"})
-		}
-		f.Set("GET /subscriptions/1/certificates", Paged(certs))
-		f.Set("GET /accounts/1/accounts/acme/audit", Paged([]client.AuditRecord{{Index: 7, At: Now.Add(-time.Hour), Actor: "user:" + name, Action: "profile.update", Object: "profile/" + name}}))
 	}
 }
 

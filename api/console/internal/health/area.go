@@ -1,10 +1,11 @@
-// Package health has the pages that show how delivery is going: the overview, destinations, the
-// platform's figures, and the health and incidents of one webhook. Other areas use its verdicts,
+// Package health has the pages that show how delivery is going: the overview, the comparison of
+// webhooks, and the health and incidents of one webhook. Other areas use its verdicts,
 // statistics and remedies in their own pages.
 package health
 
 import (
 	"embed"
+	"html/template"
 	"slices"
 
 	"example.com/belfry/api/console/internal/web"
@@ -16,7 +17,8 @@ var templates embed.FS
 // Area returns the screens and templates of this package.
 func Area() web.Area {
 	return web.Area{
-		Screens:   slices.Concat(overviewScreens(), destinationScreens(), platformScreens(), incidentScreens(), healthScreens()),
+		Screens:   slices.Concat(overviewScreens(), compareScreens(), usageScreens(), incidentScreens(), healthScreens()),
 		Templates: templates,
+		Funcs:     template.FuncMap{"failedAttempts": failedAttempts},
 	}
 }

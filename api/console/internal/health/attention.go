@@ -12,28 +12,31 @@ import (
 )
 
 const (
-	// attentionRows is how many webhooks and refusals the overview lists by default, and attentionMost
-	// how many when the user asks for more.
+	// attentionRows is how many problems the overview lists until the user asks for more, and
+	// attentionMost how many of each kind it reads.
 	attentionRows = 10
 	attentionMost = 200
 	// attentionCards is how many webhooks get their incident card.
 	attentionCards = 3
 )
 
-// attention is the part of the overview that lists problems, worst first.
+// attention is the part of the overview that lists problems, worst first. Each has a card or a row,
+// never both.
 type attention struct {
-	event.Health
-	// All reports whether the list covers all accounts instead of the page's account.
-	All   bool
-	Rows  []attentionRow
 	Cards []incident
-	// Certain reports whether the data is complete, so that an empty list means that all is well.
-	Certain bool
+	Rows  []attentionRow
+	// More counts the rows that are not shown. Truncated reports whether there are more than were read.
+	More      int
+	Truncated bool
 }
+
+// noted is the tone of a row that needs no action, and so leaves the status line green.
+const noted = "info"
 
 // attentionRow is one problem: a webhook in trouble, an account's rejected publish requests or events, or
 // events that no longer match a subscription.
 type attentionRow struct {
+	// Account and Name are empty where the page is about one account.
 	Account, Name string
 	Tone, Trouble string
 	// What describes the problem. Since is when it began, and may be zero.
@@ -47,25 +50,17 @@ type attentionRow struct {
 }
 
 func (o *overviewView) addAttention(v *web.Visit) {
-	limit := attentionRows
-	if v.Query("more") != "" {
-		limit = attentionMost
-	}
-	h := v.Health(limit)
+	h := v.Health(attentionMost)
 	if !o.missing("delivery status", h.Err) {
 		return
 	}
-	cards := worstCards(v, slices.Clone(h.Webhooks)) // before the rows, because reading the cards may update h
-	a := &attention{Health: h.Health, All: v.OverseesAll(), Cards: cards, Certain: len(h.Unreachable) == 0 && !h.Truncated && v.Outage == ""}
+	a := attention{Cards: worstCards(v, slices.Clone(h.Webhooks)), Truncated: h.Truncated} // first, because reading the cards may update h
 	// Rejected events are not stored at all, so ongoing rejections come first.
-	var past []attentionRow
 	rejected := func(row attentionRow, last time.Time) {
-		if h.At.Sub(last) > web.RefusingFor {
-			row.Tone, row.Trouble = "warn", "rejected earlier"
-			past = append(past, row)
-			return
-		}
 		row.Tone, row.Trouble = "bad", "rejected"
+		if h.At.Sub(last) > web.RefusingFor {
+			row.Tone, row.Trouble = noted, "rejected earlier"
+		}
 		a.Rows = append(a.Rows, row)
 	}
 	for _, r := range h.Refusals {
@@ -81,13 +76,41 @@ func (o *overviewView) addAttention(v *web.Visit) {
 		a.Rows = append(a.Rows, unmatchedRow(u))
 	}
 	for _, w := range h.Webhooks {
-		a.Rows = append(a.Rows, webhookRow(v, w))
+		if !slices.ContainsFunc(a.Cards, func(c incident) bool {
+			return c.ProfileID == w.ProfileID && cmp.Or(c.Account, v.Caller.AccountID) == w.Account
+		}) {
+			a.Rows = append(a.Rows, webhookRow(v, w))
+		}
 	}
-	slices.SortStableFunc(a.Rows, func(x, y attentionRow) int {
-		return slices.Index(web.ByUrgency, x.Tone) - slices.Index(web.ByUrgency, y.Tone)
-	})
-	a.Rows = append(a.Rows, past...)
+	for i, r := range a.Rows {
+		if !o.All {
+			a.Rows[i].Account, a.Rows[i].Name = "", ""
+		} else if r.Account == "" {
+			a.Rows[i].Name = "Other accounts"
+		}
+	}
+	tones := []string{"bad", "warn", noted}
+	slices.SortStableFunc(a.Rows, func(x, y attentionRow) int { return slices.Index(tones, x.Tone) - slices.Index(tones, y.Tone) })
+	if v.Query("more") == "" && len(a.Rows) > attentionRows {
+		a.Rows, a.More = a.Rows[:attentionRows], len(a.Rows)-attentionRows
+	}
 	o.Attention = a
+}
+
+// noteDeadLetters adds a row for the dead letters that are held, unless the list already tells of
+// trouble. Their failures are over, so the status line does not count them.
+func (a *attention) noteDeadLetters(held int, href string) {
+	if held > 0 && len(a.Cards) == 0 && !slices.ContainsFunc(a.Rows, func(r attentionRow) bool { return r.Tone != noted }) {
+		a.Rows = append(a.Rows, attentionRow{Tone: noted, Trouble: "failed earlier", What: format.Plural(held, "dead letter is", "dead letters are") + " held", Href: href})
+	}
+}
+
+// In returns href in the row's account.
+func (r attentionRow) In(href string) string {
+	if r.Account == "" {
+		return href
+	}
+	return web.InAccount(r.Account, href)
 }
 
 // rejectionRow has no reason in the portal, because that is written for whoever posts the events.
@@ -123,11 +146,14 @@ func webhookRow(v *web.Visit, w event.WebhookHealth) attentionRow {
 	} else if w.AccountDisabled {
 		row.Reason = t.why
 	}
+	if web.StoppedByPerson(w) && w.Pending == 0 {
+		row.Tone = noted
+	}
 	return row
 }
 
 // worstCards returns the incident cards of the worst webhooks. A webhook whose incident cannot be
-// loaded has no card but keeps its row.
+// loaded has no card.
 func worstCards(v *web.Visit, webhooks []event.WebhookHealth) (all []incident) {
 	var reads []func() ([]incident, error)
 	for _, w := range webhooks {

@@ -41,23 +41,3 @@ func TestHealth_destination(t *testing.T) {
 		t.Errorf("without the state the page is %d", res.Code)
 	}
 }
-
-// The list asks for the states of the rows that it shows, as far as it may.
-func TestDestinations_states(t *testing.T) {
-	t.Parallel()
-	api := fakeapi.New()
-	destinationFixtures()[3].API(api) // 10,000
-	api.Set("GET /events/1/destinations", event.DestinationStates{Destinations: []event.DestinationState{{ProfileID: "p10", Breaker: event.BreakerHalfOpen, Failed: 3}}})
-	c := consoletest.New(t, api)
-	if body := consoletest.Get(t, c, "/destinations?sort=name").Body.String(); !strings.Contains(body, "circuit open") {
-		t.Error("the list does not show that the circuit is open")
-	}
-	consoletest.Get(t, c, "/destinations?sort=name&size=1000")
-	calls := api.Seen("GET /events/1/destinations")
-	if len(calls) != 2 {
-		t.Fatalf("asked %d times", len(calls))
-	}
-	if n := strings.Count(calls[1].Query, "profileId="); n != event.MaxDestinations && n != strings.Count(calls[0].Query, "profileId=") {
-		t.Errorf("asked for %d states at once", n)
-	}
-}

@@ -63,10 +63,8 @@ type Statistics struct {
 	Charts []chart
 	// From is when the period begins: on a full minute, hour or day, so a little earlier than its label says.
 	From time.Time
-	// OfOne reports whether the figures are those of one profile. In a total, FailingSince is the
-	// earliest of its profiles.
-	OfOne bool
-	// LastDelivery and FailingSince may be zero or lie before the period.
+	// LastDelivery and FailingSince may be zero or lie before the period. Only the figures of one
+	// profile have FailingSince.
 	LastDelivery, FailingSince time.Time
 	// IncompleteBefore is the time before which figures may be missing, or zero.
 	IncompleteBefore time.Time
@@ -74,7 +72,7 @@ type Statistics struct {
 
 func (s *Statistics) addTotal(v *web.Visit, st client.Stats, p event.ProfileStats) {
 	s.Tiles = healthTiles(p, s.Period, v.Now())
-	s.From, s.LastDelivery, s.FailingSince, s.IncompleteBefore = st.From, p.LastDeliveredAt, p.FailingSince, st.IncompleteBefore
+	s.From, s.LastDelivery, s.IncompleteBefore = st.From, p.LastDeliveredAt, st.IncompleteBefore
 }
 
 // AddProfile fills s from the figures of one profile in st and returns those figures. A profile
@@ -87,7 +85,7 @@ func (s *Statistics) AddProfile(v *web.Visit, st client.Stats, id string) event.
 		p.LastDeliveredAt, p.FailingSince = states.Activity[0].DeliveredAt, states.Activity[0].FailingSince
 	}
 	s.addTotal(v, st, p)
-	s.OfOne = true
+	s.FailingSince = p.FailingSince
 	return p
 }
 

@@ -79,35 +79,6 @@ func TestHealth_state(t *testing.T) {
 	}
 }
 
-// The overview names the disk that is worst off: one that cannot be read before
-// one that is nearly full, and that before one with less room of much.
-func TestOverview_disk(t *testing.T) {
-	t.Parallel()
-	free := func(node string, free int64) client.NodeHealth {
-		return client.NodeHealth{NodeID: node, Disk: client.DiskHealth{TotalBytes: 100 << 30, FreeBytes: free << 30, MinFreeBytes: 1 << 30}}
-	}
-	broken := client.NodeHealth{NodeID: "n4", Disk: client.DiskHealth{Error: "it cannot be read"}}
-	for _, tt := range []struct {
-		nodes []client.NodeHealth
-		want  string
-	}{
-		{[]client.NodeHealth{free("n1", 60), free("n2", 40), free("n3", 50)}, "n2 ok"},
-		{[]client.NodeHealth{free("n1", 5), free("n2", 40)}, "n1 warn"},
-		{[]client.NodeHealth{free("n1", 5), broken, free("n2", 40)}, "n4 bad"},
-		{nil, ""},
-	} {
-		var o overviewView
-		o.addDisk(client.ClusterHealth{Nodes: tt.nodes})
-		got := ""
-		if o.Disk != nil {
-			got = o.Disk.NodeID + " " + o.Disk.Tone
-		}
-		if got != tt.want || len(o.Missing) > 0 {
-			t.Errorf("%v: %q, want %q; missing: %v", tt.nodes, got, tt.want, o.Missing)
-		}
-	}
-}
-
 func TestQuoteOf_limit(t *testing.T) {
 	t.Parallel()
 	if full := strings.Repeat("ä", maxQuote); quoteOf(full) != full || quoteOf(full+"x") != full+"…" {

@@ -78,7 +78,7 @@ func showHealth(v *web.Visit) (*web.Answer, error) {
 	h.addWaiting(waiting)
 	h.addDead(dead)
 	if h.Profile == nil {
-		return v.Show(h).Under("Destinations", web.At("/destinations")), nil
+		return v.Show(h).Under("Notification profiles", web.At("/profiles")), nil
 	}
 	a := v.Show(h).Under("Notification profiles", web.At("/profiles"))
 	return a.Under(h.ProfileID, web.At("/profiles/{}", h.ProfileID)), nil

@@ -2,123 +2,90 @@ package health
 
 import (
 	"cmp"
+	"net/url"
 	"slices"
-	"strings"
-	"time"
 
 	"example.com/belfry/api/client"
-	"example.com/belfry/api/console/internal/access"
-	"example.com/belfry/api/console/internal/format"
-	"example.com/belfry/api/console/internal/nodes"
 	"example.com/belfry/api/console/internal/web"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
 
-// The maximum lengths of the overview's lists.
-const (
-	worstMost  = 8
-	recentMost = 8
-	expiryMost = 20
-)
-
 func overviewScreens() []web.Screen {
-	return []web.Screen{{
-		Path: "/", File: "overview.html", Title: "Overview", ForOperators: true, Scripts: ChartScripts, Get: showOverview,
-	}}
+	return []web.Screen{
+		{Path: "/", File: "overview.html", Title: "Overview", ForOperators: true, Scripts: ChartScripts, Get: showOverview},
+		{Path: "/platform", Moved: true, Only: web.Operators, Get: movePlatform},
+	}
 }
 
-// overviewView is the health of the account's deliveries and of the cluster, as far as the caller may
-// see them. Parts that could not be loaded are nil.
+// overviewView is what follows the status line, which on this page answers whether everything is all
+// right: what needs attention, and the figures of all accounts or of one.
 type overviewView struct {
 	Statistics
-	Usage  []web.ExportLink
-	Stats  *event.Stats
-	Worst  []destination
-	Expiry []expiring
-	// ExpiryMore counts the certificates about to expire that are not shown.
-	ExpiryMore int
-	ExpiryRead bool
-	Nodes      []client.Node
-	Leader     string
-	// Live is the number of live voters, and Voters that of all voters. Lag is how many log entries
-	// the slowest node is behind.
-	Live, Voters int
-	Lag          uint64
-	Partitions   int
-	// Disk is the disk in the worst state, or nil if none is known.
-	Disk *nodeDisk
-	// Certificate is the node certificate that most needs attention, or nil if there is none.
-	Certificate *web.NodeCertificate
-	Recent      []access.AuditRow
-	Attention   *attention
+	// Whose names the page's account. All reports whether Attention covers all accounts instead.
+	Whose     string
+	All       bool
+	Attention attention
+	// Accounts is nil if the figures are those of the page's account.
+	Accounts *accountList
+	Usage    []web.ExportLink
 	// Missing lists the parts that could not be loaded, with the reasons.
 	Missing []string
-	// Fresh reports whether the account has no profiles yet.
+	// Fresh reports whether there are no profiles and no deliveries yet.
 	Fresh bool
 }
 
-// destination is a profile with its figures.
-type destination struct {
-	event.ProfileStats
-	Verdict verdict
-	// Failing counts the attempts that did not succeed.
-	Failing int64
-	// Oldest is the age of the oldest pending delivery, or empty if there is none.
-	Oldest string
-}
-
-type expiring struct {
-	client.Certificate
-	Left string
-	Tone string
-}
-
 func showOverview(v *web.Visit) (*web.Answer, error) {
-	o := overviewView{Statistics: Statistics{Period: PeriodOf(v, "5m")}}
-	events, operator := v.Can(model.ScopeEventsRead), v.Can(model.ScopeAdminCluster)
-	var stats func() (client.Stats, error)
-	var series func() (event.Series, error)
-	var health func() (client.ClusterHealth, error)
-	if events {
-		stats = web.Ahead(func() (client.Stats, error) {
-			return v.API.Stats(v.Ctx(), o.Period.Length, client.StatsFilter{Sort: "failing", Size: worstMost})
-		})
-		series = web.Ahead(func() (event.Series, error) { return v.API.Series(v.Ctx(), "", o.Period.charted()) })
+	o := &overviewView{Statistics: Statistics{Period: PeriodOf(v, "1h")}, Whose: cmp.Or(v.Caller.AccountName, v.Caller.AccountID), All: v.OverseesAll()}
+	var nodes func() (client.ClusterHealth, error)
+	if v.Can(model.ScopeAdminCluster) {
+		// The status line finds this in the cache, and so does not wait a second time for a node that hangs.
+		nodes = web.Ahead(v.ClusterHealth)
 	}
-	if operator {
-		health = web.Ahead(v.ClusterHealth)
+	var badSearch error
+	if v.Can(model.ScopeEventsRead) {
+		badSearch = o.addDeliveries(v)
+	} else {
+		o.Fresh = o.lacksProfiles(v)
 	}
-	if events {
-		o.addAttention(v)
-		o.addStats(v, stats)
-		if s, err := series(); o.missing("chart data", err) {
-			o.addAccepted(s)
+	if nodes != nil {
+		_, err := nodes()
+		o.missing("node status", err)
+	}
+	if badSearch != nil {
+		return v.BadFilter(o, o.Accounts.Filter, web.MoveErrors(badSearch, "search", "q"), "q")
+	}
+	return v.Show(o), nil
+}
+
+// addDeliveries adds what needs attention and the figures. It fails only if the API rejects the search
+// for accounts.
+func (o *overviewView) addDeliveries(v *web.Visit) error {
+	filter := client.StatsFilter{Size: 1} // only the total is shown
+	readSeries := func() (event.Series, error) { return v.API.Series(v.Ctx(), "", o.Period.charted()) }
+	if o.All && v.Query(web.AccountParam) == "" {
+		o.Accounts, filter = accountListOf(v)
+		readSeries = func() (event.Series, error) { return v.API.PlatformSeries(v.Ctx(), o.Period.charted()) }
+	}
+	stats := web.Ahead(func() (client.Stats, error) { return v.API.Stats(v.Ctx(), o.Period.Length, filter) })
+	series := web.Ahead(readSeries)
+	o.Usage = usageLinks(o.Accounts != nil)
+	o.addAttention(v)
+	st, err := stats()
+	points, failed := series()
+	if o.Accounts != nil && model.CodeOf(err) == model.CodeInvalid {
+		return err
+	}
+	if o.missing("statistics", err) {
+		o.addFigures(v, st)
+	}
+	if o.missing("chart data", failed) {
+		o.addAccepted(points)
+		if !slices.ContainsFunc(points.Points, func(p event.SeriesPoint) bool { return p.Accepted+p.Attempts+p.Delivered > 0 }) {
+			o.Charts = nil
 		}
-		o.Usage = usageLinks(false)
 	}
-	if v.Can(model.ScopeSubscriptionsRead) {
-		o.addCertificates(v)
-		o.addFresh(v)
-	}
-	if operator {
-		h, err := health()
-		o.missing("node disks", err)
-		o.addCluster(v, h.Unreachable)
-		o.addDisk(h)
-		o.Certificate = web.FirstNodeCertificate(v.Now(), h)
-	}
-	if v.Can(model.ScopeAuditRead) {
-		p, err := v.API.Audit(v.Ctx(), v.Caller.AccountID, client.Read{Size: model.MaxPageSize})
-		if o.missing("audit log", err) {
-			for _, r := range p.Results {
-				if r.Action != "account.view" && !strings.HasSuffix(r.Action, ".mismatch") && len(o.Recent) < recentMost { // these actions change nothing
-					o.Recent = append(o.Recent, access.AuditRowOf(r, v.InPortal()))
-				}
-			}
-		}
-	}
-	return v.Show(&o), nil
+	return nil
 }
 
 // missing records a non-nil err as the reason why a part could not be loaded. It reports whether err
@@ -130,97 +97,46 @@ func (o *overviewView) missing(what string, err error) bool {
 	return err == nil
 }
 
-func (o *overviewView) addStats(v *web.Visit, read func() (client.Stats, error)) {
-	st, err := read()
-	if !o.missing("delivery statistics", err) {
-		return
-	}
-	o.Stats = &st.Stats
+// addFigures adds the tiles and the list of accounts. They have no colour and name no trouble: they
+// describe a period, and only the status line judges how things are now.
+func (o *overviewView) addFigures(v *web.Visit, st client.Stats) {
 	o.addTotal(v, st, st.Total)
-	for _, p := range st.Profiles {
-		d := rowOfStats(p, v.Now())
-		if d.Failing > 0 || p.Backlog > 0 {
-			d.Verdict = readWebhooks(v, "", nil).Of(p.ProfileID)
-			o.Worst = append(o.Worst, d)
-		}
+	for i := range o.Tiles {
+		o.Tiles[i].Tone = ""
 	}
+	deadLetters := web.At("/dead-letters")
+	if o.Accounts != nil {
+		o.Accounts.fill(v, st)
+		deadLetters = "#accounts"
+	}
+	o.Attention.noteDeadLetters(st.Total.DeadLetters, deadLetters)
 	if len(st.Unreachable) > 0 {
 		o.Missing = append(o.Missing, v.Unreached("latest statistics", len(st.Unreachable)))
 	}
+	t := st.Total
+	o.Fresh = t.Attempts == 0 && t.Backlog == 0 && t.DeadLetters == 0 && t.LastDeliveredAt.IsZero() && o.lacksProfiles(v)
 }
 
-func (o *overviewView) addCertificates(v *web.Visit) {
-	p, err := ExpiringCertificates(v, client.Read{})
-	if o.ExpiryRead = o.missing("certificates", err); !o.ExpiryRead {
-		return
+// lacksProfiles reports whether the page's account is known to have no profiles.
+func (o *overviewView) lacksProfiles(v *web.Visit) bool {
+	if !v.Can(model.ScopeSubscriptionsRead) {
+		return false
 	}
-	for _, k := range p.Results {
-		left := time.UnixMilli(k.ValidUntil).Sub(v.Now())
-		e := expiring{Certificate: k, Left: "expires in " + format.Duration(left), Tone: "warn"}
-		if left <= 0 {
-			e.Left, e.Tone = "expired", "bad"
-		}
-		o.Expiry = append(o.Expiry, e)
-	}
-	slices.SortFunc(o.Expiry, func(a, b expiring) int { return cmp.Compare(a.ValidUntil, b.ValidUntil) })
-	o.Expiry = o.Expiry[:min(len(o.Expiry), expiryMost)]
-	o.ExpiryMore = p.Paging.TotalResults - len(o.Expiry)
-}
-
-// addFresh sets Fresh if the account has no profiles.
-func (o *overviewView) addFresh(v *web.Visit) {
 	p, err := v.API.Profiles(v.Ctx(), client.ProfileFilter{}, client.Read{Size: 1})
-	o.Fresh = o.missing("profiles", err) && p.Paging.TotalResults == 0
+	return o.missing("profiles", err) && p.Paging.TotalResults == 0
 }
 
-func (o *overviewView) addCluster(v *web.Visit, unreachable []string) {
-	members, err := v.API.Nodes(v.Ctx())
-	if o.missing("nodes", err) {
-		o.Nodes = members
-	}
-	var first, last uint64
-	for i, n := range members {
-		members[i].Live = n.Live && !slices.Contains(unreachable, n.NodeID) // its lease may not have ended yet
-		if n.Voter {
-			o.Voters++
-			if members[i].Live {
-				o.Live++
-			}
-		}
-		if n.Role == "LEADER" {
-			o.Leader = n.NodeID
-		}
-		if i == 0 || n.AppliedIndex < first {
-			first = n.AppliedIndex
-		}
-		last = max(last, n.AppliedIndex)
-	}
-	o.Lag = last - first
-	if ps, err := v.API.Partitions(v.Ctx()); o.missing("partitions", err) {
-		o.Partitions = len(ps)
-	}
+// movePlatform leads to the overview, with the defaults that /platform had.
+func movePlatform(v *web.Visit) (*web.Answer, error) {
+	return movedTo(v, "/", url.Values{"window": {"24h"}, "sort": {"delivered"}}, v.Request.URL.Query()), nil
 }
 
-// addDisk picks the disk with the worst tone, and among those the fullest. Nodes that did not respond
-// are left out, because the page already shows them as unreachable.
-func (o *overviewView) addDisk(h client.ClusterHealth) {
-	worse := []string{"ok", "warn", "bad"}
-	for _, n := range h.Nodes {
-		d := nodeDisk{n.NodeID, nodes.DiskOf(n.Disk)}
-		if d.Error != "" {
-			d.Tone = "bad"
-		}
-		if o.Disk == nil || cmp.Or(cmp.Compare(slices.Index(worse, d.Tone), slices.Index(worse, o.Disk.Tone)), cmp.Compare(d.Used, o.Disk.Used)) > 0 {
-			o.Disk = &d
+// movedTo redirects to path with the query q, to which it adds the defaults that q lacks.
+func movedTo(v *web.Visit, path string, defaults, q url.Values) *web.Answer {
+	for name, value := range defaults {
+		if q.Get(name) == "" {
+			q[name] = value
 		}
 	}
+	return v.Redirect(web.Address(web.At(path), q))
 }
-
-// nodeDisk is the disk of a node.
-type nodeDisk struct {
-	NodeID string
-	nodes.DiskView
-}
-
-// Quorum reports whether enough voters are alive.
-func (o *overviewView) Quorum() bool { return o.Live > o.Voters/2 }

@@ -11,7 +11,7 @@ import (
 func pages() consoletest.Pages {
 	return consoletest.Pages{
 		Area:     health.Area(),
-		Fixtures: slices.Concat(overviewFixtures(), destinationFixtures(), platformFixtures(), incidentFixtures(), healthFixtures()),
+		Fixtures: slices.Concat(overviewFixtures(), incidentFixtures(), healthFixtures()),
 	}
 }
 

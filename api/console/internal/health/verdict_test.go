@@ -18,7 +18,7 @@ import (
 func TestPages_oneHealth(t *testing.T) {
 	t.Parallel()
 	failing := regexp.MustCompile(`webhooks? (is|are) failing|>failing<|Failing since|The last attempt failed`)
-	well := regexp.MustCompile(`No failing|>healthy<|or issues|Deliveries are succeeding|no current issues`)
+	well := regexp.MustCompile(`Everything is all right|No failing|>healthy<|or issues|Deliveries are succeeding|no current issues`)
 	listed := func(account string) event.Health {
 		return event.Health{At: fakeapi.Now, Failing: 1, Webhooks: []event.WebhookHealth{{Account: account, ProfileID: "orders", Trouble: event.TroubleFailing}}}
 	}
@@ -31,7 +31,7 @@ func TestPages_oneHealth(t *testing.T) {
 	}
 	blip := failed(0)
 	blip.Activity[0].FailingSince = time.Time{}
-	const pages = "/profiles /profiles/orders /profiles/orders/health /destinations"
+	const pages = "/profiles /profiles/orders /profiles/orders/health /profiles?compare=failing"
 	for name, tt := range map[string]struct {
 		health  event.Health
 		states  event.DestinationStates

@@ -31,6 +31,8 @@ type nodeHealth struct {
 	Disk      DiskView
 	Clock     string
 	ClockTone string
+	// Certificate is the one of its certificates that most needs attention, or nil.
+	Certificate *web.NodeCertificate
 }
 
 // DiskView is the disk usage of a node, prepared for display.
@@ -73,6 +75,7 @@ func (c *clusterView) addHealth(v *web.Visit) {
 	for _, n := range h.Nodes {
 		row := nodeHealth{NodeHealth: n, Up: format.Duration(time.Duration(n.UptimeSeconds * float64(time.Second))), Disk: DiskOf(n.Disk)}
 		row.Clock, row.ClockTone = clockOf(n)
+		row.Certificate = web.FirstNodeCertificate(v.Now(), client.ClusterHealth{Nodes: []client.NodeHealth{n}})
 		c.Health = append(c.Health, row)
 		for _, g := range n.Groups {
 			c.Groups = append(c.Groups, groupOf(n.NodeID, g))

@@ -3,6 +3,7 @@
 package palette
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 	"strings"
@@ -11,7 +12,9 @@ import (
 	"example.com/belfry/api/console/internal/catalogue"
 	"example.com/belfry/api/console/internal/events"
 	"example.com/belfry/api/console/internal/format"
+	"example.com/belfry/api/console/internal/health"
 	"example.com/belfry/api/console/internal/web"
+	"example.com/belfry/fsm/model"
 )
 
 // Area returns the palette's screen.
@@ -40,6 +43,7 @@ func showPalette(v *web.Visit) (*web.Answer, error) {
 		}
 		out = paletteOf(v, text, &found)
 		if v.Query("only") == "" || v.Query("only") == client.OnlyObjects {
+			out.Results = append(accountResults(v, text, out.Results), out.Results...)
 			out.Results = append(out.Results, declaredResults(v, text)...)
 		}
 	}
@@ -66,6 +70,22 @@ func paletteOf(v *web.Visit, text string, found *client.SearchResults) paletteAn
 		out.Note = "Some events may be missing: " + c.Why() + "."
 	} else if len(out.Results) == 0 && !c.HistoryFrom.IsZero() {
 		out.Reach = format.Sentence(c.Explain()) + "."
+	}
+	return out
+}
+
+// accountResults finds accounts by name for support, for whom the API's search needs the whole ID. It
+// leaves out those in found, and returns none if the statistics cannot be loaded.
+func accountResults(v *web.Visit, text string, found []events.SearchResult) (out []events.SearchResult) {
+	if !v.Can(model.ScopeAdminEvents) || !v.Can(model.ScopeEventsRead) || v.Can(model.ScopeAdminAccounts) {
+		return nil
+	}
+	accounts, _ := health.FindAccounts(v, text, events.MaxResults)
+	for _, a := range accounts {
+		href := web.InAccount(a.Account, web.At("/"))
+		if !slices.ContainsFunc(found, func(r events.SearchResult) bool { return r.Href == href }) {
+			out = append(out, events.SearchResult{Kind: "Account", Label: cmp.Or(a.AccountName, a.Account), Detail: a.Account, Href: href})
+		}
 	}
 	return out
 }

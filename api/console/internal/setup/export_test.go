@@ -14,6 +14,7 @@ const (
 	FieldScheme          = fieldScheme
 	FieldSignatureHeader = fieldSignatureHeader
 	FieldSigningSecret   = fieldSigningSecret
+	MaxMatched           = maxMatched
 	ModeNew              = modeNew
 	NameApplication      = nameApplication
 	NameEmptyRow         = nameEmptyRow

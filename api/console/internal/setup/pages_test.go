@@ -12,7 +12,7 @@ import (
 func pages() consoletest.Pages {
 	return consoletest.Pages{
 		Area:     setup.Area(),
-		Fixtures: slices.Concat(setupFixtures(), renewalFixtures(), ownChannelFixtures(), defaultsFixtures(), endpointFixtures()),
+		Fixtures: slices.Concat(setupFixtures(), comparisonFixtures(), renewalFixtures(), ownChannelFixtures(), defaultsFixtures(), endpointFixtures()),
 		Statuses: []int{http.StatusUnprocessableEntity},
 	}
 }

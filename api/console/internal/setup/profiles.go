@@ -13,7 +13,7 @@ func profileScreens() []web.Screen {
 	const read, manage = model.ScopeSubscriptionsRead, model.ScopeSubscriptionsManage
 	return append(switchScreens(), []web.Screen{
 		{
-			Path: "/profiles", File: "profiles.html", Title: "Notification profiles", Scope: read, ForOperators: true, Get: listProfiles,
+			Path: "/profiles", File: "profiles.html", Title: "Notification profiles", Scope: read, OrScope: model.ScopeEventsRead, ForOperators: true, Get: listProfiles,
 		},
 		{Path: "/new-profile", File: "profile_form.html", Title: "New notification profile", Scope: manage, ForOperators: true, Get: newProfile, Post: createProfile},
 		{Path: "/profiles/{id}", File: "profile.html", Title: "Notification profile", Scope: read, Get: showProfile},

@@ -35,7 +35,6 @@ func renewalFixtures() []consoletest.Fixture {
 		{Screen: "/certificates/{id}", Path: "/certificates/shop-client", Kind: "fingerprint", API: fakeapi.Shop().Behind, Want: []string{fingerprint, renew}},
 		{Screen: "/certificates/{id}", Path: "/certificates/shop-client-2025", Kind: "unused", API: fakeapi.Shop().Behind, Want: []string{"expired 35 days ago"}, Not: []string{`class="tag bad"`}},
 		{Screen: "/certificates", Path: "/certificates", Kind: "unused", API: fakeapi.Shop().Behind, Want: []string{fingerprint, renew, "not in use"}, Not: []string{`class="tag bad"`}},
-		{Screen: "/", Path: "/", Kind: "unused certificates", API: fakeapi.Shop().Behind, Want: []string{"No certificates in use expire within 30 days"}},
 		{Screen: "/profiles/{id}", Path: profile, Kind: "expired", API: withProblem(model.ProblemExpired), Want: []string{"shop-client has expired", renew}},
 		{Screen: "/profiles/{id}", Path: profile, Kind: "early", API: withProblem(model.ProblemNotYetValid), Want: []string{"is not valid yet"}},
 		{Screen: "/profiles/{id}", Path: profile, Kind: "http", API: withProblem(model.ProblemHTTP), Want: []string{"use an https URL"}, Not: []string{renew}},

@@ -7,7 +7,7 @@ import (
 	"example.com/belfry/api/client"
 )
 
-// The overview names the certificate of a node that needs a look first.
+// The status line names the certificate of a node that needs a look first.
 func TestOverview_nodeCertificate(t *testing.T) {
 	t.Parallel()
 	now := time.Date(2026, 5, 1, 0, 0, 0, 0, time.UTC)

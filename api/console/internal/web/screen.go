@@ -24,6 +24,10 @@ type Screen struct {
 	Scope, PostScope model.Scope
 	// AlsoScope is a second scope that the API requires. Without it the screen is not offered.
 	AlsoScope model.Scope
+	// OrScope opens the screen in place of Scope. The screen then shows less.
+	OrScope model.Scope
+	// Moved marks a released address that redirects to its new page.
+	Moved bool
 	// Public screens answer without a session.
 	Public bool
 	// Only restricts the screen to the console or to the portal, where no scope does that.
@@ -42,8 +46,8 @@ type Screen struct {
 	Get, Post func(*Visit) (*Answer, error)
 }
 
-// IsPage reports whether the screen shows a page, or takes a form.
-func (s *Screen) IsPage() bool { return s.File != "" || s.Post != nil }
+// IsPage reports whether the screen shows a page, leads to one, or takes a form.
+func (s *Screen) IsPage() bool { return s.File != "" || s.Moved || s.Post != nil }
 
 // Pattern returns the screen's path as a pattern of [http.ServeMux], without a method.
 func (s *Screen) Pattern() string {
@@ -65,5 +69,8 @@ func (s *Screen) bodyLimit() int64 { return cmp.Or(s.MaxBody, MaxForm) }
 
 // Allows reports whether a caller with these scopes may see the screen.
 func (s *Screen) Allows(scopes []model.Scope) bool {
+	if s.OrScope != "" && s.OrScope.Allows(scopes) {
+		return true
+	}
 	return (s.Scope == "" || s.Scope.Allows(scopes)) && (s.AlsoScope == "" || s.AlsoScope.Allows(scopes))
 }

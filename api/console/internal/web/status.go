@@ -26,7 +26,8 @@ const (
 	unavailable = "The service is temporarily unavailable"
 )
 
-// StatusLine is the line at the top of every page.
+// StatusLine is the line at the top of every page. On the overview its first statement is the page's
+// answer, so the two cannot disagree.
 //
 // INV console-no-false-green: it is green only if all that the caller may see was read and is well.
 type StatusLine struct {
@@ -35,6 +36,8 @@ type StatusLine struct {
 	Others []client.Node
 	// Operator reports whether the caller may see the cluster. Nobody else is told about nodes.
 	Operator bool
+	// Answers reports whether the line is that of the overview.
+	Answers bool
 
 	v        *Visit
 	refusing bool // the line already says that events are being rejected
@@ -43,12 +46,13 @@ type StatusLine struct {
 // statusItem is one statement: Text in bold, with a link if there is more to see, and then Why.
 type statusItem struct{ Tone, Text, Why, Href string }
 
-// ByUrgency lists the tones, most urgent first.
-var ByUrgency = []string{"bad", "warn", "ok"}
+// byUrgency lists the tones, most urgent first.
+var byUrgency = []string{"bad", "warn", "ok"}
 
 // Status reads the current state and returns the status line.
 func (p *Page) Status() *StatusLine {
 	s := &StatusLine{v: p.v, Operator: p.v.Can(model.ScopeAdminCluster)}
+	s.Answers = p.v.screen.Path == "/" || p.v.screen.Path == statePath && p.v.Query(answerParam) != ""
 	if s.Operator {
 		s.addNodes()
 	}
@@ -56,11 +60,24 @@ func (p *Page) Status() *StatusLine {
 	if p.v.Can(model.ScopeEventsRead) {
 		s.addDeliveries()
 	}
-	slices.SortStableFunc(s.Items, func(a, b statusItem) int { return slices.Index(ByUrgency, a.Tone) - slices.Index(ByUrgency, b.Tone) })
+	slices.SortStableFunc(s.Items, func(a, b statusItem) int { return slices.Index(byUrgency, a.Tone) - slices.Index(byUrgency, b.Tone) })
 	if s.Tone() != "ok" {
 		s.Items = slices.DeleteFunc(s.Items, func(i statusItem) bool { return i.Tone == "ok" })
+	} else if s.Answers && p.v.Can(model.ScopeEventsRead) {
+		s.Items = slices.Insert(s.Items, 0, statusItem{Tone: "ok", Text: "Everything is all right."})
 	}
 	return s
+}
+
+// answerParam is the query parameter that asks statePath for the line of the overview.
+const answerParam = "answer"
+
+// Source returns the address from which an open page renews the line.
+func (s *StatusLine) Source() string {
+	if s.Answers {
+		return At(statePath) + "?" + answerParam + "=true"
+	}
+	return At(statePath)
 }
 
 // Tone returns the tone of the worst statement, or "" if the caller may see nothing to judge by.
@@ -86,9 +103,10 @@ func (s *StatusLine) linkFor(scope model.Scope, path string) string {
 	return At(path)
 }
 
-// overview returns the address of the overview, or "" in the portal, where no link leads to it.
+// overview returns the address of the overview, or "" on that page and in the portal, where no link
+// leads to it.
 func (s *StatusLine) overview() string {
-	if s.v.InPortal() {
+	if s.Answers || s.v.InPortal() {
 		return ""
 	}
 	return At("/")
@@ -132,7 +150,7 @@ func (s *StatusLine) addDeliveries() {
 	if len(h.Unreachable) > 0 && !slices.ContainsFunc(s.Items, func(i statusItem) bool { return i.Tone != "ok" }) {
 		s.add("warn", "", "Recent metrics may be incomplete.", "")
 	}
-	one, many, failing := "webhook", "webhooks", At("/")
+	one, many, failing := "webhook", "webhooks", s.overview()
 	if v.InPortal() {
 		one, many, failing = "endpoint", "endpoints", s.linkFor(model.ScopeSubscriptionsRead, "/endpoints")
 	}

@@ -201,6 +201,9 @@ func (v *Visit) mayVisit() error {
 		return errSignIn
 	}
 	need := v.screen.Scope
+	if or := v.screen.OrScope; or != "" && v.Can(or) {
+		need = or
+	}
 	if v.Request.Method == http.MethodPost && v.screen.PostScope != "" {
 		need = v.screen.PostScope
 	}

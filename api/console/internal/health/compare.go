@@ -1,0 +1,115 @@
+package health
+
+import (
+	"net/url"
+	"slices"
+	"time"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/api/console/internal/web"
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
+)
+
+// CompareParam is the query parameter that makes the list of profiles compare their figures. Its value
+// is one of [Orders].
+const CompareParam = "compare"
+
+// Orders are the orders in which the API lists the figures of webhooks or accounts. The first is the default.
+var Orders = []web.Option{
+	{Value: "failing", Label: "Most failed attempts"},
+	{Value: "backlog", Label: "Largest backlog"},
+	{Value: "latency", Label: "Highest latency"},
+	{Value: "delivered", Label: "Most delivered"},
+	{Value: "name", Label: "Figures by ID"},
+}
+
+// orderOf returns value if it is one of Orders, and otherwise the default.
+func orderOf(value string) string {
+	if web.HasOption(Orders, value) {
+		return value
+	}
+	return Orders[0].Value
+}
+
+func compareScreens() []web.Screen {
+	return []web.Screen{{Path: "/destinations", Moved: true, Title: "Compare webhooks", Scope: model.ScopeEventsRead, ForOperators: true, Get: moveDestinations}}
+}
+
+// moveDestinations leads to the comparison in the list of profiles, with the defaults that /destinations had.
+func moveDestinations(v *web.Visit) (*web.Answer, error) {
+	q := v.Request.URL.Query()
+	q.Set(CompareParam, orderOf(q.Get("sort")))
+	q.Del("sort")
+	return movedTo(v, "/profiles", url.Values{"window": {"5m"}}, q), nil
+}
+
+// Comparison is one page of the webhooks that have figures in a period, sorted over the whole account.
+type Comparison struct {
+	Order string
+	Rows  []Compared
+	Pager web.Pager
+	// Any reports whether any webhook has figures, whatever the search.
+	Any              bool
+	IncompleteBefore time.Time
+	// Missing lists the parts that could not be loaded, with the reasons.
+	Missing []string
+}
+
+// Compared is a row of a [Comparison]. Without a ProfileID it stands for all URLs that came with events.
+type Compared struct {
+	event.ProfileStats
+	Verdict verdict
+}
+
+// Compare returns the comparison that the request asks for, of the webhooks whose profile ID contains
+// search. keep, unless it is nil, narrows them further by profile ID.
+func Compare(v *web.Visit, p Period, search string, keep func(id string) bool) (*Comparison, error) {
+	c, r := &Comparison{Order: orderOf(v.Query(CompareParam))}, v.ListPage()
+	f := client.StatsFilter{Search: search, Sort: c.Order}
+	if keep == nil {
+		f.Page, f.Size = r.Page, r.Size
+	}
+	st, err := v.API.Stats(v.Ctx(), p.Length, f)
+	if err != nil {
+		return nil, err
+	}
+	rows := st.Profiles
+	c.Pager = pagerOfFound(rows, r, st.ProfilesFound)
+	if keep != nil {
+		page := web.PageOf(slices.DeleteFunc(rows, func(p event.ProfileStats) bool { return !keep(p.ProfileID) }), r)
+		rows, c.Pager = page.Results, web.PagerOf(page)
+	}
+	c.Any, c.IncompleteBefore = st.ProfilesTotal > 0, st.IncompleteBefore
+	if len(st.Unreachable) > 0 {
+		c.Missing = append(c.Missing, v.Unreached("latest statistics", len(st.Unreachable)))
+	}
+	c.addRows(v, rows)
+	return c, nil
+}
+
+func (c *Comparison) addRows(v *web.Visit, rows []event.ProfileStats) {
+	var ids []string
+	for _, p := range rows {
+		if p.ProfileID != "" {
+			ids = append(ids, p.ProfileID)
+		}
+	}
+	hooks := readWebhooks(v, "", ids)
+	for _, p := range rows {
+		c.Rows = append(c.Rows, Compared{p, hooks.Of(p.ProfileID)})
+	}
+	if missing := hooks.missing(v); missing != "" {
+		c.Missing = append(c.Missing, missing)
+	}
+}
+
+// pagerOfFound returns the pager for one page of rows out of found results.
+func pagerOfFound[T any](rows []T, r client.Read, found int) web.Pager {
+	p := client.Page[T]{Results: rows}
+	p.Paging.Page, p.Paging.Size, p.Paging.TotalResults, p.Paging.TotalPages = r.Page, r.Size, found, (found+r.Size-1)/r.Size
+	return web.PagerOf(p)
+}
+
+// failedAttempts counts the attempts that did not succeed.
+func failedAttempts(p event.ProfileStats) int64 { return p.Attempts - p.Outcomes["ok"] }
