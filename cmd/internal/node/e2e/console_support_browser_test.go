@@ -113,13 +113,13 @@ func TestBrowser_supportAtNight(t *testing.T) {
 	u.Press("form:has(#f-username) button")
 
 	u.See("2 webhooks are failing.")
-	u.Until(`/^Acme.*No successful deliveries since \d.*SMS · Delivery.*reports\s+7\s/s.test(document.querySelector("#attention tbody tr").innerText)`)
+	u.Until(`/^Acme.*reports.*Failing since.*7 pending/s.test(document.querySelector("#attention .incident").innerText)`)
 	u.See("database is down")
 	if all := u.Text("#attention") + u.Text("#state"); strings.Contains(all, "Northbank") || strings.Contains(all, "node") {
 		t.Errorf("support reads of a customer who is well, or of nodes: %s", all)
 	}
 	u.keepsPictures(t, "support-1-all")
-	u.Press("#attention tbody th a")
+	u.Press(`#accounts a[href$="account=c-1041"]`)
 	u.See("Viewing Acme")
 	u.See("1 webhook is failing.")
 	u.See("database is down")

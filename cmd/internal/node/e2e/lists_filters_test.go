@@ -29,7 +29,7 @@ func TestNode_filtersAtTheirLimit(t *testing.T) {
 	t.Parallel()
 	c := newCrowdedPages(t, 100)
 	filters := textFilters(t, c)
-	for _, must := range []textFilter{{"/subscriptions", "q"}, {"/subscriptions", "user"}, {"/destinations", "q"}, {"/events", "orderingKey"}, {"/dead-letters", "profileId"}, {"/match", "user"}} {
+	for _, must := range []textFilter{{"/subscriptions", "q"}, {"/subscriptions", "user"}, {"/", "q"}, {"/profiles", "q"}, {"/events", "orderingKey"}, {"/dead-letters", "profileId"}, {"/match", "user"}} {
 		if !slices.Contains(filters, must) {
 			t.Errorf("there is no field %s on %s", must.name, must.path)
 		}
