@@ -47,13 +47,13 @@ func TestInterop_cliPage(t *testing.T) {
 	}
 	for _, want := range []string{
 		"local  *", "reports       SMS      DELIVERY  shop", "rateLimit: 50", "m-1 ACCEPTED deliveries=1", "Delivery ", "no dead letters", "is DONE: 0 of 0",
-		`"limit": 200000`, "profile shop was deleted",
+		`"limit": 200000`, "SUCCESS: " + hook.URL + "/in", "profile shop was deleted",
 	} {
 		if !strings.Contains(string(out), want) {
 			t.Errorf("the answers lack %q:\n%s", want, out)
 		}
 	}
-	if a := hook.Arrivals(); len(a) != 1 || a[0].Path != "/in" {
+	if a := hook.Arrivals(); len(a) != 2 || a[0].Path != "/in" || a[1].Path != "/in" { // the event and the test
 		t.Errorf("the webhook got %d requests", len(a))
 	}
 }
