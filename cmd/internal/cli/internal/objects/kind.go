@@ -69,6 +69,8 @@ func kinds() []*kind {
 				{Flag: "entity-id", Field: "entityId", Form: FormTexts, Help: "filter by entity ID"},
 				{Flag: "resource", Field: "resource", Form: FormTexts, Help: "filter by resource"},
 				{Flag: "user", Field: "user", Form: FormTexts, Help: "filter by user"},
+				{Flag: "keyword", Field: "keyword", Form: FormTexts, Help: "filter by keyword, in any case"},
+				{Flag: "group", Field: "subscriptionGroupId", Help: "filter by group `ID`"},
 			},
 			members: []Option{
 				{Flag: "name", Field: "name", Help: "display name"},
