@@ -2,7 +2,6 @@ package health
 
 import (
 	"net/url"
-	"slices"
 	"time"
 
 	"example.com/belfry/api/client"
@@ -46,11 +45,8 @@ func moveDestinations(v *web.Visit) (*web.Answer, error) {
 
 // Comparison is one page of the webhooks that have figures in a period, sorted over the whole account.
 type Comparison struct {
-	Order string
-	Rows  []Compared
-	Pager web.Pager
-	// Any reports whether any webhook has figures, whatever the search.
-	Any              bool
+	Rows             []Compared
+	Pager            web.Pager
 	IncompleteBefore time.Time
 	// Missing lists the parts that could not be loaded, with the reasons.
 	Missing []string
@@ -63,28 +59,18 @@ type Compared struct {
 }
 
 // Compare returns the comparison that the request asks for, of the webhooks whose profile ID contains
-// search. keep, unless it is nil, narrows them further by profile ID.
-func Compare(v *web.Visit, p Period, search string, keep func(id string) bool) (*Comparison, error) {
-	c, r := &Comparison{Order: orderOf(v.Query(CompareParam))}, v.ListPage()
-	f := client.StatsFilter{Search: search, Sort: c.Order}
-	if keep == nil {
-		f.Page, f.Size = r.Page, r.Size
-	}
-	st, err := v.API.Stats(v.Ctx(), p.Length, f)
+// search.
+func Compare(v *web.Visit, p Period, search string) (*Comparison, error) {
+	r := v.ListPage()
+	st, err := v.API.Stats(v.Ctx(), p.Length, client.StatsFilter{Search: search, Sort: orderOf(v.Query(CompareParam)), Page: r.Page, Size: r.Size})
 	if err != nil {
 		return nil, err
 	}
-	rows := st.Profiles
-	c.Pager = pagerOfFound(rows, r, st.ProfilesFound)
-	if keep != nil {
-		page := web.PageOf(slices.DeleteFunc(rows, func(p event.ProfileStats) bool { return !keep(p.ProfileID) }), r)
-		rows, c.Pager = page.Results, web.PagerOf(page)
-	}
-	c.Any, c.IncompleteBefore = st.ProfilesTotal > 0, st.IncompleteBefore
+	c := &Comparison{Pager: pagerOfFound(st.Profiles, r, st.ProfilesFound), IncompleteBefore: st.IncompleteBefore}
 	if len(st.Unreachable) > 0 {
 		c.Missing = append(c.Missing, v.Unreached("latest statistics", len(st.Unreachable)))
 	}
-	c.addRows(v, rows)
+	c.addRows(v, st.Profiles)
 	return c, nil
 }
 

@@ -14,7 +14,6 @@ const (
 	FieldScheme          = fieldScheme
 	FieldSignatureHeader = fieldSignatureHeader
 	FieldSigningSecret   = fieldSigningSecret
-	MaxMatched           = maxMatched
 	ModeNew              = modeNew
 	NameApplication      = nameApplication
 	NameEmptyRow         = nameEmptyRow

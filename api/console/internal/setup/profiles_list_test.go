@@ -3,46 +3,29 @@ package setup_test
 import (
 	"fmt"
 	"net/http"
-	"regexp"
 	"strings"
 	"testing"
 
-	"example.com/belfry/api/client"
 	"example.com/belfry/api/console/internal/consoletest"
 	"example.com/belfry/api/console/internal/fakeapi"
 	"example.com/belfry/api/console/internal/format"
-	"example.com/belfry/api/console/internal/setup"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
 
 // withFigures answers with the figures of n profiles whose IDs begin with name. The first has an open
-// circuit, and the second was deleted.
+// circuit.
 func withFigures(name string, n int) func(*fakeapi.API) {
 	return func(f *fakeapi.API) {
 		st := event.Stats{Profiles: []event.ProfileStats{}}
-		var profiles []client.Profile
 		for i := range n {
-			id := fmt.Sprint(name, i)
-			st.Profiles = append(st.Profiles, fakeapi.Figures(id, 100+int64(i), 100))
-			if i != 1 {
-				profiles = append(profiles, fakeapi.ProfileNamed(id, fmt.Sprintf("https://host%d.example/", i%2), "", ""))
-				f.Set("GET /subscriptions/1/profiles/"+id, profiles[len(profiles)-1])
-			}
+			st.Profiles = append(st.Profiles, fakeapi.Figures(fmt.Sprint(name, i), 100+int64(i), 100))
 		}
 		if n > 0 {
 			st.Profiles[0].LastDeliveredAt, st.Profiles[0].FailingSince = fakeapi.Now.Add(-3*format.Day), fakeapi.Now.Add(-2*format.Day)
 			st.Profiles = append(st.Profiles, fakeapi.Figures("", 1, 1))
 		}
-		f.Set(fakeapi.StatsRoute, fakeapi.StatsOf(st)).Set("GET /subscriptions/1/profiles", func(r *http.Request) any {
-			var found []client.Profile
-			for _, p := range profiles {
-				if strings.Contains(p.ProfileID+" "+p.Webhook.NotifyURL, r.URL.Query().Get("search")) {
-					found = append(found, p)
-				}
-			}
-			return fakeapi.Paged(found)(r)
-		})
+		f.Set(fakeapi.StatsRoute, fakeapi.StatsOf(st))
 		f.Set("GET /events/1/destinations", event.DestinationStates{Destinations: []event.DestinationState{{ProfileID: name + "0", NodeID: "n2", Breaker: event.BreakerHalfOpen, Failed: 1}}})
 	}
 }
@@ -56,10 +39,10 @@ func comparisonFixtures() []consoletest.Fixture {
 	return []consoletest.Fixture{
 		{Screen: list, Path: at, Kind: "empty", API: withFigures("", 0), Want: []string{"No deliveries in this period"}},
 		{Screen: list, Path: at, Kind: "one", API: withFigures("orders", 12), Want: []string{
-			"circuit open", "100 %", "13 entries", "Per-event URLs", ">deleted<", "Select orders0", "Edit orders0", "Delete orders0", `id="selection"`,
-		}, Not: []string{"Select orders1\"", "Edit orders1\""}},
+			"circuit open", "100 %", "13 entries", "Per-event URLs", "Select orders0", "Edit orders0", "Delete orders0", `id="selection"`,
+		}, Not: []string{`aria-label="Select "`}},
 		{Screen: list, Path: list, Kind: "events alone", API: support, Want: []string{`href="/console/profiles/orders1"`, "Failed attempts"}, Not: []string{"All profiles", "Defaults", "Select orders"}},
-		{Screen: list, Path: at + "&q=none", Kind: "nothing", API: withFigures("orders", 2), Want: []string{"No matching profile had deliveries"}},
+		{Screen: list, Path: at + "&q=none", Kind: "nothing", API: withFigures("orders", 2), Want: []string{"No matching profile had deliveries", `?q=none">Search URLs`}},
 		{Screen: list, Path: at + "&page=9", Kind: "beyond", API: withFigures("orders", 2), Want: []string{"This page is empty"}},
 		{Screen: list, Path: at + "&page=2", Kind: "many", API: withFigures("p", 10_000), Want: []string{"51–100 of 10\u202f001"}},
 		{Screen: list, Path: at, Kind: "unicode", API: withFigures(fakeapi.TextUnicode, 2)},
@@ -91,32 +74,15 @@ func TestProfiles_compareAsks(t *testing.T) {
 	}
 }
 
-// A search finds the same profiles in a comparison as in the plain list, and deleted ones by their ID.
-func TestProfiles_compareSearch(t *testing.T) {
+// Figures need events:read, and cannot be narrowed by authentication: the plain list is shown instead.
+func TestProfiles_notCompared(t *testing.T) {
 	t.Parallel()
-	names := regexp.MustCompile(`<th scope="row">.*?>(p\d+)<`)
-	for q, want := range map[string]string{"host0": "p0 p2 p4", "host1": "p3", "p1": "p1"} {
-		api := fakeapi.New()
-		withFigures("p", 5)(api)
-		page := consoletest.Get(t, consoletest.New(t, api), "/profiles?compare=name&q="+q).Body.String()
-		var got []string
-		for _, m := range names.FindAllStringSubmatch(strings.NewReplacer("<bdi>", "", "</bdi>", "").Replace(page), -1) {
-			got = append(got, m[1])
-		}
-		if strings.Join(got, " ") != want {
-			t.Errorf("%s finds %q, want %s", q, got, want)
-		}
-	}
-}
-
-func TestProfiles_compareSearchLimit(t *testing.T) {
-	t.Parallel()
-	for matching, cut := range map[int]bool{setup.MaxMatched: false, setup.MaxMatched + 1: true} {
-		api := fakeapi.New()
-		withFigures("p", matching+1)(api)
-		page := consoletest.Get(t, consoletest.New(t, api), "/profiles?compare=name&q=host").Body.String()
-		if strings.Contains(page, "Narrow the search") != cut || !strings.Contains(page, "1–50 of "+format.Number(setup.MaxMatched)) {
-			t.Errorf("with %d matches:\n%s", matching, page)
+	for query, scopes := range map[string][]model.Scope{"": {model.ScopeSubscriptionsRead}, "&authId=shop-hmac": model.AllScopes()} {
+		api, _ := fakeapi.WithShop()
+		api.Caller.Scopes = scopes
+		page := consoletest.Get(t, consoletest.New(t, api), "/profiles?compare=failing"+query).Body.String()
+		if !strings.Contains(page, ">orders-hook<") || strings.Contains(page, "f-compare") || len(api.Seen(fakeapi.StatsRoute)) > 0 {
+			t.Errorf("%q with %s:\n%s", query, scopes, page)
 		}
 	}
 }

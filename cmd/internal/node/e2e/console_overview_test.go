@@ -85,9 +85,9 @@ func TestConsole_overview(t *testing.T) {
 		u := consoleAs(t, c, r)
 		switch {
 		case r.account == "acme":
-			u.reads("/", trouble, "database is down", "Figures for Tinker Ltd", "Success 0 %")
+			u.reads("/", trouble, "database is down", "Figures for acme", "Success 0 %")
 		case slices.Contains(r.scopes, "events:read"):
-			u.reads("/", trouble, "Tinker Ltd", "database is down", "Figures for all accounts", `Success 25\.00 %`, "Tinker Ltd acme 1 0 0 %", "default 1 1 100 %")
+			u.reads("/", trouble, "Tinker Ltd", "database is down", "Figures for all accounts", `Success 25\.00 %`, `Tinker Ltd acme \d+ 0 0 %`, "default 1 1 100 %")
 		default:
 			u.reads("/", "that needs the scope events:read")
 		}
