@@ -101,7 +101,7 @@ func showAccount(v *web.Visit) (*web.Answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	a.Signing = signing.CardOf(v, web.At("/accounts/{}", a.AccountID), model.ScopeAccountsManage)
+	a.Signing = signing.AccountCard(v, a.AccountID)
 	page := v.Show(a).Titled("%s", a.AccountID)
 	if v.Can(model.ScopeAdminAccounts) {
 		page = page.Under("Accounts", web.At("/accounts"))

@@ -169,11 +169,13 @@ func inLabel(n *html.Node) bool {
 var routes = sync.OnceValue(func() *http.ServeMux {
 	mux := http.NewServeMux()
 	for _, s := range Screens() {
-		if s.Get != nil {
-			mux.Handle("GET "+s.Pattern(), http.NotFoundHandler())
-		}
-		if s.Post != nil {
-			mux.Handle("POST "+s.Pattern(), http.NotFoundHandler())
+		for _, pattern := range s.Patterns() {
+			if s.Get != nil {
+				mux.Handle("GET "+pattern, http.NotFoundHandler())
+			}
+			if s.Post != nil {
+				mux.Handle("POST "+pattern, http.NotFoundHandler())
+			}
 		}
 	}
 	return mux

@@ -21,7 +21,7 @@ import (
 const Portal = web.PortalPrefix + "/" + fakeapi.Link
 
 // PortalRequest makes a signed-in request to a path below [Portal]. headers alternates between names and
-// values.
+// values. It follows the redirect from a profile's address to the endpoint's.
 func PortalRequest(t *testing.T, c http.Handler, method, path string, headers ...string) *httptest.ResponseRecorder {
 	t.Helper()
 	form := url.Values{"csrf": {FormToken(t, "")}}
@@ -33,6 +33,9 @@ func PortalRequest(t *testing.T, c http.Handler, method, path string, headers ..
 	}
 	w := httptest.NewRecorder()
 	c.ServeHTTP(w, r)
+	if w.Code == http.StatusTemporaryRedirect && strings.HasPrefix(path, "/profiles/") {
+		return PortalRequest(t, c, method, strings.TrimPrefix(w.Header().Get("Location"), Portal), headers...)
+	}
 	return w
 }
 

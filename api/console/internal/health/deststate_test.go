@@ -22,7 +22,7 @@ func TestHealth_destination(t *testing.T) {
 		ProfileID: "orders", NodeID: "n2", Partition: 17, Breaker: event.BreakerOpen, BreakerUntil: &at, Failed: 9, Unanswered: 5, Window: 1, WindowSize: 8, InFlight: 1, RateLimit: 50,
 		Blocked: &event.Blocked{Reason: event.BlockedCircuitOpen, Since: fakeapi.Now.Add(-5 * time.Minute), Until: &at},
 	}}, Unreachable: []string{"n3"}})
-	body := consoletest.Get(t, consoletest.New(t, api), "/profiles/orders/health").Body.String()
+	body := consoletest.Get(t, consoletest.New(t, api), "/profiles/orders?tab=statistics").Body.String()
 	for _, want := range []string{"circuit open", "2026-11-26T11:55:00", "next attempt", "2026-11-26T12:00:05", "9 attempts failed in a row, the last 5 without a response", "1 of 8", "n2", "destination states from 1 unreachable node"} {
 		if !strings.Contains(body, want) {
 			t.Errorf("the page lacks %q", want)
@@ -32,11 +32,11 @@ func TestHealth_destination(t *testing.T) {
 		t.Errorf("asked by %v", calls)
 	}
 	api.Set("GET /events/1/destinations", event.DestinationStates{})
-	if body = consoletest.Get(t, consoletest.New(t, api), "/profiles/orders/health").Body.String(); !strings.Contains(body, "No pending deliveries or issues") {
+	if body = consoletest.Get(t, consoletest.New(t, api), "/profiles/orders?tab=statistics").Body.String(); !strings.Contains(body, ">idle<") {
 		t.Error("a destination of which nothing is known is not said so")
 	}
 	api.Set("GET /events/1/destinations", model.Errorf(model.CodeUnavailable, "this node cannot show destinations yet: try again later"))
-	res := consoletest.Get(t, consoletest.New(t, api), "/profiles/orders/health")
+	res := consoletest.Get(t, consoletest.New(t, api), "/profiles/orders?tab=statistics")
 	if body = res.Body.String(); res.Code != http.StatusOK || !strings.Contains(body, "destination states: this node cannot show destinations yet: try again later") || !strings.Contains(body, "94.00 %") {
 		t.Errorf("without the state the page is %d", res.Code)
 	}

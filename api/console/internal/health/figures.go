@@ -112,28 +112,6 @@ func (s *Statistics) addAccepted(series event.Series) {
 	}
 }
 
-// EndpointStatistics returns the statistics for an endpoint's page in the portal. missing describes
-// the parts that could not be loaded. s is nil if the figures could not be loaded at all.
-func EndpointStatistics(v *web.Visit, id string) (s *Statistics, missing []string) {
-	s = &Statistics{Period: PeriodOf(v, "24h")}
-	series := web.Ahead(func() (event.Series, error) { return v.API.Series(v.Ctx(), id, s.Period.charted()) })
-	st, err := v.API.Stats(v.Ctx(), s.Period.Length, client.StatsFilter{ProfileID: id})
-	points, failed := series()
-	if err != nil {
-		return nil, []string{"statistics: " + err.Error()}
-	}
-	if len(st.Unreachable) > 0 {
-		missing = append(missing, v.Unreached("statistics", len(st.Unreachable)))
-	}
-	p := s.AddProfile(v, st, id)
-	if failed != nil {
-		missing = append(missing, "chart data: "+failed.Error())
-	} else if p.Attempts+p.Delivered > 0 {
-		s.Charts = chartsOf(points, false)
-	}
-	return s, missing
-}
-
 // healthTiles returns the tiles for the figures in t, most important first.
 func healthTiles(t event.ProfileStats, p Period, now time.Time) []web.Tile {
 	tiles := []web.Tile{

@@ -2,6 +2,7 @@ package health_test
 
 import (
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"sync"
@@ -11,7 +12,6 @@ import (
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/console/internal/consoletest"
 	"example.com/belfry/api/console/internal/fakeapi"
-	"example.com/belfry/api/console/internal/web"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -19,7 +19,8 @@ import (
 func healthFixtures() []consoletest.Fixture {
 	base := func(id string) func(*fakeapi.API) {
 		return func(f *fakeapi.API) {
-			f.Set("GET /subscriptions/1/profiles/"+id, client.Profile{ProfileID: id, Webhook: &client.Webhook{NotifyURL: "https:" + "//example.com/hook"}, WindowSize: 8, RateLimit: 50, MaxBucketSize: 10, Ordering: "KEY"})
+			f.Set("GET /subscriptions/1/endpoints/"+id, client.Endpoint{Profile: client.Profile{ProfileID: id, Webhook: &client.Webhook{NotifyURL: "https:" + "//example.com/hook"}}})
+			f.Set("GET /events/1/replays", map[string]any{})
 			f.Set("GET /events/1/stats", event.Stats{From: fakeapi.Now.Add(-5 * time.Minute), To: fakeapi.Now, Total: event.ProfileStats{}, Profiles: []event.ProfileStats{}})
 			f.Set("GET /events/1/stats/series", event.Series{StepSeconds: 60})
 			f.Set("GET /events/1/destinations", event.DestinationStates{Destinations: []event.DestinationState{{ProfileID: id, NodeID: "n2", Breaker: event.BreakerClosed, Window: 2, WindowSize: 8}}})
@@ -52,17 +53,16 @@ func healthFixtures() []consoletest.Fixture {
 			}}})
 		}
 	}
-	const path = "/profiles/{id}/health"
+	const screen = "/profiles/{id}"
+	statistics := func(id string) string { return "/profiles/" + url.PathEscape(id) + "?tab=statistics" }
 	return []consoletest.Fixture{
-		{Screen: path, Path: "/profiles/orders/health", Kind: "one", API: busy("orders", 0), Want: []string{
-			"Some attempts failed", "94.00 %", "returned 503", "/events/ev-7", "/dead-letters/d9", "the receiver answered 500 orders", "<dd>8 requests<", "50 requests/s", "blf-chart",
-		}, Not: []string{"of-another"}},
-		{Screen: path, Path: "/profiles/orders/health?window=1h", Kind: "empty", API: base("orders"), Want: []string{"No recent or pending deliveries", "No dead letters"}},
-		{Screen: path, Path: "/profiles/orders/health?window=bad", Kind: "many", API: busy("orders", 10_000)},
-		{Screen: path, Path: web.At("/profiles/{}/health", fakeapi.TextUnicode)[len(web.Prefix):], Kind: "unicode", API: busy(fakeapi.TextUnicode, 0)},
-		{Screen: path, Path: web.At("/profiles/{}/health", fakeapi.TextRTL)[len(web.Prefix):], Kind: "rtl", API: busy(fakeapi.TextRTL, 0)},
-		{Screen: path, Path: web.At("/profiles/{}/health", fakeapi.LongText)[len(web.Prefix):], Kind: "long", API: busy(fakeapi.LongText, 0)},
-		{Screen: path, Path: "/profiles/none/health", Kind: "missing", Status: http.StatusNotFound},
+		{Screen: screen, Path: statistics("orders"), Kind: "one", API: busy("orders", 0), Want: []string{"94.00 %", "Attempts by result", "2 of 8 requests", "blf-chart", "1 delivery has failed"}},
+		{Screen: screen, Path: statistics("orders") + "&window=1h", Kind: "empty", API: base("orders"), Want: []string{"No pending deliveries", ">idle<"}, Not: []string{"blf-chart", "Attempts by result"}},
+		{Screen: screen, Path: statistics("orders") + "&window=bad", Kind: "many", API: busy("orders", 10_000)},
+		{Screen: screen, Path: statistics(fakeapi.TextUnicode), Kind: "unicode", API: busy(fakeapi.TextUnicode, 0)},
+		{Screen: screen, Path: statistics(fakeapi.TextRTL), Kind: "rtl", API: busy(fakeapi.TextRTL, 0)},
+		{Screen: screen, Path: statistics(fakeapi.LongText), Kind: "long", API: busy(fakeapi.LongText, 0)},
+		{Screen: screen, Path: statistics("none"), Kind: "missing", Status: http.StatusNotFound},
 	}
 }
 
@@ -73,8 +73,8 @@ func TestHealth_asks(t *testing.T) {
 	api := fakeapi.New()
 	healthFixtures()[0].API(api)
 	api.Caller.Scopes = []model.Scope{model.ScopeEventsRead}
-	res := consoletest.Get(t, consoletest.New(t, api), "/profiles/orders/health?window=15m")
-	if res.Code != http.StatusOK || strings.Contains(res.Body.String(), "50 requests/s") {
+	res := consoletest.Get(t, consoletest.New(t, api), "/profiles/orders?window=15m")
+	if res.Code != http.StatusOK || strings.Contains(res.Body.String(), "example.com/hook") {
 		t.Fatalf("%d\n%s", res.Code, res.Body)
 	}
 	var asked []string
@@ -86,7 +86,7 @@ func TestHealth_asks(t *testing.T) {
 	if !slices.Equal(asked, want) {
 		t.Errorf("the page asked for %q, want %q", asked, want)
 	}
-	if n := len(api.Seen("GET /subscriptions/1/profiles")); n != 0 {
+	if n := len(api.Seen("GET /subscriptions/1/")); n != 0 {
 		t.Errorf("the profile was read %d times without the scope", n)
 	}
 }
@@ -96,10 +96,11 @@ func TestHealth_asks(t *testing.T) {
 func TestPages_askAtOnce(t *testing.T) {
 	t.Parallel()
 	for path, routes := range map[string][]string{
-		"/":                       {"GET /events/1/stats", "GET /events/1/stats/series", "GET /cluster/1/health"},
-		"/profiles/orders/health": {"GET /events/1/stats", "GET /events/1/stats/series", "GET /events/1/destinations", "GET /events/1/events", "GET /events/1/dead-letters"},
+		"/":                               {"GET /events/1/stats", "GET /events/1/stats/series", "GET /cluster/1/health"},
+		"/profiles/orders?tab=statistics": {"GET /events/1/stats", "GET /events/1/stats/series", "GET /events/1/destinations", "GET /events/1/replays"},
+		"/profiles/orders":                {"GET /events/1/events", "GET /events/1/destinations", "GET /events/1/replays"},
 	} {
-		api := fakeapi.New().Set("GET /subscriptions/1/profiles/orders", client.Profile{ProfileID: "orders"})
+		api := fakeapi.New().Set("GET /subscriptions/1/endpoints/orders", client.Endpoint{Profile: client.Profile{ProfileID: "orders"}})
 		var together sync.WaitGroup
 		together.Add(len(routes))
 		for _, r := range routes {

@@ -3,7 +3,6 @@ package health
 import (
 	"cmp"
 	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -142,38 +141,12 @@ func quoteOf(response string) string {
 	return string(line)
 }
 
-// Href returns the URL of a page or action of the profile, in the profile's account.
-func (in incident) Href(suffix string) string {
-	return in.address(web.At("/profiles/{}"+suffix, in.ProfileID), url.Values{})
-}
-
-// RecoverHref returns the URL of the page that recovers the profile's events.
-func (in incident) RecoverHref() string {
-	return in.address(web.At("/endpoints/{}/recover", in.ProfileID), url.Values{})
-}
-
-// ResendHref returns the URL of the form that resends the profile's deliveries.
-func (in incident) ResendHref() string {
-	status := event.StatusDead
-	if in.Waiting > 0 {
-		status = event.StatusUndelivered
-	}
-	return in.address(web.At("/new-replay"), url.Values{"filter.profileId": {in.ProfileID}, "filter.status": {string(status)}})
-}
-
-func (in incident) address(path string, q url.Values) string {
-	if in.Account != "" {
-		q.Set(web.AccountParam, in.Account)
-	}
-	return web.Address(path, q)
-}
-
-// Back returns the URL of the page that shows the card, in that page's account.
-func (in incident) Back(p *web.Page) string {
+// In returns href in the profile's account.
+func (in incident) In(href string) string {
 	if in.Account == "" {
-		return p.Here()
+		return href
 	}
-	return web.InAccount(p.Account, p.Here())
+	return web.InAccount(in.Account, href)
 }
 
 // IncidentList holds the incident cards of a page: {{template "incidents" (args $ .)}}.

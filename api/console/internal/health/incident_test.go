@@ -31,7 +31,7 @@ func inIncident(status int, response string) func(*fakeapi.API) {
 }
 
 func incidentFixtures() []consoletest.Fixture {
-	const screen, path = "/profiles/{id}/health", "/profiles/orders/health"
+	const screen, path = "/profiles/{id}", "/profiles/orders?tab=statistics"
 	reader := func(f *fakeapi.API) {
 		inIncident(404, "<html>")(f)
 		f.Caller.Scopes = []model.Scope{model.ScopeEventsRead}
@@ -54,22 +54,19 @@ func incidentFixtures() []consoletest.Fixture {
 		{Screen: screen, Path: path, Kind: "account disabled", API: disabled, Want: []string{"until the account is enabled"}, Not: []string{"Retry now", "next attempt", "Failing since", "of-a-namesake"}},
 		{Screen: "/events/{id}", Path: "/events/held", Kind: "account disabled", API: disabled, Want: []string{"Pending because its account is disabled."}, Not: []string{"Next attempt", "Send now"}},
 		{Screen: screen, Path: path, Kind: "incident", API: inIncident(503, "database is down\n"+fakeapi.TextUnicode), Want: []string{
-			"Failing since", "503 ‘<bdi>database is down ", "141 pending", "next attempt", "Retry now", "Edit URL", "filter.status=UNDELIVERED",
+			"Failing since", "503 ‘<bdi>database is down ", "141 pending", "next attempt", "Retry now", "/profiles/orders/edit", "/profiles/orders/recover", "filter.status=UNDELIVERED",
 		}},
-		{Screen: screen, Path: path, Kind: "reader", API: reader, Want: []string{"Not Found", "No endpoint was found at /wrong/sms."}, Not: []string{"Retry now", "Edit URL"}},
+		{Screen: screen, Path: path, Kind: "reader", API: reader, Want: []string{"Not Found", "No endpoint was found at /wrong/sms."}, Not: []string{"Retry now", "/edit", "/recover"}},
 		{Screen: screen, Path: path, Kind: "recalled", API: inIncident(0, ""), Want: []string{"Failed at", "Bad Gateway", "Retry now"}},
-		{Screen: "/profiles/{id}/url", Path: "/profiles/orders/url", Kind: "one", API: inIncident(0, ""), Want: []string{"example.com/hook"}},
 	}
 }
 
 func TestIncident_actions(t *testing.T) {
 	t.Parallel()
 	api := fakeapi.New()
-	api.Set("GET /subscriptions/1/profiles/p", client.Profile{ProfileID: "p", Webhook: &client.Webhook{NotifyURL: "old", ContentType: "application/xml"}})
 	c := consoletest.New(t, api)
 	for _, tt := range []struct{ path, form, route, sent, to string }{
-		{"/profiles/p/retry", "back=/console/events/e", "POST /events/1/profiles/p/retry", "", "/events/e"},
-		{"/profiles/p/url", "webhook.notifyUrl=new", "PUT /subscriptions/1/profiles/p", `{"webhook":{"notifyUrl":"new","contentType":"application/xml"}}`, "/profiles/p"},
+		{"/profiles/p/retry", "", "POST /events/1/profiles/p/retry", "", "/profiles/p"},
 		{"/events/e/resend", "deliveryId=d", "POST /events/1/deliveries/d/resend", "eventId=e", "/events/e"},
 		{"/new-replay", "filter.status=ANY&all=true", "POST /events/1/replays", `{"filter":{"status":"ANY"}}`, "/replays/r"},
 	} {

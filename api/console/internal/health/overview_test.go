@@ -163,7 +163,7 @@ func TestViewing_support(t *testing.T) {
 	api.Set(fakeapi.HealthRoute, fakeapi.Troubled("orders"))
 	api.Caller.Scopes = []model.Scope{model.ScopeEventsRead, model.ScopeAdminEvents, model.ScopeSubscriptionsManage}
 	c := consoletest.New(t, api)
-	for path, want := range map[string]string{"/": "Switch account", "/profiles/orders/health?account=shop": "not its settings"} {
+	for path, want := range map[string]string{"/": "Switch account", "/profiles/orders?account=shop": "not its settings"} {
 		page := consoletest.Get(t, c, path).Body.String()
 		if !strings.Contains(page, want) || !strings.Contains(page, "database is down") || strings.Contains(page, "Edit URL") || strings.Contains(page, `href="/console/accounts"`) {
 			t.Errorf("%s:\n%s", path, page)

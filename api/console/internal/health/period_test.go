@@ -25,11 +25,13 @@ func monthSeries(n int64) event.Series {
 // Every page with figures asks for the chosen period, and says what may be missing.
 func TestFigures_period(t *testing.T) {
 	t.Parallel()
-	for _, path := range []string{"/?", "/?account=acme&", "/profiles?compare=name&", "/profiles/live?", "/profiles/live/health?", "/endpoints/live?"} {
+	for _, path := range []string{"/?", "/?account=acme&", "/profiles?compare=name&", "/profiles/live?"} {
 		api, p := fakeapi.New(), fakeapi.Figures("live", 10, 9)
 		fakeapi.Billed(api)
 		p.FailingSince, p.LastDeliveredAt = fakeapi.Now.Add(-2*format.Day), fakeapi.Now.Add(-3*format.Day)
 		api.Set(fakeapi.StatsRoute, client.Stats{Stats: event.Stats{Total: p, Profiles: []event.ProfileStats{p}, IncompleteBefore: fakeapi.Now}}).Set(fakeapi.SeriesRoute, monthSeries(10))
+		api.Set(fakeapi.HealthRoute, event.Health{At: fakeapi.Now, Webhooks: []event.WebhookHealth{{Account: api.Caller.AccountID, ProfileID: "live", Trouble: event.TroubleFailing}}})
+		api.Set("GET /events/1/destinations", event.DestinationStates{Activity: []event.Activity{{ProfileID: "live", FailingSince: p.FailingSince}}})
 		body := consoletest.Get(t, consoletest.New(t, api), path+"window=30d").Body.String()
 		wanted := []string{"Last delivery", p.LastDeliveredAt.Format(time.DateOnly), "Figures may be incomplete"}
 		if !strings.HasPrefix(path, "/?") { // the overview tells of trouble above its figures

@@ -14,28 +14,30 @@ import (
 // Remedy is the advice for a failed attempt.
 type Remedy struct {
 	Text string
-	// Action is the label of a link to Page, a path relative to the profile's page. Both are empty if
-	// the profile is not at fault.
-	Action, Page string
+	// Action is the label of the link to Href. It is empty if the profile is not at fault.
+	Action string
 	// ProfileID is empty if there is no profile to link to.
 	ProfileID string
+
+	// advanced reports whether customers find the field among the advanced settings.
+	advanced bool
 }
 
-// Href returns the URL of the page that Action leads to: one of the profile's, or of the endpoint's.
-func (r Remedy) Href(ofEndpoint bool) string {
-	if ofEndpoint {
-		return web.At("/endpoints/{}/{}", r.ProfileID, endpointPages[r.Page])
+// Href returns the URL of the form that Action leads to, in the portal or in the console.
+func (r Remedy) Href(inPortal bool) string {
+	switch {
+	case !inPortal:
+		return web.At("/profiles/{}/edit", r.ProfileID)
+	case r.advanced:
+		return web.At("/endpoints/{}/settings", r.ProfileID)
 	}
-	return web.At("/profiles/{}/{}", r.ProfileID, r.Page)
+	return web.At("/endpoints/{}/edit", r.ProfileID)
 }
 
-// endpointPages has an endpoint's counterpart of each [Remedy.Page].
-var endpointPages = map[string]string{"url": "edit", "edit": "settings"}
-
-func editURL(text string) Remedy { return Remedy{Text: text, Action: "Edit URL", Page: "url"} }
+func editURL(text string) Remedy { return Remedy{Text: text, Action: "Edit URL"} }
 
 func editSettings(text string) Remedy {
-	return Remedy{Text: text, Action: "Edit settings", Page: "edit"}
+	return Remedy{Text: text, Action: "Edit settings", advanced: true}
 }
 
 // RemedyOf returns the advice for an attempt to a profile's webhook. Its Text is empty if the attempt

@@ -31,7 +31,7 @@ func TestPages_oneHealth(t *testing.T) {
 	}
 	blip := failed(0)
 	blip.Activity[0].FailingSince = time.Time{}
-	const pages = "/profiles /profiles/orders /profiles/orders/health /profiles?compare=failing"
+	const pages = "/profiles /profiles/orders /profiles/orders?tab=statistics /profiles?compare=failing"
 	for name, tt := range map[string]struct {
 		health  event.Health
 		states  event.DestinationStates
@@ -74,7 +74,7 @@ func TestVerdict_stopped(t *testing.T) {
 		api := fakeapi.New()
 		healthFixtures()[1].API(api)
 		api.Set(fakeapi.HealthRoute, event.Health{At: fakeapi.Now, Webhooks: []event.WebhookHealth{w}}).Caller.Scopes = []model.Scope{model.ScopeEventsRead}
-		for _, path := range []string{"/", "/profiles/orders/health"} {
+		for _, path := range []string{"/", "/profiles/orders"} {
 			if page := consoletest.Get(t, consoletest.New(t, api), path).Body.String(); !strings.Contains(page, want) {
 				t.Errorf("%s lacks %q", path, want)
 			}

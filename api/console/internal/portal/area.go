@@ -4,6 +4,7 @@ package portal
 
 import (
 	"embed"
+	"slices"
 
 	"example.com/belfry/api/console/internal/web"
 )
@@ -14,7 +15,7 @@ var templates embed.FS
 // Area returns the screens and templates of this package.
 func Area() web.Area {
 	return web.Area{
-		Screens:   endpointScreens(),
+		Screens:   slices.Concat(endpointScreens(), webhookScreens()),
 		Templates: templates,
 	}
 }

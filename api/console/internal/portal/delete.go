@@ -11,10 +11,10 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-func deleteQuestion(e endpoint.Endpoint) web.Confirmation {
-	row := endpointRow{Endpoint: e}
-	return web.Confirmation{Question: "Delete this endpoint?", Verb: "Delete endpoint", Cancel: row.Href(), Effects: []string{
-		row.Title() + " receives no more events.",
+func deleteQuestion(v *web.Visit, e endpoint.Endpoint) web.Confirmation {
+	row := rowOf(v, e)
+	return web.Confirmation{Question: "Delete this endpoint?", Verb: "Delete endpoint", Cancel: row.Href, Effects: []string{
+		row.Title + " receives no more events.",
 		"Its settings and signing secret are deleted. This cannot be undone.",
 	}}
 }
@@ -24,7 +24,7 @@ func askDeleteEndpoint(v *web.Visit) (*web.Answer, error) {
 	if err = cmp.Or(err, e.Whole()); err != nil {
 		return nil, err
 	}
-	k := deleteQuestion(e)
+	k := deleteQuestion(v, e)
 	k.Effects = append(k.Effects, deletionEffects(v, e.Deletion(), failedOf(v, e.Profile.ProfileID, nil))...)
 	return v.Confirm(k), nil
 }
@@ -69,7 +69,7 @@ func deleteEndpoint(v *web.Visit) (*web.Answer, error) {
 		return nil, err
 	}
 	if err := e.Deletion().Make(v.Ctx(), v.API); err != nil {
-		return v.Refused(deleteQuestion(e), err)
+		return v.Refused(deleteQuestion(v, e), err)
 	}
 	return v.Done(web.At("/endpoints"), "The endpoint was deleted."), nil
 }
@@ -98,7 +98,7 @@ func askRemoveEvents(v *web.Visit) (*web.Answer, error) {
 	}
 	plan := endpoint.Plan{Delete: []client.ChannelSubscription{s}}
 	k.Effects = append(k.Effects, deletionEffects(v, e.Change(e.URL(), e.Profile.Description, plan), failedOf(v, e.Profile.ProfileID, plan.Delete))...)
-	return rowOf(e).under(v.Confirm(k)), nil
+	return web.UnderWebhook(v, v.Confirm(k), e.Profile), nil
 }
 
 func removeEvents(v *web.Visit) (*web.Answer, error) {
@@ -109,5 +109,5 @@ func removeEvents(v *web.Visit) (*web.Answer, error) {
 	if err := v.API.DeleteSubscription(v.Ctx(), s.Channel, s.SubscriptionID); err != nil {
 		return v.Refused(k, err)
 	}
-	return v.Done(web.At("/endpoints/{}", s.Profile.ProfileID), "The events were removed from the endpoint."), nil
+	return v.Done(web.ProfileHref(v, s.Profile.ProfileID)+"?tab="+tabSettings, "The events were removed from the endpoint."), nil
 }

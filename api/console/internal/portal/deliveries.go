@@ -1,8 +1,6 @@
 package portal
 
 import (
-	"crypto/sha256"
-	"fmt"
 	"net/url"
 	"slices"
 	"time"
@@ -55,7 +53,7 @@ type deliveries struct {
 	// that a newer one does not take its place while it is being read.
 	Live string
 
-	page string
+	id, page string
 }
 
 // deliveryRow is one delivery to the endpoint.
@@ -80,7 +78,7 @@ func (d *deliveries) FilterHref(f statusFilter) string {
 // address returns that of the endpoint's page with the query q, changed by pairs of names and values.
 func (d *deliveries) address(q url.Values, pairs ...string) string {
 	out := url.Values{}
-	for _, name := range []string{"status", "cursor", "window", "event", "delivery", "attempt"} {
+	for _, name := range []string{"status", "cursor", "event", "delivery", "attempt"} {
 		value := q.Get(name)
 		for pair := range slices.Chunk(pairs, 2) {
 			if pair[0] == name {
@@ -94,17 +92,11 @@ func (d *deliveries) address(q url.Values, pairs ...string) string {
 	return web.Address(d.page, out)
 }
 
-// Key changes with what is shown of the selected delivery. Until then a refresh leaves it as the
-// reader has unfolded and scrolled it.
-func (d *deliveries) Key() string {
-	return fmt.Sprintf("shown-%.6x", sha256.Sum256([]byte(web.PrettyJSON(d.Selected))))
-}
-
 // readDeliveries loads the deliveries that the request's query asks for. It returns nil, and the
 // reason in missing, if it cannot.
 func readDeliveries(v *web.Visit, id string) (d *deliveries, missing []string) {
 	q := v.Request.URL.Query()
-	d = &deliveries{page: web.At("/endpoints/{}", id)}
+	d = &deliveries{id: id, page: web.ProfileHref(v, id)}
 	d.Filter = statusFilters[max(0, slices.IndexFunc(statusFilters, func(f statusFilter) bool { return f.Value == q.Get("status") }))]
 	next, err := d.search(v, event.Filter{ProfileID: id, Status: d.Filter.status}, q.Get("cursor"))
 	if err != nil {
@@ -116,9 +108,20 @@ func readDeliveries(v *web.Visit, id string) (d *deliveries, missing []string) {
 	if q.Get("cursor") != "" {
 		d.Newest = d.FilterHref(d.Filter)
 	}
+	return d, nil
+}
+
+// choose selects the delivery that the request's query names. Otherwise it is the newest, or, while the
+// webhook is in an incident, the newest whose last attempt has failed.
+func (d *deliveries) choose(v *web.Visit, incident bool) {
+	q := v.Request.URL.Query()
 	eventID, deliveryID := q.Get("event"), q.Get("delivery")
 	if (eventID == "" || deliveryID == "") && len(d.Rows) > 0 {
-		eventID, deliveryID = d.Rows[0].Event.ID, d.Rows[0].DeliveryID
+		row := d.Rows[0]
+		if incident && d.Filter.status == "" && d.Newest == "" {
+			row = d.newestFailure(v)
+		}
+		eventID, deliveryID = row.Event.ID, row.DeliveryID
 	}
 	for i := range d.Rows {
 		row := &d.Rows[i]
@@ -126,9 +129,21 @@ func readDeliveries(v *web.Visit, id string) (d *deliveries, missing []string) {
 	}
 	d.Live = d.address(q, "event", eventID, "delivery", deliveryID)
 	if eventID != "" && deliveryID != "" {
-		d.selectOne(v, id, eventID, deliveryID, q.Get("attempt"))
+		d.selectOne(v, eventID, deliveryID, q.Get("attempt"))
 	}
-	return d, nil
+}
+
+// newestFailure also looks beyond the rows, which an open breaker fills with deliveries that were never
+// tried. If it finds no failure, it returns the first row.
+func (d *deliveries) newestFailure(v *web.Visit) deliveryRow {
+	if i := slices.IndexFunc(d.Rows, func(r deliveryRow) bool { return r.Status == event.StatusRetrying || r.Status == event.StatusDead }); i >= 0 {
+		return d.Rows[i]
+	}
+	var retrying deliveries
+	if _, err := retrying.search(v, event.Filter{ProfileID: d.id, Status: event.StatusRetrying}, ""); err == nil && len(retrying.Rows) > 0 {
+		return retrying.Rows[0]
+	}
+	return d.Rows[0]
 }
 
 // search fills the rows, and returns the cursor of older ones.
@@ -157,12 +172,12 @@ func (d *deliveries) search(v *web.Visit, f event.Filter, cursor string) (string
 	return cursor, nil
 }
 
-func (d *deliveries) selectOne(v *web.Visit, id, eventID, deliveryID, attempt string) {
+func (d *deliveries) selectOne(v *web.Visit, eventID, deliveryID, attempt string) {
 	switch one, err := events.DeliveryOf(v, eventID, deliveryID, attempt); {
 	case err != nil:
 		d.Unloaded = err.Error()
-	case one.Delivery.ProfileID != id:
-		d.Unloaded = "it belongs to another endpoint"
+	case one.Delivery.ProfileID != d.id:
+		d.Unloaded = "it belongs to another " + web.ProfileWord(v)
 	default:
 		d.Selected = one
 		for i := range one.Rows { // on a narrow page it is below the list

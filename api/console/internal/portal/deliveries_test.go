@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"html"
 	"net/http"
-	"net/url"
 	"regexp"
 	"slices"
 	"strings"
@@ -87,7 +86,10 @@ func failing(f *fakeapi.API) {
 	in := event.IncidentOf(live().Webhook.NotifyURL, &fakeapi.SampleAttempts("shop")[1])
 	in.Since = fakeapi.Now.Add(-time.Minute)
 	f.Set(fakeapi.StatsRoute, fakeapi.StatsOf(event.Stats{Profiles: []event.ProfileStats{figures}}))
-	f.Set("GET /events/1/destinations", event.DestinationStates{Destinations: []event.DestinationState{{ProfileID: "live", Pending: 7, Failed: 9, Incident: &in}}})
+	f.Set("GET /events/1/destinations", event.DestinationStates{
+		Destinations: []event.DestinationState{{ProfileID: "live", Pending: 7, Failed: 9, Incident: &in}},
+		Activity:     []event.Activity{{ProfileID: "live", FailingSince: figures.FailingSince}},
+	})
 	f.Set("GET /events/1/replays", map[string]any{"replays": []event.ReplayJob{job(event.ReplayRunning)}})
 	f.Set(saveRoute, map[string]any{"changes": []client.ConfigurationChange{{DroppedDeliveries: 7}}})
 }
@@ -140,26 +142,6 @@ func TestEndpoint_searchesFurther(t *testing.T) {
 		})
 		if page := mainOf(t, api, "/endpoints/live"); !strings.Contains(page, want) {
 			t.Errorf("after %d empty pages the page lacks %q", empty, want)
-		}
-	}
-}
-
-// The deliveries come first, except after the customer has asked for the secret.
-func TestEndpoint_order(t *testing.T) {
-	t.Parallel()
-	api := fakeapi.New().Set("GET /subscriptions/1/profiles/live/signing-secret", map[string]string{"secretKey": "whsec_1"})
-	working(api)
-	c := consoletest.New(t, api)
-	for want, page := range map[string]string{
-		"deliveries delivery secret test": consoletest.Get(t, c, "/endpoints/live").Body.String(),
-		"secret test deliveries delivery": consoletest.Post(t, c, "/endpoints/live/secret", url.Values{}).Body.String(),
-	} {
-		var got []string
-		for _, m := range regexp.MustCompile(` id="(deliveries|delivery|secret|test)"`).FindAllStringSubmatch(page, -1) {
-			got = append(got, m[1])
-		}
-		if strings.Join(got, " ") != want {
-			t.Errorf("got %v, want %s", got, want)
 		}
 	}
 }

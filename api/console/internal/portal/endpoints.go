@@ -9,7 +9,6 @@ import (
 	"example.com/belfry/api/console/internal/format"
 	"example.com/belfry/api/console/internal/health"
 	"example.com/belfry/api/console/internal/setup"
-	"example.com/belfry/api/console/internal/signing"
 	"example.com/belfry/api/console/internal/web"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
@@ -18,29 +17,20 @@ import (
 // endpointScreens returns the screens that show a profile and its subscriptions as one object.
 // Operators can open them too.
 func endpointScreens() []web.Screen {
-	const read, manage, resend, one = model.ScopeSubscriptionsRead, model.ScopeSubscriptionsManage, model.ScopeEventsResend, "/endpoints/{id}"
+	const read, manage, one = model.ScopeSubscriptionsRead, model.ScopeSubscriptionsManage, "/endpoints/{id}"
 	tree := []string{"js/eventtree.js"}
 	return []web.Screen{
 		{
 			Path: "/endpoints", File: "endpoints.html", Title: "Endpoints", Scope: read, Scripts: tree, Get: listEndpoints,
 		},
 		{Path: "/new-endpoint", File: "endpoint_form.html", Title: "Add endpoint", Scope: manage, Scripts: tree, MaxBody: web.MaxEventsForm, Get: newEndpoint, Post: createEndpoint},
-		{Path: one, File: endpointFile, Title: "Endpoint", Scope: read, Scripts: health.ChartScripts, Get: showEndpoint},
 		{Path: one + "/edit", File: "endpoint_form.html", Title: "Edit endpoint", Scope: manage, Scripts: tree, MaxBody: web.MaxEventsForm, Get: editEndpoint, Post: changeEndpoint},
-		{Path: one + "/secret", Scope: read, PostScope: model.ScopeSigningReveal, MaxBody: web.MaxEventsForm, Scripts: health.ChartScripts, Get: backToEndpoint, Post: showEndpoint},
-		{Path: one + "/test", Scope: read, PostScope: model.ScopeEventsTest, Anytime: true, Scripts: health.ChartScripts, Get: backToEndpoint, Post: testEndpoint},
-		{Path: one + "/recover", File: "recover.html", Title: "Recover events", Scope: resend, AlsoScope: model.ScopeEventsRead, Get: askRecovery, Post: startRecovery},
-		{Path: one + "/recoveries/{job}", File: "recovery.html", Title: "Recovery", Scope: model.ScopeEventsRead, Get: showRecovery},
-		{Path: one + "/recoveries/{job}/cancel", Title: "Cancel recovery", Scope: resend, Post: cancelRecovery},
-		{Path: one + "/state", Title: "Pause or resume", Scope: manage, Post: switchEndpoint},
-		{Path: one + "/signing-secret/rotate", File: "signing.html", Title: "Rotate signing secret", Scope: manage, Get: signing.RequireReveal(signing.AskRotate), Post: signing.RequireReveal(signing.Rotate)},
 		{Path: one + "/delete", File: "confirm.html", Title: "Delete endpoint", Scope: manage, Get: askDeleteEndpoint, Post: deleteEndpoint},
 		{Path: one + "/conditions/{channel}/{subscription}/delete", File: "confirm.html", Title: "Remove events", Scope: manage, Get: askRemoveEvents, Post: removeEvents},
 	}
 }
 
 const (
-	endpointFile = "endpoint.html"
 	// entriesShown is how many names and patterns of a subscription the page of an endpoint lists.
 	entriesShown = 30
 	// errorWindow is the time over which the list has an endpoint's error rate.
@@ -51,25 +41,16 @@ const (
 type endpointRow struct {
 	endpoint.Endpoint
 	Health health.RowWebhook
+	// Href is the address of its page. Title is its URL, or its ID if it has none.
+	Href, Title string
 	// State is "enabled", "paused" or "disabled", and Effect what the last two mean for its events.
 	State, Effect string
 }
 
-func rowOf(e endpoint.Endpoint) endpointRow {
+func rowOf(v *web.Visit, e endpoint.Endpoint) endpointRow {
 	word, effect := health.HaltOf(e.Profile)
-	return endpointRow{Endpoint: e, State: cmp.Or(word, "enabled"), Effect: effect}
+	return endpointRow{Endpoint: e, Href: web.ProfileHref(v, e.Profile.ProfileID), Title: cmp.Or(e.URL(), e.Profile.ProfileID), State: cmp.Or(word, "enabled"), Effect: effect}
 }
-
-// under puts a page below that of the endpoint.
-func (r endpointRow) under(a *web.Answer) *web.Answer {
-	return a.Under("Endpoints", web.At("/endpoints")).Under(web.EndpointName(r.Profile), r.Href())
-}
-
-// Href returns the URL of the endpoint's page.
-func (r endpointRow) Href() string { return web.At("/endpoints/{}", r.Profile.ProfileID) }
-
-// Title returns the endpoint's URL, or its profile ID if it has no URL.
-func (r endpointRow) Title() string { return cmp.Or(r.URL(), r.Profile.ProfileID) }
 
 // Events returns a summary of the endpoint's event types.
 func (r endpointRow) Events() string {
@@ -180,7 +161,7 @@ func listEndpoints(v *web.Visit) (*web.Answer, error) {
 		figures = view.readFigures(v)
 	}
 	for _, e := range all {
-		row := listedEndpoint{rowOf(e), figures[e.Profile.ProfileID]}
+		row := listedEndpoint{rowOf(v, e), figures[e.Profile.ProfileID]}
 		row.Health = webhooks[e.Profile.ProfileID]
 		view.Rows = append(view.Rows, row)
 	}
@@ -218,28 +199,4 @@ func (view *endpointsView) readFigures(v *web.Visit) map[string]event.ProfileSta
 		figures[p.ProfileID] = p
 	}
 	return figures
-}
-
-// endpointSwitches are the changes of state, by the value of their button.
-var endpointSwitches = map[string]client.ProfileUpdate{
-	"paused": {Paused: model.Some(true)}, "resumed": {Paused: model.Some(false)}, "enabled": {Enabled: model.Some(true)},
-}
-
-func switchEndpoint(v *web.Visit) (*web.Answer, error) {
-	id, to := v.Param("id"), v.Form().Value("to")
-	u, known := endpointSwitches[to]
-	if !known {
-		return nil, model.Errorf(model.CodeInvalid, "select Pause, Resume or Enable")
-	}
-	next := web.At("/endpoints/{}", id)
-	if to == "enabled" && canRecover(v) {
-		// Enabling forgets since when the endpoint was disabled, so the recovery is offered now.
-		if p, err := v.API.Profile(v.Ctx(), id, client.Read{}); err == nil && !p.DisabledAt.IsZero() {
-			next += "/recover?" + fieldSince + "=" + spanOfLoss(v, p)
-		}
-	}
-	if _, err := v.API.UpdateProfile(v.Ctx(), id, u); err != nil {
-		return nil, err
-	}
-	return v.Done(next, "The endpoint was %s.", to), nil
 }

@@ -175,7 +175,7 @@ func createEndpoint(v *web.Visit) (*web.Answer, error) {
 	if err != nil {
 		return view.rejected(v, err)
 	}
-	a := v.Done(web.At("/endpoints/{}", e.Profile.ProfileID), "The endpoint was added.")
+	a := v.Done(web.ProfileHref(v, e.Profile.ProfileID), "The endpoint was added.")
 	if v.Can(model.ScopeSigningReveal) {
 		// The browser posts the form there too, so a reload shows the secret again and adds nothing.
 		a.To, a.Status = a.To+"/secret", http.StatusTemporaryRedirect

@@ -52,16 +52,12 @@ func endpointFixtures() []consoletest.Fixture {
 		{Screen: "/endpoints", Path: "/endpoints", Kind: "many", API: with(fakeapi.Crowd()), Want: []string{"p00049", "page 1 of 200", "SMS DELIVERY"}},
 		{Screen: "/new-endpoint", Path: "/new-endpoint?events=BILLING+invoice.paid", Kind: "one", API: fakeapi.Billed, Want: []string{`value="BILLING invoice.*"`, `value="BILLING invoice.paid" checked`}, Not: []string{"invoice.sent", "SMS"}},
 		{Screen: "/new-endpoint", Path: "/new-endpoint", Kind: "many", API: crowded, Want: []string{"object99.action49"}},
-		{Screen: one, Path: "/endpoints/live", Kind: "one", API: working, Want: []string{"<title>shop.example ", "Stripe-Signature", "WEBHOOK_SECRET", ">503<", "Resend", `value="BILLING invoice.created"`, "<strong>shop</strong>"}, Not: []string{"invoice.sent", "Failing since"}},
-		{Screen: one, Path: "/endpoints/live?event=evt_2&delivery=d-2", Kind: "failing", API: failing, Want: []string{"Failing since", "3 deliveries have failed", "A recovery is running", "overloaded", "Next attempt"}},
-		{Screen: one, Path: "/endpoints/crm", Kind: "disabled", API: with(fakeapi.Shop()), Want: []string{"This endpoint is disabled", `value="enabled"`, "Could not load deliveries"}},
 		{Screen: one + "/edit", Path: "/endpoints/staging/edit", Kind: "one", API: fakeapi.Billed, Want: []string{`value="BILLING invoice.sent" checked`, "its conditions also apply", "Filter payload.total > 0"}},
-		{Screen: one + "/signing-secret/rotate", Path: "/endpoints/live/signing-secret/rotate", Kind: "one", API: fakeapi.Billed, Want: []string{`href="/console/endpoints/live"`}},
 		{Screen: one + "/delete", Path: "/endpoints/live/delete", Kind: "one", API: failing, Want: []string{"7 pending deliveries are dropped", "3 failed deliveries can no longer be resent"}},
 		{Screen: one + "/conditions/{channel}/{subscription}/delete", Path: removalPath, Kind: "one", API: removable("live"), Want: []string{"7 pending deliveries are dropped", "1 failed delivery can"}},
 	}
 	for kind, text := range map[string]string{"unicode": fakeapi.TextUnicode, "rtl": fakeapi.TextRTL, "long": fakeapi.LongText} {
-		for screen, path := range map[string]string{"/endpoints": "/endpoints", one: "/endpoints/" + url.PathEscape(text), "/new-endpoint": "/new-endpoint"} {
+		for screen, path := range map[string]string{"/endpoints": "/endpoints", "/profiles/{id}": "/profiles/" + url.PathEscape(text) + "?tab=settings", "/new-endpoint": "/new-endpoint"} {
 			all = append(all, consoletest.Fixture{Screen: screen, Path: path, Kind: kind, API: fakeapi.HardCatalogue(text)})
 		}
 	}
@@ -83,7 +79,7 @@ func TestEndpoint_create(t *testing.T) {
 	}
 	form.Set(portal.FieldAttempted, id[1])
 	api.Set(configurationRoute, struct{}{})
-	if res := consoletest.Post(t, c, "/new-endpoint", form); res.Code != http.StatusTemporaryRedirect || res.Header().Get("Location") != web.At("/endpoints/{}/secret", id[1]) {
+	if res := consoletest.Post(t, c, "/new-endpoint", form); res.Code != http.StatusTemporaryRedirect || res.Header().Get("Location") != web.At("/profiles/{}/secret", id[1]) {
 		t.Errorf("%d to %s", res.Code, res.Header().Get("Location"))
 	}
 	want := strings.ReplaceAll(`{"profiles":[{"profileId":"ID","description":"a\nb","webhook":{"notifyUrl":"https://a.example/token"}}],"subscriptions":[{"channel":"BILLING","subscriptionId":"ID","events":["invoice.*"],"profile":{"profileId":"ID"}}]}`, "ID", id[1])

@@ -1,7 +1,8 @@
 package portal
 
 const (
-	FieldAttempted   = fieldAttempted
-	MaxSearches      = maxSearches
-	MaxFailedCounted = maxFailedCounted
+	FieldAttempted     = fieldAttempted
+	SubscriptionsShown = subscriptionsShown
+	MaxSearches        = maxSearches
+	MaxFailedCounted   = maxFailedCounted
 )

@@ -1,176 +1,268 @@
 package portal
 
 import (
-	"cmp"
+	"crypto/sha256"
+	"fmt"
 	"net/http"
+	"net/url"
 	"slices"
-	"strings"
 	"sync"
-	"time"
 
 	"example.com/belfry/api/client"
-	"example.com/belfry/api/console/internal/catalogue"
 	"example.com/belfry/api/console/internal/endpoint"
-	"example.com/belfry/api/console/internal/events"
-	"example.com/belfry/api/console/internal/eventtree"
 	"example.com/belfry/api/console/internal/health"
+	"example.com/belfry/api/console/internal/setup"
 	"example.com/belfry/api/console/internal/signing"
 	"example.com/belfry/api/console/internal/web"
 	"example.com/belfry/fsm/model"
-	"example.com/belfry/fsm/model/scheme"
 )
 
-// endpointView is the page of an endpoint.
-type endpointView struct {
+const webhookFile = "webhook.html"
+
+// webhookScreens returns the page of a webhook and those below it, which the console and the portal share.
+func webhookScreens() []web.Screen {
+	const one, read, resend = "/profiles/{id}", model.ScopeEventsRead, model.ScopeEventsResend
+	screens := []web.Screen{
+		{Path: one, File: webhookFile, Title: "Webhook", Scripts: health.ChartScripts, Get: showWebhook}, // its tabs have the scopes
+		{Path: one + "/secret", PostScope: model.ScopeSigningReveal, MaxBody: web.MaxEventsForm, Get: toTab(tabSecret), Post: showWebhook},
+		{Path: one + "/health", Get: toTab(tabStatistics)},
+		{Path: one + "/url", Get: toEdit},
+		{Path: one + "/test", File: "webhook_test.html", Title: "Send test event", Scope: model.ScopeEventsTest, Anytime: true, Get: askTest, Post: sendTest},
+		{Path: one + "/state", Title: "Pause or resume", Scope: model.ScopeSubscriptionsManage, Post: switchWebhook},
+		{Path: one + "/recover", File: "recover.html", Title: "Recover events", Scope: resend, AlsoScope: read, Get: askRecovery, Post: startRecovery},
+		{Path: one + "/recoveries/{job}", File: "recovery.html", Title: "Recovery", Scope: read, Get: showRecovery},
+		{Path: one + "/recoveries/{job}/cancel", Title: "Cancel recovery", Scope: resend, Post: cancelRecovery},
+	}
+	for i := range screens {
+		screens[i].OfWebhook = true
+	}
+	return screens
+}
+
+// The values of the query parameter "tab".
+const (
+	tabDeliveries = "deliveries"
+	tabSettings   = "settings"
+	tabSecret     = "secret"
+	tabStatistics = "statistics"
+)
+
+// tabsOf returns the tabs that the caller may see.
+func tabsOf(v *web.Visit) (tabs []web.Option) {
+	add := func(may bool, value, label string) {
+		if may {
+			tabs = append(tabs, web.Option{Value: value, Label: label})
+		}
+	}
+	events, settings := v.Can(model.ScopeEventsRead), v.Can(model.ScopeSubscriptionsRead)
+	add(events, tabDeliveries, "Deliveries")
+	add(settings, tabSettings, "Settings")
+	add(settings || v.Can(model.ScopeSigningReveal), tabSecret, "Secret")
+	add(events, tabStatistics, "Statistics")
+	return tabs
+}
+
+// chosenTab returns the tab that the request asks for, or the first of tabs.
+func chosenTab(v *web.Visit, tabs []web.Option) string {
+	switch tab := v.Query("tab"); {
+	case v.Request.Method == http.MethodPost:
+		return tabSecret
+	case web.HasOption(tabs, tab):
+		return tab
+	case v.Query("window") != "" && web.HasOption(tabs, tabStatistics):
+		return tabStatistics
+	}
+	return tabs[0].Value
+}
+
+// webhookView is the page of a webhook: a profile in the console, an endpoint in the portal.
+type webhookView struct {
 	endpointRow
-	Form      *web.Form
-	Signing   signing.Card
-	Incidents health.IncidentList
-	// FailingSince is the first failure since the last success, or zero.
-	FailingSince time.Time
-	// Secret is nil while it is hidden. Header names the header with the signature that Snippets verify.
-	Secret   *client.SigningSecret
-	Header   string
-	Snippets []scheme.Snippet
-	// Types are the event types that can be sent as a test, and Tested is the result of a test.
-	Types  []web.Option
-	Tested *events.TestedProfile
-	// Setup puts the secret and the test before the deliveries, because the customer has asked for one of them.
-	Setup      bool
-	Deliveries *deliveries
+	Now health.Webhook
+	// Disabler names who disabled it, if that may be told.
+	Disabler string
 	// Failed counts the dead letters that it has now.
 	Failed endpoint.Count
 	// Recoveries are those that are running.
-	Recoveries          []recoveryJob
-	CanRecover, CanTest bool
-	// Figures are nil if they cannot be read.
-	Figures *health.Statistics
+	Recoveries []recoveryJob
+	// Main is the one button beside the title, or nil. More are the actions of the menu.
+	Main *action
+	More []action
+
+	Tabs []web.Option
+	Tab  string
+	// Only the current tab's field is set, and only if it could be loaded.
+	Deliveries *deliveries
+	Settings   *setup.ProfileSettings
+	Secret     *signing.Card
+	Figures    *health.WebhookFigures
+	// Test stands beside the secret. It is nil if the caller cannot send one.
+	Test *testForm
+
+	// Live is the address from which the page refreshes itself.
+	Live string
 	// Missing lists the parts of the page that could not be loaded, with the reasons.
 	Missing []string
+
+	inPortal bool
 }
 
-// endpointPage loads the view of an endpoint, with its secret if reveal is set and the caller may see it.
-func endpointPage(v *web.Visit, reveal bool) (*endpointView, error) {
-	e, err := endpoint.Read(v.Ctx(), v.API, v.Param("id"))
+// showWebhook shows the page. Only the response to a POST includes the secret.
+func showWebhook(v *web.Visit) (*web.Answer, error) {
+	view := &webhookView{Tabs: tabsOf(v), inPortal: v.InPortal()}
+	if len(view.Tabs) == 0 {
+		return nil, v.Forbidden(model.ScopeSubscriptionsRead)
+	}
+	view.Tab = chosenTab(v, view.Tabs)
+	e, err := readEndpoint(v)
 	if err != nil {
 		return nil, err
 	}
-	cat, err := v.Catalogue()
-	if err != nil {
-		return nil, err
-	}
-	view := &endpointView{endpointRow: rowOf(e), Form: v.Form(), Setup: v.Request.Method == http.MethodPost, CanRecover: canRecover(v)}
-	view.Signing = signing.CardOf(v, view.Href(), model.ScopeSubscriptionsManage)
-	view.Signing.Reveal = view.Href() + "/secret"
-	view.addSigning(v, reveal && view.Signing.CanReveal)
-	types := e.Takes(cat.Channels())
-	if len(types) == 0 {
-		types = catalogue.OfferedTypes(cat)
-	}
-	view.Types, view.CanTest = typeOptions(types), len(types) > 0 && e.URL() != "" && v.Can(model.ScopeEventsTest)
+	view.endpointRow = rowOf(v, e)
 	if v.Can(model.ScopeEventsRead) {
 		view.addEvents(v)
 	}
-	return view, nil
+	view.Disabler, view.Live = health.Disabler(v, view.Profile.DisabledBy), view.TabHref(view.Tab)
+	view.Main, view.More = view.actions(v)
+	switch {
+	case view.Deliveries != nil:
+		view.Live = view.Deliveries.Live
+	case view.Figures != nil:
+		view.Live += "&window=" + view.Figures.Period.Value
+	case view.Tab == tabSettings:
+		view.Settings = setup.SettingsOf(v, view.Profile)
+	case view.Tab == tabSecret:
+		view.addSecret(v)
+	}
+	a := web.UnderWebhooks(v, v.Show(view)).Titled("%s", web.WebhookName(v, view.Profile))
+	a.File = webhookFile
+	return a, nil
+}
+
+// readEndpoint reads the profile that the address names, with its subscriptions. For a caller who may not
+// read them, such as support, it has only the ID.
+func readEndpoint(v *web.Visit) (endpoint.Endpoint, error) {
+	if !v.Can(model.ScopeSubscriptionsRead) {
+		return endpoint.Endpoint{Profile: client.Profile{ProfileID: v.Param("id")}}, nil
+	}
+	return endpoint.Read(v.Ctx(), v.API, v.Param("id"))
+}
+
+// readRow reads the profile that the address names, or what its state tells of it if the caller may only
+// read events.
+func readRow(v *web.Visit) (endpointRow, error) {
+	id := v.Param("id")
+	if !v.Can(model.ScopeSubscriptionsRead) {
+		return rowOf(v, endpoint.Endpoint{Profile: health.ReadWebhook(v, id).AsProfile(id)}), nil
+	}
+	p, err := v.API.Profile(v.Ctx(), id, client.Read{})
+	return rowOf(v, endpoint.Endpoint{Profile: p}), err
 }
 
 // addEvents adds all that needs the scope events:read. Each of these reads may wait for a node that hangs.
-func (view *endpointView) addEvents(v *web.Visit) {
+func (view *webhookView) addEvents(v *web.Visit) {
 	id := view.Profile.ProfileID
 	var (
-		reads   sync.WaitGroup
-		missing [3][]string
+		reads              sync.WaitGroup
+		ofTab, ofRecovered []string
 	)
+	reads.Go(func() { view.Now = health.ReadWebhook(v, id) })
+	reads.Go(func() { view.Failed = failedOf(v, id, nil) })
 	reads.Go(func() {
-		view.Health, view.Incidents = health.WebhooksOf(v, []client.Profile{view.Profile})[id], health.IncidentsOf(v, id)
-	})
-	reads.Go(func() { view.Figures, missing[1] = health.EndpointStatistics(v, id) })
-	reads.Go(func() {
-		view.Failed = failedOf(v, id, nil)
 		var err error
 		if view.Recoveries, err = runningRecoveries(v, id); err != nil {
-			missing[2] = []string{"running recoveries: " + err.Error()}
+			ofRecovered = []string{"running recoveries: " + err.Error()}
 		}
 	})
-	view.Deliveries, missing[0] = readDeliveries(v, id)
+	switch view.Tab {
+	case tabDeliveries:
+		view.Deliveries, ofTab = readDeliveries(v, id)
+	case tabStatistics:
+		view.Figures, ofTab = health.ReadWebhookFigures(v, id)
+	}
 	reads.Wait()
-	view.Missing = slices.Concat(view.Missing, missing[0], missing[1], missing[2])
-	if view.Incidents.Missing != "" {
-		view.Missing = append(view.Missing, view.Incidents.Missing)
+	view.Missing = slices.Concat(view.Now.Missing, ofTab, ofRecovered)
+	if !v.Can(model.ScopeSubscriptionsRead) {
+		view.endpointRow = rowOf(v, endpoint.Endpoint{Profile: view.Now.AsProfile(id)})
 	}
-	if view.Figures != nil { // the page says it once, at its top
-		view.FailingSince, view.Figures.FailingSince = view.Figures.FailingSince, time.Time{}
-	}
-	for _, card := range view.Incidents.Cards {
-		if !card.Since.IsZero() && (view.FailingSince.IsZero() || card.Since.Before(view.FailingSince)) {
-			view.FailingSince = card.Since
-		}
+	if view.Deliveries != nil {
+		view.Deliveries.choose(v, view.Now.Incident != nil)
 	}
 }
 
-// FailedText says how many dead letters the endpoint has.
-func (view *endpointView) FailedText() string {
-	return counted(view.Failed, "delivery has failed and is", "deliveries have failed and are") + " no longer retried."
-}
-
-func (view *endpointView) addSigning(v *web.Visit, reveal bool) {
-	var secret string
-	if reveal {
+func (view *webhookView) addSecret(v *web.Visit) {
+	view.Secret = new(signing.ProfileCard(v, view.Profile))
+	if v.Request.Method == http.MethodPost {
 		if s, err := v.API.SigningSecret(v.Ctx(), view.Profile.ProfileID); err != nil {
 			view.Missing = append(view.Missing, "the signing secret: "+err.Error())
 		} else {
-			view.Secret, secret = &s, s.SecretKey.Reveal()
+			view.Secret.SigningSecret = s
 		}
 	}
-	sig := cmp.Or(view.Profile.Signing, &client.ProfileSigning{})
-	if row, known := scheme.Find(sig.Scheme, sig.Header); known {
-		view.Header, view.Snippets = row.Header(), row.Snippets(secret)
-	}
-}
-
-// typeOptions returns event types as options. If they are in several channels, each label includes
-// the channel.
-func typeOptions(types []eventtree.Type) (out []web.Option) {
-	for _, t := range types {
-		o := web.Option{Value: eventtree.Value(t.Channel, t.Name), Label: t.Name}
-		if types[0].Channel != types[len(types)-1].Channel {
-			o.Label = web.ChannelTitle(t.Channel) + " · " + t.Name
+	if view.canTest(v) {
+		var err error
+		if view.Test, err = testFormOf(v, view.endpointRow, web.NewForm()); err != nil {
+			view.Missing = append(view.Missing, "the event types: "+err.Error())
 		}
-		out = append(out, o)
 	}
-	return out
 }
 
-func (view *endpointView) answer(a *web.Answer) *web.Answer {
-	a.File = endpointFile
-	return a.Titled("%s", web.EndpointName(view.Profile)).Under("Endpoints", web.At("/endpoints"))
-}
+// subscriptionsShown is how many subscriptions the console lists on a profile's page.
+const subscriptionsShown = 20
 
-// showEndpoint shows an endpoint's page. Only the response to a POST includes the secret.
-func showEndpoint(v *web.Visit) (*web.Answer, error) {
-	view, err := endpointPage(v, v.Request.Method == http.MethodPost)
-	if err != nil {
-		return nil, err
+// Listed returns the subscriptions that the settings show. The portal has no list to lead to, so it shows
+// all that were read.
+func (view *webhookView) Listed() []subscribed {
+	if view.inPortal {
+		return view.Subscribed()
 	}
-	return view.answer(v.Show(view)), nil
+	return subscribedOf(view.Subscriptions[:min(len(view.Subscriptions), subscriptionsShown)])
 }
 
-func backToEndpoint(v *web.Visit) (*web.Answer, error) {
-	return v.Redirect(web.Address(web.At("/endpoints/{}", v.Param("id")), v.Request.URL.Query())), nil
-}
-
-func testEndpoint(v *web.Visit) (*web.Answer, error) {
-	view, err := endpointPage(v, v.Form().Has("reveal", "true"))
-	if err != nil {
-		return nil, err
+// TabHref returns the address of a tab.
+func (view *webhookView) TabHref(tab string) string {
+	if tab == view.Tabs[0].Value {
+		return view.Href
 	}
-	channel, name, _ := strings.Cut(view.Form.Text("event"), " ")
-	if view.Tested, err = events.SendTest(v, view.Profile.ProfileID, channel, name); err != nil {
-		a, err := v.Invalid(view, view.Form, web.MoveErrors(err, "channel", "event"), "event")
-		if err != nil {
-			return nil, err
+	return view.Href + "?tab=" + tab
+}
+
+// Trouble reports whether the page shows an incident: the webhook fails, or has lost deliveries that
+// nobody is recovering.
+func (view *webhookView) Trouble() bool {
+	return view.Now.Incident != nil || view.Failing() || view.Failed.N > 0 && len(view.Recoveries) == 0
+}
+
+// Failing reports whether nothing has been delivered since the failures began.
+func (view *webhookView) Failing() bool {
+	if in := view.Now.Incident; in != nil {
+		return !in.Since.IsZero()
+	}
+	return !view.Now.FailingSince.IsZero()
+}
+
+// FailedText says how many dead letters the webhook has.
+func (view *webhookView) FailedText() string {
+	return counted(view.Failed, "delivery has failed and is", "deliveries have failed and are") + " no longer retried."
+}
+
+// Key returns an element ID that changes with what the element shows. Until then a refresh leaves an
+// element marked data-keep as the reader has unfolded and scrolled it.
+func (*webhookView) Key(name string, shown any) string {
+	return fmt.Sprintf("%s-%.6x", name, sha256.Sum256([]byte(web.PrettyJSON(shown))))
+}
+
+// toTab redirects to a tab of the webhook's page.
+func toTab(tab string) func(*web.Visit) (*web.Answer, error) {
+	return func(v *web.Visit) (*web.Answer, error) {
+		q := url.Values{"tab": {tab}}
+		if window := v.Query("window"); window != "" {
+			q.Set("window", window)
 		}
-		return view.answer(a), nil
+		return v.Redirect(web.Address(web.ProfileHref(v, v.Param("id")), q)), nil
 	}
-	return view.answer(v.Show(view)), nil
+}
+
+func toEdit(v *web.Visit) (*web.Answer, error) {
+	return v.Redirect(web.ProfileHref(v, v.Param("id")) + "/edit"), nil
 }

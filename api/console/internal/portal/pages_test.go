@@ -1,6 +1,7 @@
 package portal_test
 
 import (
+	"slices"
 	"testing"
 
 	"example.com/belfry/api/console/internal/consoletest"
@@ -10,7 +11,7 @@ import (
 func pages() consoletest.Pages {
 	return consoletest.Pages{
 		Area:     portal.Area(),
-		Fixtures: append(endpointFixtures(), recoveryFixtures()...),
+		Fixtures: slices.Concat(endpointFixtures(), webhookFixtures(), recoveryFixtures()),
 	}
 }
 

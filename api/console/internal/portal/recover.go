@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"example.com/belfry/api/client"
-	"example.com/belfry/api/console/internal/endpoint"
 	"example.com/belfry/api/console/internal/events"
 	"example.com/belfry/api/console/internal/format"
 	"example.com/belfry/api/console/internal/health"
@@ -124,7 +123,7 @@ func (view *recoverView) recount() string {
 	if view.Older {
 		q.Set(fieldOlder, "true")
 	}
-	return web.Address(view.Href()+"/recover", q)
+	return web.Address(view.Href+"/recover", q)
 }
 
 // Verb returns the label of the button that starts the recovery, or "" if there is nothing to start.
@@ -147,11 +146,11 @@ func (view *recoverView) Verb() string {
 }
 
 func openRecovery(v *web.Visit, f *web.Form) (*recoverView, error) {
-	p, err := v.API.Profile(v.Ctx(), v.Param("id"), client.Read{})
+	row, err := readRow(v)
 	if err != nil {
 		return nil, err
 	}
-	view := &recoverView{endpointRow: rowOf(endpoint.Endpoint{Profile: p}), Form: f, Span: f.Text(fieldSince), Older: f.Has(fieldOlder, "true")}
+	view := &recoverView{endpointRow: row, Form: f, Span: f.Text(fieldSince), Older: f.Has(fieldOlder, "true")}
 	view.Wakes = view.State != "enabled" && v.Can(model.ScopeSubscriptionsManage)
 	view.From = web.TimeField(f, fieldFrom).Truncate(time.Minute)
 	if f.Text(fieldFrom) != "" {
@@ -159,7 +158,7 @@ func openRecovery(v *web.Visit, f *web.Form) (*recoverView, error) {
 	}
 	find := func(s span) bool { return s.Value == view.Span }
 	if !slices.ContainsFunc(spans, find) {
-		view.Span = spanOfLoss(v, p)
+		view.Span = spanOfLoss(v, row.Profile)
 	}
 	view.From = spans[slices.IndexFunc(spans, find)].from(v.Now())
 	f.Set(fieldFrom, view.From.Format(web.TimeLayout))
@@ -191,7 +190,7 @@ func (view *recoverView) countEarlier(v *web.Visit) earlier {
 // show counts the events and shows the page, with refused if starting has failed.
 func (view *recoverView) show(v *web.Visit, refused error) (*web.Answer, error) {
 	if view.Form.Failed() {
-		return view.under(v.Show(view).With(http.StatusUnprocessableEntity)), nil
+		return web.UnderWebhook(v, v.Show(view).With(http.StatusUnprocessableEntity), view.Profile), nil
 	}
 	id := view.Profile.ProfileID
 	n, err := v.API.CountRecovery(v.Ctx(), id, view.request())
@@ -218,7 +217,7 @@ func (view *recoverView) show(v *web.Visit, refused error) (*web.Answer, error) 
 			return nil, err
 		}
 	}
-	return view.under(a), nil
+	return web.UnderWebhook(v, a, view.Profile), nil
 }
 
 func askRecovery(v *web.Visit) (*web.Answer, error) {
@@ -263,5 +262,5 @@ func startRecovery(v *web.Visit) (*web.Answer, error) {
 	if err != nil {
 		return view.show(v, err)
 	}
-	return v.Redirect(recoveryJob{job}.Href()), nil
+	return v.Redirect(recoveryOf(v, job).Href), nil
 }

@@ -69,14 +69,14 @@ func paused(p *client.Profile) { p.Paused = true }
 
 func recoveryFixtures() []consoletest.Fixture {
 	ask := func(kind string, api func(*fakeapi.API), want ...string) consoletest.Fixture {
-		return consoletest.Fixture{Screen: "/endpoints/{id}/recover", Path: "/endpoints/live/recover", Kind: kind, API: api, Want: want, Portal: true}
+		return consoletest.Fixture{Screen: "/profiles/{id}/recover", Path: "/profiles/live/recover", Kind: kind, API: api, Want: want, Portal: true}
 	}
 	counting := func(n client.RecoveryCount) func(*fakeapi.API) {
 		return func(f *fakeapi.API) { repaired(nil)(f); countsAs(f, n, client.RecoveryCount{}) }
 	}
 	watch := func(kind string, api func(*fakeapi.API), j event.ReplayJob, want ...string) consoletest.Fixture {
 		f := consoletest.Fixture{
-			Screen: "/endpoints/{id}/recoveries/{job}", Path: "/endpoints/live/recoveries/r1", Kind: kind, Want: want, Portal: true,
+			Screen: "/profiles/{id}/recoveries/{job}", Path: "/profiles/live/recoveries/r1", Kind: kind, Want: want, Portal: true,
 			API: func(f *fakeapi.API) { api(f); f.Set(jobRoute, j) },
 		}
 		if kind != "done" {
@@ -104,7 +104,7 @@ func recoveryFixtures() []consoletest.Fixture {
 		watch("one", repaired(nil), waiting, "of 12 events queued", "Too many deliveries are pending", "Cancel recovery"),
 		watch("done", repaired(nil), done, "All events are on their way", "12 deliveries are waiting now"),
 		watch("partly", repaired(nil), partly, "All events that could be recovered", "2 past the payload retention"),
-		watch("paused", repaired(paused), done, "but the endpoint is paused"),
+		watch("paused", repaired(paused), done, "is paused</span>"),
 		watch("failed again", func(f *fakeapi.API) { working(f); died(f, 1, 0) }, done, "deliveries have failed since", "Recover again"),
 		watch("cancelled", repaired(nil), job(event.ReplayCancelled), "was cancelled", "Recover again"),
 	}
@@ -154,8 +154,8 @@ func TestRecover_start(t *testing.T) {
 	} {
 		api := fakeapi.New()
 		repaired(tt.change)(api)
-		res := consoletest.Post(t, consoletest.New(t, api), "/endpoints/live/recover", url.Values{"from": {"2026-11-20T08:30"}, "counted": {"2026-11-20T08:30:00Z"}, "since": {"7d"}, "wake": {tt.wake}})
-		consoletest.WantRedirect(t, res, web.At("/endpoints/live/recoveries/r1"))
+		res := consoletest.Post(t, consoletest.New(t, api), "/profiles/live/recover", url.Values{"from": {"2026-11-20T08:30"}, "counted": {"2026-11-20T08:30:00Z"}, "since": {"7d"}, "wake": {tt.wake}})
+		consoletest.WantRedirect(t, res, web.At("/profiles/live/recoveries/r1"))
 		switched := ""
 		for _, call := range api.Seen(switchRoute) {
 			switched += strings.TrimSpace(call.Body)
@@ -172,7 +172,7 @@ func TestRecover_resumesLast(t *testing.T) {
 	api := fakeapi.New()
 	repaired(paused)(api)
 	api.Set(switchRoute, model.Errorf(model.CodeConflict, "not now"))
-	res := consoletest.Post(t, consoletest.New(t, api), "/endpoints/live/recover", url.Values{"since": {"1h"}, "wake": {"true"}})
+	res := consoletest.Post(t, consoletest.New(t, api), "/profiles/live/recover", url.Values{"since": {"1h"}, "wake": {"true"}})
 	if started := len(api.Seen(recoverRoute)) - len(api.Seen(countRoute)); started != 1 || !strings.Contains(res.Body.String(), "Not now") {
 		t.Errorf("started %d jobs, and answered %d", started, res.Code)
 	}
@@ -191,7 +191,7 @@ func TestRecover_closedTab(t *testing.T) {
 		}
 	}))
 	inTab := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { c.ServeHTTP(w, r.WithContext(tab)) })
-	consoletest.Post(t, inTab, "/endpoints/live/recover", url.Values{"since": {"1h"}, "wake": {"true"}})
+	consoletest.Post(t, inTab, "/profiles/live/recover", url.Values{"since": {"1h"}, "wake": {"true"}})
 	if switched := api.Seen(switchRoute); len(switched) != 2 || len(api.Seen(recoverRoute)) != 1 {
 		t.Errorf("switched with %v and started %v", switched, api.Seen(recoverRoute))
 	}
@@ -201,8 +201,8 @@ func TestRecover_otherTimeIsCountedFirst(t *testing.T) {
 	t.Parallel()
 	api := fakeapi.New()
 	repaired(nil)(api)
-	res := consoletest.Post(t, consoletest.New(t, api), "/endpoints/live/recover", url.Values{"from": {"2026-11-01T08:30"}, "counted": {"2026-11-20T08:30:00Z"}})
-	consoletest.WantRedirect(t, res, web.At("/endpoints/live/recover?from=2026-11-01T08%3A30"))
+	res := consoletest.Post(t, consoletest.New(t, api), "/profiles/live/recover", url.Values{"from": {"2026-11-01T08:30"}, "counted": {"2026-11-20T08:30:00Z"}})
+	consoletest.WantRedirect(t, res, web.At("/profiles/live/recover?from=2026-11-01T08%3A30"))
 	if started := api.Seen(recoverRoute); len(started) > 0 {
 		t.Errorf("started %v", started)
 	}
@@ -215,14 +215,14 @@ func TestRecover_olderEvents(t *testing.T) {
 	repaired(nil)(api)
 	repaired(nil)(customers)
 	countsAs(customers, client.RecoveryCount{From: fakeapi.Now.Add(-90 * time.Second), Count: 2}, client.RecoveryCount{})
-	const path, minute = "/endpoints/live/recover", "2026-11-26T11:58"
+	const path, minute = "/profiles/live/recover", "2026-11-26T11:58"
 	for _, query := range []string{"", "?since=all", "?from=2026-11-01T08:30"} {
 		if page := mainOf(t, customers, path+query); !strings.Contains(page, `value="`+minute+`"`) || !strings.Contains(page, `name="older"`) || strings.Contains(page, " checked") {
 			t.Errorf("%q offers\n%s", query, page)
 		}
 	}
 	c, form := consoletest.New(t, api), url.Values{"from": {minute}, "counted": {minute + ":00Z"}}
-	consoletest.WantRedirect(t, consoletest.Post(t, c, path, form), web.At("/endpoints/live/recoveries/r1"))
+	consoletest.WantRedirect(t, consoletest.Post(t, c, path, form), web.At("/profiles/live/recoveries/r1"))
 	form.Set("older", "true")
 	consoletest.WantRedirect(t, consoletest.Post(t, c, path, form), web.At(path+"?older=true&since=all"))
 	for _, call := range append(customers.Seen(countRoute), api.Seen(recoverRoute)...) {
@@ -233,7 +233,7 @@ func TestRecover_olderEvents(t *testing.T) {
 	form = url.Values{"since": {"all"}, "counted": {"2000-01-01T00:00:00Z older"}}
 	consoletest.WantRedirect(t, consoletest.Post(t, c, path, form), web.At(path+"?since=all"))
 	form.Set("older", "true")
-	consoletest.WantRedirect(t, consoletest.Post(t, c, path, form), web.At("/endpoints/live/recoveries/r1"))
+	consoletest.WantRedirect(t, consoletest.Post(t, c, path, form), web.At("/profiles/live/recoveries/r1"))
 	if calls := api.Seen(recoverRoute); strings.Contains(calls[len(calls)-1].Body, "sinceCreation") {
 		t.Errorf("with older events: %s", calls[len(calls)-1].Body)
 	}
@@ -246,14 +246,14 @@ func TestRecover_refused(t *testing.T) {
 	other := job(event.ReplayRunning)
 	other.Filter.ProfileID = "staging"
 	c := consoletest.New(t, api.Set(recoverRoute, model.Errorf(model.CodeConflict, "too many are running")).Set(jobRoute, other))
-	if res := consoletest.Post(t, c, "/endpoints/live/recover", url.Values{"since": {"1h"}}); res.Code != http.StatusConflict || !strings.Contains(res.Body.String(), "Too many are running") {
+	if res := consoletest.Post(t, c, "/profiles/live/recover", url.Values{"since": {"1h"}}); res.Code != http.StatusConflict || !strings.Contains(res.Body.String(), "Too many are running") {
 		t.Errorf("%d\n%s", res.Code, res.Body)
 	}
-	if res := consoletest.Post(t, c, "/endpoints/live/recoveries/r1/cancel", nil); res.Code != http.StatusNotFound || len(api.Seen("POST /events/1/replays")) > 0 {
+	if res := consoletest.Post(t, c, "/profiles/live/recoveries/r1/cancel", nil); res.Code != http.StatusNotFound || len(api.Seen("POST /events/1/replays")) > 0 {
 		t.Errorf("cancelling another endpoint's recovery: %d", res.Code)
 	}
 	api.Set(jobRoute, job(event.ReplayRunning)).Set("POST /events/1/replays/r1/cancel", job(event.ReplayDone))
-	if told := consoletest.NextMessage(consoletest.Post(t, c, "/endpoints/live/recoveries/r1/cancel", nil)); !strings.Contains(told, "finished before") {
+	if told := consoletest.NextMessage(consoletest.Post(t, c, "/profiles/live/recoveries/r1/cancel", nil)); !strings.Contains(told, "finished before") {
 		t.Errorf("cancelling too late says %q", told)
 	}
 }
@@ -263,6 +263,6 @@ func TestEndpoint_enable(t *testing.T) {
 	t.Parallel()
 	api := fakeapi.New()
 	repaired(disabledFor(2 * format.Day))(api)
-	res := consoletest.Post(t, consoletest.New(t, api), "/endpoints/live/state", url.Values{"to": {"enabled"}})
-	consoletest.WantRedirect(t, res, web.At("/endpoints/live/recover?since=3d"))
+	res := consoletest.Post(t, consoletest.New(t, api), "/profiles/live/state", url.Values{"to": {"enabled"}})
+	consoletest.WantRedirect(t, res, web.At("/profiles/live/recover?since=3d"))
 }

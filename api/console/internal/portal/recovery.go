@@ -1,8 +1,9 @@
 package portal
 
 import (
+	"net/url"
+
 	"example.com/belfry/api/client"
-	"example.com/belfry/api/console/internal/endpoint"
 	"example.com/belfry/api/console/internal/events"
 	"example.com/belfry/api/console/internal/health"
 	"example.com/belfry/api/console/internal/web"
@@ -11,11 +12,14 @@ import (
 )
 
 // recoveryJob is a replay job that recovers the events of an endpoint.
-type recoveryJob struct{ event.ReplayJob }
+type recoveryJob struct {
+	event.ReplayJob
+	// Href is the address of its page.
+	Href string
+}
 
-// Href returns the address of its page.
-func (j recoveryJob) Href() string {
-	return web.At("/endpoints/{}/recoveries/{}", j.Filter.ProfileID, j.ID)
+func recoveryOf(v *web.Visit, j event.ReplayJob) recoveryJob {
+	return recoveryJob{j, web.ProfileHref(v, j.Filter.ProfileID) + "/recoveries/" + url.PathEscape(j.ID)}
 }
 
 // Running reports whether it has not ended.
@@ -36,7 +40,7 @@ func runningRecoveries(v *web.Visit, id string) (running []recoveryJob, _ error)
 	jobs, err := v.API.Replays(v.Ctx())
 	for _, j := range jobs {
 		if j.Filter.Recover && j.Filter.ProfileID == id && j.State == event.ReplayRunning {
-			running = append(running, recoveryJob{j})
+			running = append(running, recoveryOf(v, j))
 		}
 	}
 	return running, err
@@ -46,9 +50,9 @@ func runningRecoveries(v *web.Visit, id string) (running []recoveryJob, _ error)
 func readRecovery(v *web.Visit) (recoveryJob, error) {
 	j, err := v.API.Replay(v.Ctx(), v.Param("job"))
 	if model.CodeOf(err) == model.CodeNotFound || err == nil && (!j.Filter.Recover || j.Filter.ProfileID != v.Param("id")) {
-		err = model.Errorf(model.CodeNotFound, "this endpoint has no such recovery")
+		err = model.Errorf(model.CodeNotFound, "this %s has no such recovery", web.ProfileWord(v))
 	}
-	return recoveryJob{j}, err
+	return recoveryOf(v, j), err
 }
 
 // recoveryView is the page of a recovery's progress.
@@ -61,6 +65,9 @@ type recoveryView struct {
 	Now *event.ProfileStats
 	// FailedAgain reports whether a delivery has been given up since the recovery began.
 	FailedAgain bool
+
+	// word is what the visitor calls a profile.
+	word string
 }
 
 // Outcome returns the headline and its tone. A recovery is done when its events are queued, which is
@@ -76,7 +83,7 @@ func (view *recoveryView) Outcome() web.Tile {
 	case view.FailedAgain:
 		return web.Tile{Label: "The events were queued, but deliveries have failed since", Tone: "bad"}
 	case view.State != "enabled":
-		return web.Tile{Label: "The events are queued, but the endpoint is " + view.State, Tone: "warn"}
+		return web.Tile{Label: "The events are queued, but the " + view.word + " is " + view.State, Tone: "warn"}
 	case j.Skipped.Total() > 0 || view.History.Incomplete:
 		return web.Tile{Label: "All events that could be recovered are on their way", Tone: "warn"}
 	}
@@ -89,11 +96,11 @@ func showRecovery(v *web.Visit) (*web.Answer, error) {
 		return nil, err
 	}
 	id := job.Filter.ProfileID
-	p, err := v.API.Profile(v.Ctx(), id, client.Read{})
+	row, err := readRow(v)
 	if err != nil {
 		return nil, err
 	}
-	view := &recoveryView{endpointRow: rowOf(endpoint.Endpoint{Profile: p}), Job: job, Incidents: health.IncidentsOf(v, id)}
+	view := &recoveryView{endpointRow: row, Job: job, Incidents: health.IncidentsOf(v, id), word: web.ProfileWord(v)}
 	view.History = events.HistoryOf(job.Coverage().Besides(job.Skipped), nil)
 	view.Now = figuresNow(v, id)
 	dead, err := v.API.DeadLetters(v.Ctx(), event.DeadFilter{ProfileID: id, From: job.CreatedAt}, client.Part{Limit: 1})
@@ -101,7 +108,7 @@ func showRecovery(v *web.Visit) (*web.Answer, error) {
 		return nil, err
 	}
 	view.FailedAgain = len(dead.DeadLetters) > 0
-	return view.under(v.Show(view)), nil
+	return web.UnderWebhook(v, v.Show(view), view.Profile), nil
 }
 
 // cancelRecovery does not ask first, because a recovery can be started again.
@@ -116,7 +123,7 @@ func cancelRecovery(v *web.Visit) (*web.Answer, error) {
 		}
 	}
 	if job.State == event.ReplayDone {
-		return v.Warn(job.Href(), "The recovery finished before it could be cancelled."), nil
+		return v.Warn(job.Href, "The recovery finished before it could be cancelled."), nil
 	}
-	return v.Redirect(job.Href()), nil
+	return v.Redirect(job.Href), nil
 }

@@ -30,6 +30,7 @@ var (
 func withDefaults(f *fakeapi.API) {
 	fakeapi.Shop().Behind(f)
 	f.Set("GET "+defaultsRoute, acmeDefaults).Set("GET "+editedShape.route, editedShape.stored)
+	f.Set("GET /subscriptions/1/endpoints/p", map[string]any{"profile": editedShape.stored})
 }
 
 func defaultsFixtures() []consoletest.Fixture {
@@ -38,7 +39,7 @@ func defaultsFixtures() []consoletest.Fixture {
 		{Screen: setup.DefaultsPath, Path: setup.DefaultsPath, Kind: "reader", Want: []string{"requires the <code>admin:accounts"}, Not: []string{">Save<"}, API: func(f *fakeapi.API) {
 			f.Set("GET "+defaultsRoute, client.ProfileDefaults{}).Caller.Scopes = []model.Scope{model.ScopeSubscriptionsRead}
 		}},
-		{Screen: "/profiles/{id}", Path: "/profiles/p", Kind: "shaped", API: withDefaults, Want: []string{"GitHub", "in X-Sig", "supplied", "Acme/1.0", "X-Kind", "one payload per request", "JSON in one field"}},
+		{Screen: "/profiles/{id}", Path: "/profiles/p?tab=settings", Kind: "shaped", API: withDefaults, Want: []string{"GitHub", "in X-Sig", "supplied", "Acme/1.0", "X-Kind", "one payload per request", "JSON in one field"}},
 		{Screen: "/profiles/{id}/edit", Path: "/profiles/p/edit", Kind: "shaped", API: withDefaults, Want: []string{`value="github" selected`, `value="JSON" selected`}, Not: []string{model.SecretMask}},
 	}
 }

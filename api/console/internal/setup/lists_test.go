@@ -42,7 +42,7 @@ func TestSetup_referrers(t *testing.T) {
 		"/authentication/shared/delete":   {"setting is used by 300 profiles", ">280 more<", `href="/console/profiles?authId=shared"`},
 		"/certificates/client":            {">p0019<", "View all 300", `href="/console/profiles?clientCertificateId=client"`},
 		"/certificates/client/delete":     {"certificate is used by 300 profiles", ">280 more<", `href="/console/profiles?clientCertificateId=client"`},
-		"/profiles/p0000":                 {"View all 300", `href="/console/subscriptions?profileId=p0000"`, ">292 more<"},
+		"/profiles/p0000?tab=settings":    {"View all 300", `href="/console/subscriptions?profileId=p0000"`},
 		"/profiles/p0000/delete":          {"is used by 300 subscriptions", ">View all 300<", `href="/console/subscriptions?profileId=p0000"`},
 		"/profiles/p0000/test":            {"EMAIL DELIVERY", "SMS DELIVERY"},
 		"/subscriptions/SMS/s0010/delete": {"299 other subscriptions use", ">s0010<"},

@@ -11,16 +11,15 @@ import (
 
 func profileScreens() []web.Screen {
 	const read, manage = model.ScopeSubscriptionsRead, model.ScopeSubscriptionsManage
-	return append(switchScreens(), []web.Screen{
+	return []web.Screen{
 		{
 			Path: "/profiles", File: "profiles.html", Title: "Notification profiles", Scope: read, OrScope: model.ScopeEventsRead, ForOperators: true, Get: listProfiles,
 		},
 		{Path: "/new-profile", File: "profile_form.html", Title: "New notification profile", Scope: manage, ForOperators: true, Get: newProfile, Post: createProfile},
-		{Path: "/profiles/{id}", File: "profile.html", Title: "Notification profile", Scope: read, Get: showProfile},
 		{Path: "/profiles/{id}/edit", File: "profile_form.html", Title: "Edit profile", Scope: manage, Get: editProfile, Post: changeProfile},
-		{Path: "/profiles/{id}/test", File: "profile_test.html", Title: "Send test event", Scope: model.ScopeEventsTest, Get: askProfileTest, Post: sendProfileTest, Anytime: true},
 		{Path: "/profiles/{id}/delete", File: "setup_delete.html", Title: "Delete", Scope: manage, Get: askDeleteProfile, Post: deleteProfile},
-	}...)
+		{Path: "/profiles/{id}/disable", File: "confirm.html", Title: "Disable", Scope: manage, Get: askDisableProfile, Post: disableProfile},
+	}
 }
 
 // profileFormView is the page that creates or edits a profile.

@@ -63,11 +63,11 @@ func TestProfiles_switchAndTest(t *testing.T) {
 	api.Set("PUT /subscriptions/1/profiles/crm", fakeapi.Created(client.Profile{}))
 	api.Set("POST /events/1/profiles/orders-hook/test", event.TestReport{URL: "https://hooks.shop.example/orders", Payload: []byte(`{"results":[]}`), Attempt: event.Attempt{Attempt: 1, At: fakeapi.Now, DurationMs: 31, StatusCode: 503, Outcome: "temporary", Error: "the status is 503", Response: "<b>busy</b>", NodeID: "n1"}})
 	c := consoletest.New(t, api)
-	consoletest.Post(t, c, "/profiles/crm/enabled", url.Values{"enabled": {"true"}})
+	consoletest.Post(t, c, "/profiles/crm/state", url.Values{"to": {"enabled"}})
 	fakeapi.SameJSON(t, fakeapi.OnlyBody(t, api, "PUT /subscriptions/1/profiles/crm"), `{"enabled": true}`)
 	body := consoletest.Post(t, c, "/profiles/orders-hook/test", url.Values{"event": {"SMS CLICK"}}).Body.String()
 	fakeapi.SameJSON(t, fakeapi.OnlyBody(t, api, "POST /events/1/profiles/orders-hook/test"), `{"channel": "SMS", "event": "CLICK"}`)
-	for _, s := range []string{"Status 503", "the status is 503", "&lt;b&gt;busy", "31 ms"} {
+	for _, s := range []string{"<strong>503<", "The status is 503", "&lt;b&gt;busy", "31 ms"} {
 		if !strings.Contains(body, s) {
 			t.Errorf("the page lacks %q", s)
 		}

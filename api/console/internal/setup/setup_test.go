@@ -41,7 +41,7 @@ func setupFixtures() []consoletest.Fixture {
 		)
 	}
 	for screen, path := range map[string]string{
-		"/subscriptions/{channel}/{id}/delete": "/subscriptions/SMS/s0010/delete", "/profiles/{id}": "/profiles/p0000", "/profiles/{id}/delete": "/profiles/p0000/delete", "/profiles/{id}/test": "/profiles/p0000/test",
+		"/subscriptions/{channel}/{id}/delete": "/subscriptions/SMS/s0010/delete", "/profiles/{id}": "/profiles/p0000?tab=settings", "/profiles/{id}/delete": "/profiles/p0000/delete", "/profiles/{id}/test": "/profiles/p0000/test",
 		"/authentication/{id}": "/authentication/shared", "/authentication/{id}/delete": "/authentication/shared/delete", "/certificates/{id}": "/certificates/client", "/certificates/{id}/delete": "/certificates/client/delete",
 		"/new-subscription": "/new-subscription?channel=SMS", "/new-profile": "/new-profile",
 	} {
@@ -60,7 +60,7 @@ func setupFixtures() []consoletest.Fixture {
 	one("/subscriptions/{channel}/{id}/edit", "/subscriptions/SMS/orders-sms/edit", "cannot be changed", `value="DELIVERY" checked`, "INBOUND_MESSAGE MO_JSON_2")
 	one("/subscriptions/{channel}/{id}/delete", "/subscriptions/SMS/orders-sms/delete", "Its pending deliveries are dropped", "1 other subscription uses")
 	one("/new-profile", "/new-profile", "Webhook URL", "shop-client")
-	one("/profiles/{id}", "/profiles/orders-hook", "1\u202f200 attempts", "orders-whatsapp", "5s, 30s, 5m, 1h", "shop-client")
+	one("/profiles/{id}", "/profiles/orders-hook?tab=settings", "orders-whatsapp", "5s, 30s, 5m, 1h", "shop-client")
 	also("/profiles/{id}", "/profiles/crm", "disabled", "410 Gone")
 	one("/profiles/{id}/edit", "/profiles/orders-hook/edit", "X-Source: belfry", "5s 30s 5m 1h")
 	one("/profiles/{id}/disable", "/profiles/orders-hook/disable", "New events are skipped")
@@ -80,7 +80,7 @@ func setupFixtures() []consoletest.Fixture {
 	for _, text := range []struct{ kind, s string }{{"unicode", fakeapi.TextUnicode}, {"rtl", fakeapi.TextRTL}} {
 		id := web.At("/{}", text.s)[len(web.Prefix):]
 		for screen, path := range map[string]string{
-			"/subscriptions/{channel}/{id}": "/subscriptions/SMS" + id, "/profiles/{id}": "/profiles" + id, "/authentication/{id}": "/authentication" + id, "/certificates/{id}": "/certificates" + id,
+			"/subscriptions/{channel}/{id}": "/subscriptions/SMS" + id, "/profiles/{id}": "/profiles" + id + "?tab=settings", "/authentication/{id}": "/authentication" + id, "/certificates/{id}": "/certificates" + id,
 		} {
 			out = append(out, consoletest.Fixture{Screen: screen, Path: path, Kind: text.kind, API: fakeapi.Called(text.s).Behind})
 		}

@@ -196,7 +196,7 @@ type subscriptionView struct {
 	Through client.Profile
 	URL     string
 	On      bool
-	Halt    HaltCard
+	Halt    struct{ Word, Effect string }
 	Picture *picture
 	// MatchHref is the URL of the page that shows where a matching event would be delivered.
 	MatchHref string

@@ -71,7 +71,7 @@ func TestYAML_shown(t *testing.T) {
 	api, _ := fakeapi.WithShop()
 	c := consoletest.New(t, api)
 	for path, want := range map[string]string{
-		"/profiles/orders-hook": "- profileId: orders-hook", "/authentication/partner-oauth": "clientSecret: {env: PARTNER_OAUTH_CLIENT_SECRET}",
+		"/profiles/orders-hook?tab=settings": "- profileId: orders-hook", "/authentication/partner-oauth": "clientSecret: {env: PARTNER_OAUTH_CLIENT_SECRET}",
 	} {
 		if body := consoletest.Get(t, c, path).Body.String(); !strings.Contains(body, want) || !strings.Contains(body, "<summary>YAML</summary>") {
 			t.Errorf("%s lacks %s", path, want)

@@ -2,7 +2,6 @@ package signing
 
 import (
 	"cmp"
-	"strings"
 	"time"
 
 	"example.com/belfry/api/client"
@@ -14,29 +13,52 @@ import (
 func signingScreens() []web.Screen {
 	const ofProfile, ofAccount, reveal = "/profiles/{id}/signing-secret", "/accounts/{account}/signing-secret", model.ScopeSigningReveal
 	return []web.Screen{
-		{Path: ofProfile + "/reveal", File: "signing.html", Title: "Signing secret", Scope: reveal, Post: revealSigning},
-		{Path: ofProfile + "/rotate", File: "signing.html", Title: "Rotate signing secret", Scope: model.ScopeSubscriptionsManage, Get: RequireReveal(AskRotate), Post: RequireReveal(Rotate)},
+		{Path: ofProfile + "/rotate", File: "signing.html", Title: "Rotate signing secret", OfWebhook: true, Scope: model.ScopeSubscriptionsManage, Get: requireReveal(askRotate), Post: requireReveal(rotate)},
 		{Path: ofAccount + "/reveal", File: "signing.html", Title: "Signing secret", Scope: reveal, Post: revealSigning},
-		{Path: ofAccount + "/rotate", File: "signing.html", Title: "Rotate signing secret", Scope: model.ScopeAccountsManage, Get: RequireReveal(AskRotate), Post: RequireReveal(Rotate)},
+		{Path: ofAccount + "/rotate", File: "signing.html", Title: "Rotate signing secret", Scope: model.ScopeAccountsManage, Get: requireReveal(askRotate), Post: requireReveal(rotate)},
 	}
 }
 
-// Card is the section about the signing secret on the page of a profile, an endpoint or an account.
+// Card is the section about the signing secret of a profile or an account.
 type Card struct {
-	Reveal, Rotate       string // the URLs of the two actions
+	// Reveal and Rotate are the URLs of the two actions, and Hide that of the page without the secret.
+	Reveal, Rotate, Hide string
 	CanReveal, CanRotate bool
+	// SigningSecret has a SecretKey only once it is revealed.
+	client.SigningSecret
 }
 
-// CardOf returns the [Card] for the page at the URL owner. rotate is the scope that rotating the
-// secret requires, in addition to the scope to reveal it.
-func CardOf(v *web.Visit, owner string, rotate model.Scope) Card {
+// AccountCard returns the [Card] of an account.
+func AccountCard(v *web.Visit, id string) Card {
+	owner := web.At("/accounts/{}", id)
 	shows := v.Can(model.ScopeSigningReveal)
-	return Card{owner + "/signing-secret/reveal", owner + "/signing-secret/rotate", shows, shows && v.Can(rotate)}
+	return Card{Reveal: owner + "/signing-secret/reveal", Rotate: owner + "/signing-secret/rotate", Hide: owner, CanReveal: shows, CanRotate: shows && v.Can(model.ScopeAccountsManage)}
 }
 
-// RequireReveal wraps a handler that rotates a secret, and refuses callers who may not reveal the new
+// ProfileCard returns the [Card] of a profile.
+func ProfileCard(v *web.Visit, p client.Profile) Card {
+	owner := web.ProfileHref(v, p.ProfileID)
+	shows := v.Can(model.ScopeSigningReveal)
+	c := Card{Reveal: owner + "/secret", Rotate: owner + "/signing-secret/rotate", Hide: owner + "?tab=secret", CanReveal: shows, CanRotate: shows && v.Can(model.ScopeSubscriptionsManage)}
+	if p.Signing != nil {
+		c.Scheme, c.Header = p.Signing.Scheme, p.Signing.Header
+	}
+	return c
+}
+
+// Row returns the signing scheme of the secret. A scheme that only a newer node knows is shown as
+// the standard one.
+func (c Card) Row() scheme.Scheme {
+	row, ok := scheme.Find(c.Scheme, c.Header)
+	if !ok {
+		return scheme.All()[0]
+	}
+	return row
+}
+
+// requireReveal wraps a handler that rotates a secret, and refuses callers who may not reveal the new
 // one. Their receivers would reject every request once the overlap has ended.
-func RequireReveal(handle func(*web.Visit) (*web.Answer, error)) func(*web.Visit) (*web.Answer, error) {
+func requireReveal(handle func(*web.Visit) (*web.Answer, error)) func(*web.Visit) (*web.Answer, error) {
 	return func(v *web.Visit) (*web.Answer, error) {
 		switch {
 		case v.Can(model.ScopeSigningReveal):
@@ -49,97 +71,65 @@ func RequireReveal(handle func(*web.Visit) (*web.Answer, error)) func(*web.Visit
 	}
 }
 
-// signingView is the page that shows or rotates the signing secret of a profile or an account.
+// signingView is the page that shows the secret of an account, or rotates that of an account or a profile.
 type signingView struct {
-	client.SigningSecret
-	Name, Back string // the ID of the profile or account, and the URL of its page
-	Title      string // how the page names it: an endpoint by its URL
-	OfAccount  bool
-	OfEndpoint bool      // the profile is shown as an endpoint
-	Form       *web.Form // nil when the secret is shown
-	Overlaps   []web.Option
+	Card
+	// Title names the owner of the secret: an endpoint by its URL.
+	Title    string
+	Form     *web.Form // nil when the secret is shown
+	Overlaps []web.Option
+
+	// profile is zero for an account.
+	profile client.Profile
 }
 
-// Row returns the signing scheme of the secret. A scheme that only a newer node knows is shown as
-// the standard one.
-func (view signingView) Row() scheme.Scheme {
-	row, ok := scheme.Find(view.Scheme, view.Header)
-	if !ok {
-		return scheme.All()[0]
+func (view signingView) under(v *web.Visit, a *web.Answer) *web.Answer {
+	if view.profile.ProfileID == "" {
+		return a.Under(view.Title, view.Hide)
 	}
-	return row
+	return web.UnderWebhook(v, a, view.profile)
 }
 
-func signingOf(v *web.Visit) signingView {
-	view := signingView{Name: v.Param("id"), OfAccount: v.Param("account") != ""}
-	view.Back = web.At("/profiles/{}", view.Name)
-	if view.OfEndpoint = strings.HasPrefix(v.Request.URL.Path, web.At("/endpoints/")); view.OfEndpoint {
-		view.Back = web.At("/endpoints/{}", view.Name)
-	}
-	if view.OfAccount {
-		view.Name = v.Param("account")
-		view.Back = web.At("/accounts/{}", view.Name)
-	}
-	view.Title = view.Name
-	return view
-}
-
-func (view signingView) under(a *web.Answer) *web.Answer {
-	if view.OfEndpoint {
-		a = a.Under("Endpoints", web.At("/endpoints"))
-	} else if !view.OfAccount {
-		a = a.Under("Notification profiles", web.At("/profiles"))
-	}
-	return a.Under(view.Title, view.Back)
-}
-
-// revealSigning shows the secret in the response to this POST, and nowhere else.
+// revealSigning shows the secret of an account in the response to this POST, and nowhere else.
 func revealSigning(v *web.Visit) (*web.Answer, error) {
-	view := signingOf(v)
-	show := v.API.SigningSecret
-	if view.OfAccount {
-		show = v.API.AccountSigningSecret
-	}
+	view := signingView{Card: AccountCard(v, v.Param("account")), Title: v.Param("account")}
 	var err error
-	if view.SigningSecret, err = show(v.Ctx(), view.Name); err != nil {
+	if view.SigningSecret, err = v.API.AccountSigningSecret(v.Ctx(), view.Title); err != nil {
 		return nil, err
 	}
-	return view.under(v.Show(view).Titled("Signing secret for %s", view.Title)), nil
+	return view.under(v, v.Show(view)), nil
 }
 
+// rotateSigningPage returns the form's view. If the scheme cannot be read, it offers an overlap, and the
+// API refuses that if the scheme allows none.
 func rotateSigningPage(v *web.Visit, f *web.Form) signingView {
-	view := signingOf(v)
-	view.Form, view.Overlaps = f, Overlaps("No overlap: stop using the previous secret immediately")
-	// If the scheme cannot be read, the page offers an overlap, and the API refuses it if the
-	// scheme allows none.
-	var signing *client.ProfileSigning
-	if view.OfAccount {
+	view := signingView{Title: v.Param("account"), Form: f, Overlaps: Overlaps("No overlap: stop using the previous secret immediately")}
+	if view.Title != "" {
+		view.Card = AccountCard(v, view.Title)
 		d, _ := v.API.Catalogue().Defaults(v.Ctx(), client.Read{})
-		signing = d.Signing
-	} else if p, err := v.API.Profile(v.Ctx(), view.Name, client.Read{}); err == nil {
-		signing = p.Signing
-		if view.OfEndpoint {
-			view.Title = cmp.Or(web.WebhookURL(p), view.Name)
+		if d.Signing != nil {
+			view.Scheme, view.Header = d.Signing.Scheme, d.Signing.Header
 		}
+		return view
 	}
-	if signing != nil {
-		view.Scheme, view.Header = signing.Scheme, signing.Header
+	view.profile, _ = v.API.Profile(v.Ctx(), v.Param("id"), client.Read{})
+	view.profile.ProfileID = v.Param("id")
+	view.Card, view.Title = ProfileCard(v, view.profile), view.profile.ProfileID
+	if v.InPortal() {
+		view.Title = cmp.Or(web.WebhookURL(view.profile), view.Title)
 	}
 	return view
 }
 
-// AskRotate shows the form that rotates the signing secret of the profile, endpoint or account
-// named in the URL. Wrap it in [RequireReveal].
-func AskRotate(v *web.Visit) (*web.Answer, error) {
+func askRotate(v *web.Visit) (*web.Answer, error) {
 	f := web.NewForm()
 	f.Set("overlap", OverlapDefault)
 	view := rotateSigningPage(v, f)
-	return view.under(v.Show(view).Titled("Rotate signing secret for %s", view.Title)), nil
+	return view.under(v, v.Show(view)), nil
 }
 
-// Rotate handles the form of [AskRotate]: it replaces the secret and redirects to the page of its
-// owner. Wrap it in [RequireReveal].
-func Rotate(v *web.Visit) (*web.Answer, error) {
+// rotate replaces the secret and redirects to the page that can reveal it.
+func rotate(v *web.Visit) (*web.Answer, error) {
 	f := v.Form()
 	view := rotateSigningPage(v, f)
 	var until time.Time
@@ -150,18 +140,18 @@ func Rotate(v *web.Visit) (*web.Answer, error) {
 		}
 		until = v.Now().Add(d).UTC().Truncate(time.Second)
 	}
-	rotate := v.API.ReplaceSigningSecret
-	if view.OfAccount {
-		rotate = v.API.ReplaceAccountSigningSecret
+	replace, id := v.API.ReplaceSigningSecret, v.Param("id")
+	if id == "" {
+		replace, id = v.API.ReplaceAccountSigningSecret, v.Param("account")
 	}
-	if err := rotate(v.Ctx(), view.Name, model.NewSecret(f.Value("secretKey")), until); err != nil {
+	if err := replace(v.Ctx(), id, model.NewSecret(f.Value("secretKey")), until); err != nil {
 		a, err := v.Invalid(view, f, err, "overlap", "secretKey")
 		if err != nil {
 			return nil, err
 		}
-		return view.under(a.Titled("Rotate signing secret for %s", view.Title)), nil
+		return view.under(v, a), nil
 	}
-	return v.Done(view.Back, "The signing secret of %s was rotated. Reveal the new secret and update your endpoints.", view.Title), nil
+	return v.Done(view.Hide, "The signing secret of %s was rotated. Reveal the new secret and update your endpoints.", view.Title), nil
 }
 
 // Overlaps returns the choices for how long the previous secret keeps signing. none is the label of

@@ -26,11 +26,11 @@ func TestBrowser_signingSecretRevealed(t *testing.T) {
 	b.Show(consoletest.New(t, api))
 	ctx, cancel := context.WithTimeout(b.Ctx, consoletest.PageTimeout)
 	defer cancel()
-	if err := b.Open(ctx, browsertest.Narrow, "/profiles/crm"); err != nil {
+	if err := b.Open(ctx, browsertest.Narrow, "/profiles/crm?tab=secret"); err != nil {
 		t.Fatal(err)
 	}
-	const reveal = `form[action$="/signing-secret/reveal"] button`
-	if err := chromedp.Do(ctx, chromedp.WaitVisible(reveal), chromedp.Focus(reveal), chromedp.KeyEvent("\r"), chromedp.WaitVisible(`.code blf-copy button`)); err != nil {
+	const reveal = `form[action$="/secret"] button`
+	if err := chromedp.Do(ctx, chromedp.WaitVisible(reveal), chromedp.Focus(reveal), chromedp.KeyEvent("\r"), chromedp.WaitVisible(`#secret > .code blf-copy button`)); err != nil {
 		t.Fatal(err)
 	}
 	b.Sound(ctx, t)

@@ -15,19 +15,19 @@ import (
 // with the scope, and rotated after a question.
 func TestSigningSecret(t *testing.T) {
 	t.Parallel()
-	for _, tt := range []struct{ page, route, name string }{
-		{"/profiles/orders-hook", "/events/1/profiles/orders-hook/signing-secret", "orders-hook"},
-		{"/accounts/acme", fakeapi.AccountsRoute[len("GET "):] + "/acme/signing-secret", "acme"},
+	for _, tt := range []struct{ page, reveal, route, name string }{
+		{"/profiles/orders-hook", "/secret", "/events/1/profiles/orders-hook/signing-secret", "orders-hook"},
+		{"/accounts/acme", "/signing-secret/reveal", fakeapi.AccountsRoute[len("GET "):] + "/acme/signing-secret", "acme"},
 	} {
 		api, _ := fakeapi.WithShop()
 		fakeapi.AccessOf("Acme", 2)(api)
 		api.Set("GET "+tt.route, map[string]any{"secretKey": "whsec_new", "previousSecretKey": "whsec_old", "previousSecretKeyValidUntil": "2030-01-02T03:04:05Z", "inUse": tt.name == "acme"})
 		api.Set("POST "+tt.route+"/rotate", map[string]any{})
 		c := consoletest.New(t, api)
-		if body := consoletest.Get(t, c, tt.page).Body.String(); !strings.Contains(body, tt.page+"/signing-secret/reveal") || !strings.Contains(body, tt.page+"/signing-secret/rotate") || strings.Contains(body, "whsec_") {
+		if body := consoletest.Get(t, c, tt.page+"?tab=secret").Body.String(); !strings.Contains(body, tt.page+tt.reveal) || !strings.Contains(body, tt.page+"/signing-secret/rotate") || strings.Contains(body, "whsec_new") {
 			t.Errorf("%s does not offer its secret, or shows it", tt.page)
 		}
-		body := consoletest.Post(t, c, tt.page+"/signing-secret/reveal", nil).Body.String()
+		body := consoletest.Post(t, c, tt.page+tt.reveal, nil).Body.String()
 		consoletest.CheckPage(t, c, body)
 		for _, want := range []string{"whsec_new", "whsec_old", "webhook-signature"} {
 			if !strings.Contains(body, want) {
@@ -44,17 +44,17 @@ func TestSigningSecret(t *testing.T) {
 			}
 		}
 		api.Caller.Scopes = []model.Scope{model.ScopeSubscriptionsManage, model.ScopeAdminAccounts}
-		if res := consoletest.Get(t, c, tt.page); res.Code != http.StatusOK || strings.Contains(res.Body.String(), "/signing-secret/") {
+		if res := consoletest.Get(t, c, tt.page+"?tab=secret"); res.Code != http.StatusOK || strings.Contains(res.Body.String(), "/signing-secret/") {
 			t.Errorf("%s offers to rotate what it cannot show: %d", tt.page, res.Code)
 		}
 		if ask, do := consoletest.Get(t, c, tt.page+"/signing-secret/rotate"), consoletest.Post(t, c, tt.page+"/signing-secret/rotate", nil); ask.Code != http.StatusForbidden || do.Code != http.StatusForbidden {
 			t.Errorf("%s rotates what it cannot show: %d, %d", tt.page, ask.Code, do.Code)
 		}
-		if res := consoletest.Post(t, c, tt.page+"/signing-secret/reveal", nil); res.Code != http.StatusForbidden {
+		if res := consoletest.Post(t, c, tt.page+tt.reveal, nil); res.Code != http.StatusForbidden {
 			t.Errorf("without the scope: %d", res.Code)
 		}
 		api.Caller.Scopes = append(api.Caller.Scopes, model.ScopeSigningReveal)
-		if body := consoletest.Get(t, c, tt.page).Body.String(); !strings.Contains(body, "/signing-secret/reveal") || !strings.Contains(body, "/signing-secret/rotate") {
+		if body := consoletest.Get(t, c, tt.page+"?tab=secret").Body.String(); !strings.Contains(body, tt.reveal) || !strings.Contains(body, "/signing-secret/rotate") {
 			t.Errorf("%s does not offer its secret with the narrow scope", tt.page)
 		}
 	}
@@ -67,10 +67,11 @@ func TestSigningSecret_scheme(t *testing.T) {
 	const page, route = "/profiles/hub/signing-secret", "/events/1/profiles/hub/signing-secret"
 	api, _ := fakeapi.WithShop()
 	api.Set("GET /subscriptions/1/profiles/hub", map[string]any{"profileId": "hub", "signing": map[string]any{"scheme": "github"}})
+	api.Set("GET /subscriptions/1/endpoints/hub", map[string]any{"profile": map[string]any{"profileId": "hub"}})
 	api.Set("GET "+route, map[string]any{"secretKey": "old", "inUse": true, "scheme": "github"})
 	api.Set("POST "+route+"/rotate", map[string]any{})
 	c := consoletest.New(t, api)
-	if body := consoletest.Post(t, c, page+"/reveal", nil).Body.String(); !strings.Contains(body, "X-Hub-Signature-256") || !strings.Contains(body, "@octokit/webhooks-methods") {
+	if body := consoletest.Post(t, c, "/profiles/hub/secret", nil).Body.String(); !strings.Contains(body, "X-Hub-Signature-256") || !strings.Contains(body, "@octokit/webhooks-methods") {
 		t.Errorf("the secret is not shown with its scheme:\n%s", body)
 	}
 	body := consoletest.Get(t, c, page+"/rotate").Body.String()

@@ -64,7 +64,11 @@ func (h *PageHealth) Learn(account string, st *event.DestinationStates) {
 	incomplete := h.At.IsZero() || h.Truncated
 	for i := range st.Destinations {
 		d := &st.Destinations[i]
-		failing := slices.ContainsFunc(st.Activity, func(a event.Activity) bool { return a.ProfileID == d.ProfileID && !a.FailingSince.IsZero() })
+		at := slices.IndexFunc(st.Activity, func(a event.Activity) bool { return a.ProfileID == d.ProfileID && !a.FailingSince.IsZero() })
+		failing := at >= 0
+		if failing && d.Incident != nil && st.Activity[at].FailingSince.Before(d.Incident.Since) { // the node has taken over since
+			d.Incident.Since = st.Activity[at].FailingSince
+		}
 		switch w := h.find(account, d.ProfileID); {
 		case d.Incident == nil:
 		case d.Pending == 0 && w != nil && StoppedByPerson(*w):

@@ -22,6 +22,9 @@ type Referred struct {
 
 // ReferredProfile looks up a profile for a link.
 func (p *Page) ReferredProfile(id string) Referred {
+	if !p.v.Can(model.ScopeSubscriptionsRead) && p.v.Can(model.ScopeEventsRead) { // its page shows them the deliveries
+		return Referred{Href: ProfileHref(p.v, id)}
+	}
 	return p.refer(ProfileHref(p.v, id), Address(At("/"+ProfileWord(p.v)+"s"), url.Values{"q": {id}}), func() (string, error) {
 		got, err := p.v.API.Profile(p.v.Ctx(), id, client.Read{Stale: true})
 		return WebhookURL(got), err

@@ -35,6 +35,9 @@ type Screen struct {
 	// ForOperators keeps the screen out of the portal's menu, palette and shortcuts. Its address still
 	// works there.
 	ForOperators bool
+	// OfWebhook marks a screen below /profiles/ that customers have below /endpoints/. Each audience is
+	// redirected from the other's address.
+	OfWebhook bool
 	// Anytime marks a screen whose POST needs no quorum.
 	Anytime bool
 	// MaxBody is the size limit of the screen's form, in bytes. Zero means MaxForm.
@@ -49,12 +52,15 @@ type Screen struct {
 // IsPage reports whether the screen shows a page, leads to one, or takes a form.
 func (s *Screen) IsPage() bool { return s.File != "" || s.Moved || s.Post != nil }
 
-// Pattern returns the screen's path as a pattern of [http.ServeMux], without a method.
-func (s *Screen) Pattern() string {
-	if strings.HasSuffix(s.Path, "/") {
-		return Prefix + s.Path + "{$}"
+// Patterns returns the screen's addresses as patterns of [http.ServeMux], without a method.
+func (s *Screen) Patterns() []string {
+	switch {
+	case s.OfWebhook:
+		return []string{Prefix + s.Path, Prefix + endpointsPath + strings.TrimPrefix(s.Path, profilesPath)}
+	case strings.HasSuffix(s.Path, "/"):
+		return []string{Prefix + s.Path + "{$}"}
 	}
-	return Prefix + s.Path
+	return []string{Prefix + s.Path}
 }
 
 // offered reports whether menu, tabs, palette and shortcuts may lead a caller to the screen.

@@ -80,11 +80,13 @@ func (c *Server) register() error {
 			return fmt.Errorf("console: screen %s is there twice", s.Path)
 		}
 		seen[s.Path] = true
-		if s.Get != nil {
-			c.mux.HandleFunc("GET "+s.Pattern(), c.handler(s, s.Get))
-		}
-		if s.Post != nil {
-			c.mux.HandleFunc("POST "+s.Pattern(), c.handler(s, s.Post))
+		for _, pattern := range s.Patterns() {
+			if s.Get != nil {
+				c.mux.HandleFunc("GET "+pattern, c.handler(s, s.Get))
+			}
+			if s.Post != nil {
+				c.mux.HandleFunc("POST "+pattern, c.handler(s, s.Post))
+			}
 		}
 	}
 	c.mux.Handle("GET "+Prefix, http.RedirectHandler(Prefix+"/", http.StatusSeeOther))

@@ -194,7 +194,7 @@ func TestOutage_over(t *testing.T) {
 	consoletest.Get(t, c, "/")
 	api.NoQuorum = false
 	api.Set("PUT /subscriptions/1/profiles/orders-hook", map[string]any{})
-	if res := consoletest.Post(t, c, "/profiles/orders-hook/enabled", url.Values{"enabled": {"false"}}); res.Code != http.StatusSeeOther {
+	if res := consoletest.Post(t, c, "/profiles/orders-hook/disable", url.Values{"enabled": {"false"}}); res.Code != http.StatusSeeOther {
 		t.Errorf("%d\n%s", res.Code, res.Body)
 	}
 }
@@ -340,7 +340,7 @@ func TestOutage_formKept(t *testing.T) {
 		{"/new-profile", url.Values{"profileId": {"fresh"}, "webhook.notifyUrl": {"https://example.com/fresh"}, "profile.securityMode": {"none"}}, []string{`value="fresh"`, `value="https://example.com/fresh"`, "Nothing was changed: this node has no quorum: group config has no leader"}, "", http.StatusServiceUnavailable},
 		{"/subscriptions/SMS/orders-sms/edit", url.Values{"name": {"Another"}, "useProfile": {"orders-hook"}}, []string{`value="Another"`, "Nothing was changed: this node has no quorum"}, "", http.StatusServiceUnavailable},
 		{"/subscriptions/SMS/orders-sms/delete", url.Values{"confirm": {"orders-sms"}}, []string{`value="orders-sms"`, "Nothing was changed: this node has no quorum"}, "", http.StatusServiceUnavailable},
-		{"/profiles/orders-hook/enabled", url.Values{"enabled": {"false"}}, []string{"Service unavailable", "This node has no quorum: group config has no leader"}, "", http.StatusServiceUnavailable},
+		{"/profiles/orders-hook/disable", url.Values{"enabled": {"false"}}, []string{"Service unavailable", "This node has no quorum: group config has no leader"}, "", http.StatusServiceUnavailable},
 		{"/new-subscription", url.Values{"channel": {"SMS"}, "events": {"CLICK"}, "step": {"preview"}, "useProfile": {"orders-hook"}}, []string{"Read-only."}, "/events/1/match", http.StatusOK},
 	} {
 		api, _ := fakeapi.WithShop()

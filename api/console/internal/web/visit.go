@@ -171,6 +171,9 @@ func (v *Visit) run(handle func(*Visit) (*Answer, error)) (*Answer, error) {
 	if !v.finds(v.screen) {
 		return notFound(v)
 	}
+	if own := v.ownAddress(); own != "" {
+		return v.Redirect(own).With(http.StatusTemporaryRedirect), nil
+	}
 	if !v.screen.Public {
 		if v.session.zero() {
 			return nil, errSignIn
@@ -208,12 +211,17 @@ func (v *Visit) mayVisit() error {
 		need = v.screen.PostScope
 	}
 	if need != "" && !v.Can(need) {
-		if v.InPortal() {
-			return model.Errorf(model.CodeForbidden, "you do not have permission to do this")
-		}
-		return model.Errorf(model.CodeForbidden, "the scope %s is required", need)
+		return v.Forbidden(need)
 	}
 	return nil
+}
+
+// Forbidden returns the error for a caller who lacks a scope.
+func (v *Visit) Forbidden(need model.Scope) error {
+	if v.InPortal() {
+		return model.Errorf(model.CodeForbidden, "you do not have permission to do this")
+	}
+	return model.Errorf(model.CodeForbidden, "the scope %s is required", need)
 }
 
 // uploadPatience is the timeout for receiving a form with a large document. The response gets as long
@@ -268,7 +276,7 @@ func (v *Visit) fail(err error) *Answer {
 		v.c.log.Error("cannot render a page", "path", v.Request.URL.Path, "error", err)
 		e = model.Errorf(model.CodeInternal, "%s", v.internalText())
 	}
-	if e.Code == model.CodeNotFound && strings.HasPrefix(v.screen.Path, "/endpoints/") { // the API would speak of a profile
+	if e.Code == model.CodeNotFound && strings.HasPrefix(v.Request.URL.Path, Prefix+endpointsPath+"/") { // the API would speak of a profile
 		e = model.Errorf(model.CodeNotFound, "the endpoint, or this part of it, does not exist")
 	}
 	p := problems[e.Code]

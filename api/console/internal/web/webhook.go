@@ -2,9 +2,11 @@ package web
 
 import (
 	"net/url"
+	"strings"
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/console/internal/format"
+	"example.com/belfry/fsm/model"
 )
 
 // FieldURL is the name of the form field for the URL of a webhook.
@@ -25,7 +27,51 @@ func profileWord(portal bool) string {
 	return "profile"
 }
 
-func profileHref(portal bool, id string) string { return At("/"+profileWord(portal)+"s/{}", id) }
+func profileHref(portal bool, id string) string { return At(webhooksPath(portal)+"/{}", id) }
+
+// The lists of webhooks in the console and in the portal.
+const profilesPath, endpointsPath = "/profiles", "/endpoints"
+
+func webhooksPath(portal bool) string {
+	if portal {
+		return endpointsPath
+	}
+	return profilesPath
+}
+
+// ownAddress returns the address that the visitor's audience has for a screen marked OfWebhook, or "" if
+// the request is there already.
+func (v *Visit) ownAddress() string {
+	rest, foreign := strings.CutPrefix(v.Request.URL.RequestURI(), Prefix+webhooksPath(!v.InPortal()))
+	if !foreign || !v.screen.OfWebhook {
+		return ""
+	}
+	return Prefix + webhooksPath(v.InPortal()) + rest
+}
+
+// WebhookName returns what titles and breadcrumbs call a profile: its ID, or in the portal its [EndpointName].
+func WebhookName(v *Visit, p client.Profile) string {
+	if v.InPortal() {
+		return EndpointName(p)
+	}
+	return p.ProfileID
+}
+
+// UnderWebhooks puts a page below the list of profiles or endpoints, if the caller may open that.
+func UnderWebhooks(v *Visit, a *Answer) *Answer {
+	switch {
+	case !v.Can(model.ScopeSubscriptionsRead):
+		return a
+	case v.InPortal():
+		return a.Under("Endpoints", At(endpointsPath))
+	}
+	return a.Under("Notification profiles", At(profilesPath))
+}
+
+// UnderWebhook puts a page below that of a profile.
+func UnderWebhook(v *Visit, a *Answer, p client.Profile) *Answer {
+	return UnderWebhooks(v, a).Under(WebhookName(v, p), ProfileHref(v, p.ProfileID))
+}
 
 // WebhookURL returns the URL that a profile delivers to, or "" if it has no webhook or is polled.
 func WebhookURL(p client.Profile) string {

@@ -8,31 +8,21 @@ import (
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/configfile"
 	"example.com/belfry/api/console/internal/format"
-	"example.com/belfry/api/console/internal/health"
-	"example.com/belfry/api/console/internal/signing"
 	"example.com/belfry/api/console/internal/web"
-	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
 
-// profileView is the page of a profile.
-type profileView struct {
-	client.Profile
-	YAML       string // as written in a configuration file
-	Signing    signing.Card
-	On         bool
-	Halt       HaltCard
-	Uses       []knob
-	Users      []ChannelSubscription
-	UsersTotal int
-	Picture    *picture
-	Stats      *event.ProfileStats
-	Tone       string
-	Figures    health.Statistics
-	StatsError string
-	Incidents  health.IncidentList
-	CanTest    bool
-	CAs        []authorityRow
+// ProfileSettings are the settings of a profile, prepared for its page.
+type ProfileSettings struct {
+	Knobs []knob
+	CAs   []authorityRow
+	// YAML is the profile as written in a configuration file.
+	YAML string
+}
+
+// SettingsOf returns the settings of p.
+func SettingsOf(v *web.Visit, p client.Profile) *ProfileSettings {
+	return &ProfileSettings{Knobs: knobsOf(p, v.InPortal()), CAs: authoritiesOf(v, p), YAML: v.YAML(configfile.Objects{Profiles: []client.Profile{p}})}
 }
 
 // knob is a setting and its value, as a profile's page lists it.
@@ -40,45 +30,6 @@ type knob struct{ Label, Value, Note string }
 
 // usersShown is how many referring objects the page of an object lists.
 const usersShown = 20
-
-func showProfile(v *web.Visit) (*web.Answer, error) {
-	r := newReading(v)
-	p, err := v.API.Profile(v.Ctx(), v.Param("id"), r.part(0, 0))
-	if err != nil {
-		return nil, err
-	}
-	users, err := r.usersOf(p.ProfileID, usersShown)
-	if err != nil {
-		return nil, err
-	}
-	view := profileView{
-		Profile: p, YAML: v.YAML(configfile.Objects{Profiles: []client.Profile{p}}), On: web.ProfileEnabled(p), Uses: knobsOf(p, v.InPortal()), Users: users.Rows, UsersTotal: users.Total,
-		Picture: pictureOf(p, users, focus{kindProfile, p.ProfileID}), CanTest: v.Can(model.ScopeEventsTest) && !p.Pulls(),
-		Signing: signing.CardOf(v, web.At("/profiles/{}", p.ProfileID), model.ScopeSubscriptionsManage),
-		CAs:     authoritiesOf(v, p), Halt: HaltCardOf(v, p),
-	}
-	if v.Can(model.ScopeEventsRead) {
-		view.addStats(v)
-		view.Incidents = health.IncidentsOf(v, p.ProfileID)
-	}
-	return v.Show(view).Titled("%s", p.ProfileID).Under("Notification profiles", web.At("/profiles")), nil
-}
-
-// addStats adds the statistics of the chosen period. If they cannot be read, the page is still
-// shown, with StatsError.
-func (p *profileView) addStats(v *web.Visit) {
-	p.Figures.Period = health.PeriodOf(v, "5m")
-	st, err := v.API.Stats(v.Ctx(), p.Figures.Period.Length, client.StatsFilter{ProfileID: p.ProfileID})
-	if err != nil {
-		p.StatsError = err.Error()
-		return
-	}
-	if len(st.Unreachable) > 0 {
-		p.StatsError = v.Unreached("statistics", len(st.Unreachable))
-	}
-	p.Stats = new(p.Figures.AddProfile(v, st, p.ProfileID))
-	p.Tone = health.RateTone(p.Stats.SuccessRate)
-}
 
 // knobsOf returns the delivery settings of a profile.
 func knobsOf(p client.Profile, inPortal bool) []knob {
