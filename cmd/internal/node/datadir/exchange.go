@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"example.com/belfry/fsm/datafile"
 )
@@ -80,6 +81,17 @@ func (x exchange) clear() error {
 		return fmt.Errorf("remove an unfinished recovery: %w", err)
 	}
 	return nil
+}
+
+// unusedKept names a directory for the old files that does not exist yet. In one that an earlier
+// recovery has filled, they would seem to have been moved already.
+func (x exchange) unusedKept(now time.Time) (string, error) {
+	for ; ; now = now.Add(time.Second) {
+		kept := filepath.Join(x.dir, KeptPrefix+now.UTC().Format("20060102T150405Z"))
+		if taken, err := exists(kept); !taken {
+			return kept, err
+		}
+	}
 }
 
 // commit notes that the new files are whole.

@@ -106,7 +106,9 @@ func Recover(ctx context.Context, o RecoverOptions) (r Recovered, err error) {
 			return r, errors.Join(err, x.clear())
 		}
 	}
-	r.Kept = filepath.Join(o.DataDir, KeptPrefix+o.Now().UTC().Format("20060102T150405Z"))
+	if r.Kept, err = x.unusedKept(o.Now()); err != nil {
+		return r, errors.Join(err, x.clear())
+	}
 	if err := x.commit(r); err != nil {
 		return r, err
 	}
