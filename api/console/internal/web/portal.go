@@ -128,6 +128,8 @@ type portalView struct {
 	ReturnURL, ReturnTo string
 	// Embedded reports whether pages have tabs in place of the header and the sidebar.
 	Embedded bool
+	// Framed reports whether the portal is in an iframe.
+	Framed bool
 	// Theme is the display setting that the link sets, or empty if the customer chooses.
 	Theme string
 }
@@ -138,7 +140,7 @@ func (v *Visit) portalView() *portalView {
 		return nil
 	}
 	l := v.look()
-	p := &portalView{Name: cmp.Or(v.c.brand.Name, "Webhooks"), Sheet: brandSheetPath, Embedded: l.embedded, Theme: linkThemes[l.theme]}
+	p := &portalView{Name: cmp.Or(v.c.brand.Name, "Webhooks"), Sheet: brandSheetPath, Embedded: l.embedded, Framed: v.framed(), Theme: linkThemes[l.theme]}
 	if v.c.brand.Logo != nil {
 		p.Logo = logoPath
 	}

@@ -1,6 +1,8 @@
 package web
 
 import (
+	"cmp"
+	"encoding/base64"
 	"net/http"
 	"net/url"
 	"strings"
@@ -19,6 +21,12 @@ const (
 	// doorAge is how long the door can wait for its click, and how long it keeps an ended session's look.
 	doorAge = 12 * time.Hour
 
+	// cookieReturn keeps the link's return address for the door, which has no session to ask. The
+	// address is never taken from a URL, where anyone could send a customer elsewhere.
+	cookieReturn = "blf_return"
+	// unsaved is the query parameter that tells the door of a form which came too late.
+	unsaved = "unsaved"
+
 	doorFile = "portal_door.html"
 )
 
@@ -33,8 +41,12 @@ type doorView struct {
 	State doorState
 	// Token is the link's token. It is set only while the link can still be used.
 	Token string
-	// ReturnURL is known after a sign-out only.
+	// ReturnURL is the return address of the link, if it has one and this browser has opened it.
 	ReturnURL string
+	// Unsaved reports whether a form was sent after the session's end.
+	Unsaved bool
+	// Tells reports whether a script tells the page around the frame that the session has ended.
+	Tells bool
 	// Action is where the form is sent, and Link the link's own address. Both keep its look.
 	Action, Link string
 	// Opens reports whether the page may be in a frame, where a script sends its form. Framed reports
@@ -61,6 +73,8 @@ func (v *Visit) doorPage(status int, view doorView) *Answer {
 		v.revisit = view.Link
 	}
 	view.Opens, view.Framed = view.State == doorReady && len(v.c.brand.FrameOrigins) > 0, v.framed()
+	view.Tells = view.Tells && view.Framed
+	view.ReturnURL = cmp.Or(v.Caller.Portal.ReturnURL, v.keptReturnURL())
 	v.Caller = client.Caller{} // so that the page has no menu
 	return &Answer{Status: status, title: "Your webhooks", File: doorFile, View: view}
 }
@@ -74,7 +88,8 @@ func showDoor(v *Visit) (*Answer, error) {
 		return a, nil
 	}
 	if v.Query("token") == "" {
-		return v.doorPage(http.StatusForbidden, doorView{State: doorEnded}), nil
+		lost := v.Query(unsaved) != "" // the customer reads that before the frame is replaced
+		return v.doorPage(http.StatusForbidden, doorView{State: doorEnded, Unsaved: lost, Tells: !lost}), nil
 	}
 	v.markDoor(doorAge)
 	return v.doorPage(http.StatusOK, doorView{State: doorReady, Token: v.Query("token")}), nil
@@ -125,6 +140,9 @@ func (v *Visit) enter(s session) *Answer {
 	if l := (look{who.Portal.Embedded, who.Portal.Theme}); l != (look{}) {
 		v.cookie(cookieLook, l.query().Encode(), left+doorAge)
 	}
+	if to := who.Portal.ReturnURL; to != "" {
+		v.cookie(cookieReturn, base64.RawURLEncoding.EncodeToString([]byte(to)), left+doorAge)
+	}
 	switch id := who.Portal.ProfileID; {
 	case id != "" && model.ScopeSubscriptionsRead.Allows(who.Scopes):
 		return v.Redirect(At("/endpoints/{}", id))
@@ -132,6 +150,23 @@ func (v *Visit) enter(s session) *Answer {
 		return v.Redirect(Address(At("/events"), url.Values{"profileId": {id}}))
 	}
 	return v.Redirect(v.home(who.Scopes))
+}
+
+func (v *Visit) keptReturnURL() string {
+	c, err := v.Request.Cookie(cookieReturn)
+	if err != nil {
+		return ""
+	}
+	to, _ := base64.RawURLEncoding.DecodeString(c.Value) // only this browser's user can have changed it
+	return string(to)
+}
+
+// toDoor returns the redirect of a request whose session has ended.
+func (v *Visit) toDoor() *Answer {
+	if v.Request.Method == http.MethodPost && !v.screen.Anytime {
+		return v.Redirect(At("/open?" + unsaved + "=true"))
+	}
+	return v.Redirect(At("/open"))
 }
 
 // home returns the address of the overview, or in the portal that of the first menu entry.

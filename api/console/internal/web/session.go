@@ -206,7 +206,7 @@ func signOut(v *Visit) (*Answer, error) {
 		to += "?" + unconfirmed + "=true"
 	}
 	if v.InPortal() {
-		return v.doorPage(http.StatusOK, doorView{State: doorEnded, ReturnURL: v.Caller.Portal.ReturnURL}), nil
+		return v.doorPage(http.StatusOK, doorView{State: doorEnded}), nil
 	}
 	return v.Redirect(to), nil
 }

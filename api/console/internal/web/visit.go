@@ -263,7 +263,7 @@ func (v *Visit) checkPost() error {
 func (v *Visit) fail(err error) *Answer {
 	if errors.Is(err, errSignIn) || model.CodeOf(err) == model.CodeUnauthorized && !v.screen.Public {
 		if v.InPortal() {
-			return v.Redirect(At("/open"))
+			return v.toDoor()
 		}
 		next := v.Request.URL.RequestURI()
 		if v.Request.Method != http.MethodGet && v.screen.Get == nil {

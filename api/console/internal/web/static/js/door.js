@@ -2,6 +2,8 @@
 // the browser drops the page before a script runs.
 function open() {
   const form = document.querySelector(".door form");
+  // After a session there is no link to use. The page around the frame can get a new one.
+  if (!form) return parent.postMessage("portal-session-ended", "*");
   form.querySelector("button").disabled = true; // a second request would find the link used
   form.submit();
 }

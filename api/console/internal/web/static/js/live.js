@@ -43,7 +43,7 @@ function lose(why) {
   if (root.dataset.lost === why) return;
   root.dataset.lost = why;
   const items = make("div", { class: "status-items" }, part(why).content.cloneNode(true));
-  for (const a of items.querySelectorAll("a")) a.href = `${location.protocol}//${a.dataset.host ?? location.host}${location.pathname}${location.search}`;
+  for (const a of items.querySelectorAll("a:not([href])")) a.href = `${location.protocol}//${a.dataset.host ?? location.host}${location.pathname}${location.search}`;
   show("status bad lost", items);
   document.getElementById("recovered")?.remove();
 }
@@ -118,6 +118,10 @@ function loaded(e) {
     if (failed) return e.preventDefault();
   }
   const next = lineOf(text);
+  if (!next && response.raw.redirected) { // a search or a preview after the session's end
+    ask();
+    return e.preventDefault();
+  }
   if (!next) return;
   take(next);
   if (!["#live", "#list"].includes(sourceElement.dataset.hxTarget)) return; // the rest of the page is as old as it was
