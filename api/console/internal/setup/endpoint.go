@@ -17,7 +17,7 @@ const newPollingPath = "/new-polling-endpoint"
 func endpointScreens() []web.Screen {
 	const read, manage, conditions = model.ScopeSubscriptionsRead, model.ScopeSubscriptionsManage, "/endpoints/{endpoint}/conditions/{channel}/{id}"
 	return []web.Screen{
-		{Path: newPollingPath, File: "profile_form.html", Title: "Add polling endpoint", Scope: manage, Get: newProfile, Post: createProfile},
+		{Path: newPollingPath, File: "profile_form.html", Title: "Add polling endpoint", Scope: manage, ForOperators: true, Get: newProfile, Post: createProfile},
 		{Path: "/endpoints/{id}/settings", File: "profile_form.html", Title: "Advanced settings", Scope: read, PostScope: manage, Get: editProfile, Post: changeProfile},
 		{
 			Path: "/endpoints/{endpoint}/new-conditions", File: "subscription_form.html", Title: "Add events with conditions", Scope: manage,

@@ -38,6 +38,9 @@ type profileFields struct {
 	CanTry bool
 	// OfDefaults reports whether the fields edit the platform's defaults instead of a profile.
 	OfDefaults bool
+
+	// usual has the default of each field, without the prefix.
+	usual *web.Form
 }
 
 // N returns the name of a field with its prefix.
@@ -111,8 +114,13 @@ func profileFieldNames(prefix string) []string {
 	return append(names, securityFieldNames(prefix+"security.")...)
 }
 
-// offered loads the authentication settings and certificates that a profile's form offers.
+// offered loads the defaults, authentication settings and certificates that a profile's form offers.
 func (r *reading) offered(p *profileFields) error {
+	defaults, err := profileDefaults(r.v)
+	if err != nil {
+		return err
+	}
+	p.usual = usualValues(defaults)
 	settings, err := r.v.API.SecuritySettings(r.v.Ctx(), client.SecurityFilter{}, r.part(0, web.MaxChoices))
 	if err != nil {
 		return err

@@ -35,6 +35,7 @@ type subscriptionForm struct {
 	Own      bool
 	Tree     []eventtree.Node
 	Tuples   []tuple
+	Asks     asked
 	Profiles choice
 	Fields   profileFields
 	Preview  *matchPreview
@@ -100,6 +101,7 @@ func subscriptionPage(v *web.Visit, f *web.Form, edit bool) (*subscriptionForm, 
 		return nil, err
 	}
 	view.offer(cat)
+	view.ask(v, web.ChannelOf(cat, view.Channel))
 	view.Tuples = tuplesOf(f)
 	r := newReading(v)
 	ps, err := v.API.Profiles(v.Ctx(), client.ProfileFilter{}, r.part(0, web.MaxChoices))
@@ -226,6 +228,9 @@ func fillSubscription(f *web.Form, cat *model.Catalogue, s ChannelSubscription) 
 // newSubscription shows the form. Query parameters can prefill some of its fields.
 func newSubscription(v *web.Visit) (*web.Answer, error) {
 	f := v.Filters("channel", "useProfile", "name", "subscriptionId")
+	for _, name := range conditionFields {
+		f.Set(name, v.Request.URL.Query()[name]...)
+	}
 	if id := v.Param("endpoint"); id != "" {
 		if _, err := v.API.Profile(v.Ctx(), id, client.Read{}); err != nil {
 			return nil, err
