@@ -114,7 +114,9 @@ type endpointsView struct {
 	Rows   []listedEndpoint
 	Pager  web.Pager
 	Filter *web.Form
-	// First is the form for adding an endpoint, shown if the account has none.
+	// Begin reports whether the account has no endpoint, and the caller can add one.
+	Begin bool
+	// First is the form for that. It stands outside the list, which refreshes without it.
 	First *endpointForm
 	// Missing lists what could not be loaded, with the reasons.
 	Missing []string
@@ -165,7 +167,8 @@ func listEndpoints(v *web.Visit) (*web.Answer, error) {
 		row.Health = webhooks[e.Profile.ProfileID]
 		view.Rows = append(view.Rows, row)
 	}
-	if view.Pager.Total == 0 && q == "" && v.Can(model.ScopeSubscriptionsManage) {
+	view.Begin = view.Pager.Total == 0 && q == "" && v.Can(model.ScopeSubscriptionsManage)
+	if view.Begin && v.Request.Header.Get("HX-Request") == "" {
 		if view.First, err = openEndpointForm(v, web.NewForm(), endpoint.Endpoint{}); err != nil {
 			return nil, err
 		}

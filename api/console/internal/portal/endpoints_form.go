@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/belfry/api/client"
 	"example.com/belfry/api/console/internal/endpoint"
 	"example.com/belfry/api/console/internal/eventtree"
 	"example.com/belfry/api/console/internal/web"
@@ -22,6 +23,8 @@ const (
 	fieldDescription = "description"
 	// fieldDrop names the channels whose deliveries the customer has agreed to lose.
 	fieldDrop = "drop"
+	// fieldTwin names the endpoint with the same URL, beside which the customer wants another.
+	fieldTwin = "twin"
 )
 
 // endpointForm adds an endpoint, or edits its URL, description and events.
@@ -38,6 +41,8 @@ type endpointForm struct {
 	// Losses, if any, have to be confirmed by sending Drop.
 	Losses []string
 	Drop   string
+	// Twin, if set, is the ID of an endpoint that has the new one's URL. That has to be confirmed.
+	Twin string
 
 	editor   endpoint.Editor
 	selected eventtree.Selection
@@ -154,6 +159,19 @@ func endpointName(rawURL string) string {
 	return cmp.Or(web.Slug(u.Hostname()), "endpoint")
 }
 
+// twin returns the ID of another endpoint with the form's URL among the newest model.MaxPageSize, or "".
+// There is one after going back to the form and sending it again. A token in the form would not show
+// that, because the browser loads the form anew.
+func (view *endpointForm) twin(v *web.Visit) (string, error) {
+	newest, err := v.API.Profiles(v.Ctx(), client.ProfileFilter{}, client.Read{Size: model.MaxPageSize})
+	for _, p := range newest.Results {
+		if web.WebhookURL(p) == view.url() && p.ProfileID != view.editor.Profile.ProfileID {
+			return p.ProfileID, nil
+		}
+	}
+	return "", err
+}
+
 func createEndpoint(v *web.Visit) (*web.Answer, error) {
 	f := v.Form()
 	var e endpoint.Endpoint
@@ -166,6 +184,15 @@ func createEndpoint(v *web.Visit) (*web.Answer, error) {
 		return view.under(v.Show(view)), nil
 	}
 	plan, err := view.plan()
+	var twin string
+	if err == nil {
+		twin, err = view.twin(v)
+	}
+	if twin != "" && twin != f.Value(fieldTwin) {
+		view.Twin = twin
+		f.Set(fieldTwin, twin)
+		return view.under(v.Show(view)), nil
+	}
 	if err == nil {
 		err = view.editor.Create(v.Ctx(), v.API, view.url(), view.description(), plan)
 	}

@@ -357,7 +357,7 @@ func TestConsole_everyRole(t *testing.T) { //nolint:tparallel // the roles share
 		link     string
 		expected []string
 	}{
-		"portal":               {`{}`, append([]string{"endpoints/lost/recover", "new-polling-endpoint", "endpoints/ok/new-conditions", "tail", "signature"}, settings...)},
+		"portal":               {`{}`, append([]string{"endpoints/lost/recover", "endpoints/ok/new-conditions", "tail", "signature"}, settings...)},
 		"portal, embedded":     {`{"embedded":true}`, settings},
 		"portal, read-only":    {`{"scopes":["subscriptions:read","events:read"]}`, settings},
 		"portal, events alone": {`{"scopes":["events:read","events:resend"]}`, []string{"events"}},
