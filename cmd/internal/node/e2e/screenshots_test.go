@@ -96,7 +96,7 @@ func TestScreenshots(t *testing.T) {
 	u.Fill("#f-username", "operator")
 	u.Fill("#f-password", "correct horse battery")
 	u.Press("form:has(#f-username) button")
-	u.See("Failures and backlogs")
+	u.See("Figures for")
 	for _, theme := range []string{"light", "dark"} {
 		take("overview", theme, origin+"/console/", "No failing webhooks", "Attempt latency")
 		take("event", theme, origin+"/console/events/"+picturedEvent, "3 delivered", "Attempt 3")
