@@ -45,10 +45,10 @@ func sectionsOf(portal bool) []sectionGroup {
 		}
 	}
 	return []sectionGroup{
-		{"", []section{{"Overview", "gauge", paths{"/"}, paths{"/platform"}}}},
+		{"", []section{{"Overview", "gauge", paths{"/"}, nil}}},
 		{"Subscription management", []section{
 			{"Subscriptions", "rules", paths{"/subscriptions"}, paths{"/new-subscription", "/hierarchy"}},
-			{"Notification profiles", "hook", paths{"/profiles"}, append(paths{"/new-profile", "/profile-defaults", "/destinations"}, endpoints...)},
+			{"Notification profiles", "hook", paths{"/profiles"}, append(paths{"/new-profile", "/profile-defaults"}, endpoints...)},
 			authentication, certificates,
 		}},
 		{"", []section{
