@@ -3,7 +3,6 @@ package health
 import (
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"example.com/belfry/api/console/internal/format"
@@ -76,25 +75,4 @@ func chartsOf(s event.Series, withAccepted bool) []chart {
 		took.Rows = append(took.Rows, row)
 	}
 	return []chart{flow, took}
-}
-
-// sparkline returns a series as the points of an SVG polyline in a box of 100 by 24. It omits the last
-// step, which is incomplete, and returns "" if all values are zero.
-func sparkline(points []event.SeriesPoint, of func(event.SeriesPoint) int64) string {
-	points = points[:max(len(points)-1, 0)]
-	top := int64(0)
-	for _, p := range points {
-		top = max(top, of(p))
-	}
-	if top == 0 {
-		return ""
-	}
-	var b []byte
-	for i, p := range points {
-		b = strconv.AppendFloat(b, 100*float64(i)/float64(max(len(points)-1, 1)), 'f', 1, 64)
-		b = append(b, ',')
-		b = strconv.AppendFloat(b, 23-22*float64(of(p))/float64(top), 'f', 1, 64)
-		b = append(b, ' ')
-	}
-	return strings.TrimSpace(string(b))
 }

@@ -89,7 +89,7 @@ func (s *Statistics) AddProfile(v *web.Visit, st client.Stats, id string) event.
 	return p
 }
 
-// addAccepted adds the charts and sparklines of a series, and a first tile for accepted events.
+// addAccepted adds the charts of a series, and a first tile for accepted events.
 func (s *Statistics) addAccepted(series event.Series) {
 	s.Charts = chartsOf(series, true)
 	var accepted int64
@@ -100,16 +100,6 @@ func (s *Statistics) addAccepted(series event.Series) {
 		}
 	}
 	s.Tiles = slices.Insert(s.Tiles, 0, s.Period.flow("Accepted", accepted, float64(accepted)/series.To.Sub(from).Seconds(), "event", "events"))
-	of := map[string]func(event.SeriesPoint) int64{
-		"Accepted":  func(p event.SeriesPoint) int64 { return p.Accepted },
-		"Delivered": func(p event.SeriesPoint) int64 { return p.Delivered },
-		"Retried":   func(p event.SeriesPoint) int64 { return p.Retried },
-	}
-	for i := range s.Tiles {
-		if pick := of[s.Tiles[i].Label]; pick != nil {
-			s.Tiles[i].Spark = sparkline(series.Points, pick)
-		}
-	}
 }
 
 // healthTiles returns the tiles for the figures in t, most important first.

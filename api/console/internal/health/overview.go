@@ -33,6 +33,8 @@ type overviewView struct {
 	Missing []string
 	// Fresh reports whether there are no profiles and no deliveries yet.
 	Fresh bool
+	// delivers reports whether the figures know of any delivery.
+	delivers bool
 }
 
 func showOverview(v *web.Visit) (*web.Answer, error) {
@@ -45,8 +47,11 @@ func showOverview(v *web.Visit) (*web.Answer, error) {
 	var badSearch error
 	if v.Can(model.ScopeEventsRead) {
 		badSearch = o.addDeliveries(v)
-	} else {
-		o.Fresh = o.lacksProfiles(v)
+	}
+	// This is the page's only read of the configuration, and so also tells how old that is in an outage.
+	if v.Can(model.ScopeSubscriptionsRead) {
+		p, err := v.API.Profiles(v.Ctx(), client.ProfileFilter{}, client.Read{Size: 1})
+		o.Fresh = o.missing("profiles", err) && p.Paging.TotalResults == 0 && !o.delivers
 	}
 	if nodes != nil {
 		_, err := nodes()
@@ -114,16 +119,7 @@ func (o *overviewView) addFigures(v *web.Visit, st client.Stats) {
 		o.Missing = append(o.Missing, v.Unreached("latest statistics", len(st.Unreachable)))
 	}
 	t := st.Total
-	o.Fresh = t.Attempts == 0 && t.Backlog == 0 && t.DeadLetters == 0 && t.LastDeliveredAt.IsZero() && o.lacksProfiles(v)
-}
-
-// lacksProfiles reports whether the page's account is known to have no profiles.
-func (o *overviewView) lacksProfiles(v *web.Visit) bool {
-	if !v.Can(model.ScopeSubscriptionsRead) {
-		return false
-	}
-	p, err := v.API.Profiles(v.Ctx(), client.ProfileFilter{}, client.Read{Size: 1})
-	return o.missing("profiles", err) && p.Paging.TotalResults == 0
+	o.delivers = t.Attempts > 0 || t.Backlog > 0 || t.DeadLetters > 0 || !t.LastDeliveredAt.IsZero()
 }
 
 // movePlatform leads to the overview, with the defaults that /platform had.

@@ -193,7 +193,4 @@ func EqualSecret(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a)
 type Tile struct {
 	Label, Value, Note string
 	Tone               string // ok, warn, bad or empty
-	// Spark has the points of a sparkline over the charts' time range. It is empty if they are
-	// unknown.
-	Spark string
 }

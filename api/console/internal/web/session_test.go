@@ -170,9 +170,9 @@ func TestOutage(t *testing.T) {
 	fakeapi.BusyOverview("orders", 1)(api)
 	api.NoQuorum = true
 	c := consoletest.New(t, api)
-	res := consoletest.Get(t, c, "/profiles")
+	res := consoletest.Get(t, c, "/")
 	body := res.Body.String()
-	for _, want := range []string{"Read-only.", "group config has no leader", `This page shows data from <span data-age="42000">42 s ago`, ">orders<"} {
+	for _, want := range []string{"Read-only.", "group config has no leader", `This page shows data from <span data-age="42000">42 s ago`, "234 attempts"} {
 		if !strings.Contains(body, want) {
 			t.Errorf("the page lacks %q", want)
 		}
@@ -232,7 +232,7 @@ func TestOutage_between(t *testing.T) {
 		}
 		return fakeapi.Paged([]client.Profile{{ProfileID: "p"}})(r)
 	})
-	body := consoletest.Get(t, consoletest.New(t, api), "/profiles").Body.String()
+	body := consoletest.Get(t, consoletest.New(t, api), "/").Body.String()
 	if !strings.Contains(body, `The leader did not respond. This page shows data from <span data-age="42000">42 s ago`) {
 		t.Errorf("the page does not say that it is old\n%s", body)
 	}
