@@ -85,6 +85,7 @@ func TestOverview_oneAnswer(t *testing.T) {
 	for want, h := range map[string]event.Health{
 		"ok Everything is all right.": {Webhooks: []event.WebhookHealth{disabled}},
 		"bad 1 webhook is failing.":   {Failing: 1, Webhooks: fakeapi.Troubled("orders").Webhooks[:1]},
+		"bad Several things need":     fakeapi.Troubled("orders"),
 		"warn Recent metrics may be":  {Unreachable: []string{"n2"}},
 	} {
 		api := fakeapi.New()

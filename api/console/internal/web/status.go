@@ -63,10 +63,22 @@ func (p *Page) Status() *StatusLine {
 	slices.SortStableFunc(s.Items, func(a, b statusItem) int { return slices.Index(byUrgency, a.Tone) - slices.Index(byUrgency, b.Tone) })
 	if s.Tone() != "ok" {
 		s.Items = slices.DeleteFunc(s.Items, func(i statusItem) bool { return i.Tone == "ok" })
-	} else if s.Answers && p.v.Can(model.ScopeEventsRead) {
-		s.Items = slices.Insert(s.Items, 0, statusItem{Tone: "ok", Text: "Everything is all right."})
+	}
+	if text := s.summary(); s.Answers && text != "" {
+		s.Items = slices.Insert(s.Items, 0, statusItem{Tone: s.Tone(), Text: text})
 	}
 	return s
+}
+
+// summary returns one sentence for all statements, or "" if the first of them says all that is known.
+func (s *StatusLine) summary() string {
+	switch {
+	case s.Tone() == "ok" && s.v.Can(model.ScopeEventsRead):
+		return "Everything is all right."
+	case s.Tone() != "ok" && len(s.Items) > 1:
+		return "Several things need attention."
+	}
+	return ""
 }
 
 // answerParam is the query parameter that asks statePath for the line of the overview.
