@@ -63,3 +63,16 @@ func TestEndpoint_filterSentence(t *testing.T) {
 	fakeapi.Billed(api)
 	consoletest.HasTexts(t, consoletest.Get(t, consoletest.New(t, api), "/endpoints/staging/edit").Body.String(), "lacks a field which the filter needs is not sent")
 }
+
+// The newest events refresh like the status line above them, and a search does not.
+func TestEvents_refreshInPortal(t *testing.T) {
+	t.Parallel()
+	api := fakeapi.New()
+	working(api)
+	c := consoletest.New(t, api.AsCustomer())
+	for path, want := range map[string]bool{"/events": true, "/events?status=DEAD": false, "/events?cursor=c": false} {
+		if res := consoletest.PortalRequest(t, c, "GET", path); res.Code != http.StatusOK || strings.Contains(res.Body.String(), "blf-poll") != want {
+			t.Errorf("%s: %d, want a list that refreshes: %t", path, res.Code, want)
+		}
+	}
+}

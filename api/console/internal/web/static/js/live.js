@@ -45,6 +45,7 @@ function lose(why) {
   const items = make("div", { class: "status-items" }, part(why).content.cloneNode(true));
   for (const a of items.querySelectorAll("a:not([href])")) a.href = `${location.protocol}//${a.dataset.host ?? location.host}${location.pathname}${location.search}`;
   show("status bad lost", items);
+  if (why === "ended") document.getElementById("ends")?.remove();
   document.getElementById("recovered")?.remove();
 }
 
@@ -115,7 +116,8 @@ function loaded(e) {
   if (sourceElement.matches('[data-hx-trigger*="blf-poll"]')) {
     const failed = response.status >= 400 || response.raw.redirected;
     part("age").classList.toggle("stuck", failed);
-    if (failed) return e.preventDefault();
+    // Another row would move below the pointer, and its button would be pressed.
+    if (failed || sourceElement.matches("#list:has(tr:hover button)")) return e.preventDefault();
   }
   const next = lineOf(text);
   if (!next && response.raw.redirected) { // a search or a preview after the session's end

@@ -1,5 +1,7 @@
 import { icon, make, portal, say, stay } from "./dom.js";
 
+const waiting = `Waiting for events.${portal ? "" : " Send a test event to see one here."}`; // customers publish none
+
 const most = 1000; // rows that are kept
 const every = 250; // ms between two changes of the table
 const patience = [1000, 2000, 5000, 10_000]; // ms between two tries
@@ -58,7 +60,7 @@ class Tail extends HTMLElement {
     this.note = make("span", { class: "note" });
     this.missing = make("div", { class: "banner warn", role: "status", hidden: true });
     this.rows = make("tbody");
-    this.hint = make("p", { class: "calm ev-pad" }, icon("tail"), make("span", {}, "Waiting for events. Send a test event to see one here."));
+    this.hint = make("p", { class: "calm ev-pad" }, icon("tail"), make("span", {}, waiting));
     this.table = make("div", { class: "scroll ev-tail-rows", tabindex: "0", role: "region", "aria-label": "Events and attempts, newest first", hidden: true },
       make("table", { class: "stack ev-list" }, make("thead", {}, make("tr", {}, ...["Time", "Type", "Event", "ID", "Destination"].map((h) => make("th", { scope: "col" }, h)))), this.rows));
     this.append(make("div", { class: "ev-tail-bar" }, this.pause, clear, find, this.state, this.note), this.missing, this.hint, this.table);
@@ -149,7 +151,7 @@ class Tail extends HTMLElement {
   #visible() {
     this.table.hidden = !this.rows.childElementCount;
     this.hint.hidden = !this.table.hidden;
-    this.hint.lastElementChild.textContent = this.#entries.length ? "No matching rows." : "Waiting for events. Send a test event to see one here.";
+    this.hint.lastElementChild.textContent = this.#entries.length ? "No matching rows." : waiting;
   }
 
   #count() {
