@@ -40,11 +40,10 @@ type chartRow struct {
 func chartsOf(s event.Series, withAccepted bool) []chart {
 	step := time.Duration(s.StepSeconds) * time.Second
 	unit := "minute"
-	switch step {
-	case time.Hour:
-		unit = "hour"
-	case format.Day:
+	if step >= format.Day {
 		unit = "day (UTC)"
+	} else if step >= time.Hour {
+		unit = "hour"
 	}
 	flow := chart{Title: "Deliveries per " + unit, Columns: []chartColumn{{"Delivered", "ok", true}, {"Failed attempts", "bad", false}}}
 	if withAccepted {
