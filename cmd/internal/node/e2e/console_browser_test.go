@@ -152,6 +152,7 @@ func (u consoleUser) editsAndIsRefused() {
 	u.menu("profiles")
 	u.Press(`#list a[href="/console/profiles/shop"]`)
 	u.Press(`a[href="/console/profiles/shop/edit"]`)
+	u.Press("details:has(#f-retry-policy) > summary")
 	u.Choose("#f-retry-policy", "custom")
 	u.Fill("#f-retry-schedule", "1s")
 	u.Fill("#f-retry-maxAttempts", "999999")
