@@ -49,3 +49,18 @@ func TestViews_tabs(t *testing.T) {
 		t.Errorf("the portal has the tabs %s", got)
 	}
 }
+
+// The dead letters of one profile offer its recovery, unless the profile was deleted.
+func TestViews_recoverFromDeadLetters(t *testing.T) {
+	t.Parallel()
+	for path, want := range map[string]bool{"/dead-letters?profileId=kept": true, "/dead-letters?profileId=gone": false, "/dead-letters": false} {
+		api := fakeapi.New().
+			Set("GET /events/1/dead-letters", map[string]any{"deadLetters": []any{map[string]any{"deliveryId": "d"}}}).
+			Set("GET /subscriptions/1/profiles/kept", fakeapi.ProfileNamed("kept", "https://example.com/", "", "")).
+			Set("GET /subscriptions/1/profiles/gone", model.Errorf(model.CodeNotFound, "no such profile"))
+		page := consoletest.Get(t, consoletest.New(t, api), path).Body.String()
+		if got := strings.Contains(page, `/recover"`); got != want || !strings.Contains(page, "Resend delivery d") {
+			t.Errorf("%s offers a recovery: %v, want %v beside Resend", path, got, want)
+		}
+	}
+}
