@@ -41,7 +41,8 @@ document.addEventListener("htmx:after:request", (e) => {
 });
 
 // What went wrong is read first.
-document.querySelector("[data-focus]")?.focus();
+const first = document.querySelector("[data-focus]");
+first?.focus({ preventScroll: first.getBoundingClientRect().top < innerHeight / 2 });
 for (const part of document.querySelectorAll("details:has(.field-errors)")) part.open = true;
 
 // An error is about what was sent: it goes when its field is edited, and the summary
@@ -87,7 +88,10 @@ document.addEventListener("click", async (e) => {
     close.addEventListener("click", () => dialog.close());
     dialog.querySelector(".head")?.append(close);
     for (const a of dialog.querySelectorAll(".actions a")) a.addEventListener("click", (c) => { c.preventDefault(); dialog.close(); });
-    dialog.addEventListener("close", () => { dialog.remove(); link.focus(); });
+    dialog.addEventListener("close", () => {
+      dialog.remove();
+      (link.closest("details:not([open])")?.firstElementChild ?? link).focus(); // a click in the dialog has closed the link's menu
+    });
     if (document.querySelector("dialog.question[open]")) return; // a double click
     document.body.append(dialog);
     dialog.showModal();
