@@ -43,6 +43,14 @@ func Read(ctx context.Context, api *client.Client, id string) (e Endpoint, _ err
 	return e, err
 }
 
+// WithFirst returns e with its newest n subscriptions. It follows the read of the profile, so the node is up
+// to date.
+func (e Endpoint) WithFirst(ctx context.Context, api *client.Client, n int) (Endpoint, error) {
+	got, err := api.AllSubscriptions(ctx, client.Filter{ProfileID: e.Profile.ProfileID}, client.Read{Size: n, Stale: true})
+	e.Subscriptions, e.Total = got.Results, got.Paging.TotalResults
+	return e, err
+}
+
 // List adds subscriptions to the profiles of a list. It reads all of the account's, or one page for
 // each profile if that takes fewer calls. It follows the read of the profiles, so the node is up to date.
 func List(ctx context.Context, api *client.Client, profiles []client.Profile) ([]Endpoint, error) {

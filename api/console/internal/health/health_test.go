@@ -19,7 +19,7 @@ import (
 func healthFixtures() []consoletest.Fixture {
 	base := func(id string) func(*fakeapi.API) {
 		return func(f *fakeapi.API) {
-			f.Set("GET /subscriptions/1/endpoints/"+id, client.Endpoint{Profile: client.Profile{ProfileID: id, Webhook: &client.Webhook{NotifyURL: "https:" + "//example.com/hook"}}})
+			f.Set("GET /subscriptions/1/profiles/"+id, client.Profile{ProfileID: id, Webhook: &client.Webhook{NotifyURL: "https:" + "//example.com/hook"}})
 			f.Set("GET /events/1/replays", map[string]any{})
 			f.Set("GET /events/1/stats", event.Stats{From: fakeapi.Now.Add(-5 * time.Minute), To: fakeapi.Now, Total: event.ProfileStats{}, Profiles: []event.ProfileStats{}})
 			f.Set("GET /events/1/stats/series", event.Series{StepSeconds: 60})
@@ -100,7 +100,7 @@ func TestPages_askAtOnce(t *testing.T) {
 		"/profiles/orders?tab=statistics": {"GET /events/1/stats", "GET /events/1/stats/series", "GET /events/1/destinations", "GET /events/1/replays"},
 		"/profiles/orders":                {"GET /events/1/events", "GET /events/1/destinations", "GET /events/1/replays"},
 	} {
-		api := fakeapi.New().Set("GET /subscriptions/1/endpoints/orders", client.Endpoint{Profile: client.Profile{ProfileID: "orders"}})
+		api := fakeapi.New().Set("GET /subscriptions/1/profiles/orders", client.Profile{ProfileID: "orders"})
 		var together sync.WaitGroup
 		together.Add(len(routes))
 		for _, r := range routes {

@@ -38,7 +38,7 @@ func (view *webhookView) actions(v *web.Visit) (main *action, more []action) {
 	wakes := len(more) > 0
 	offer(manage && calm, action{Label: "Edit", Icon: "edit", Href: view.Href + "/edit"})
 	offer(view.canTest(v) && view.Tab != tabSecret, action{Label: "Send test event", Icon: "send", Href: view.Href + "/test"})
-	offer(canRecover(v) && calm, action{Label: "Recover events", Icon: "replay", Href: view.Href + "/recover"})
+	offer(canRecover(v) && calm && (manage || view.State != "disabled"), action{Label: "Recover events", Icon: "replay", Href: view.Href + "/recover"})
 	promote := wakes || calm && len(more) > 0
 	offer(resends && waiting && active, action{Label: "Retry now", Icon: "play", Href: view.Href + "/retry", Post: true})
 	offer(resends, action{Label: "Replay deliveries", Icon: "replay", Href: replayHref(view.Profile.ProfileID, waiting)})

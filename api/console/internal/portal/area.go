@@ -1,5 +1,6 @@
-// Package portal has the pages that customers see first: endpoints, each of which is a profile with
-// its subscriptions. The portal's session, addresses and brand are in package web.
+// Package portal has the page of a webhook, which the console and the portal share, and the customers'
+// list and forms of endpoints, each of which is a profile with its subscriptions. The portal's session,
+// addresses and brand are in package web.
 package portal
 
 import (

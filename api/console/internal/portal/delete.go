@@ -109,5 +109,5 @@ func removeEvents(v *web.Visit) (*web.Answer, error) {
 	if err := v.API.DeleteSubscription(v.Ctx(), s.Channel, s.SubscriptionID); err != nil {
 		return v.Refused(k, err)
 	}
-	return v.Done(web.ProfileHref(v, s.Profile.ProfileID)+"?tab="+tabSettings, "The events were removed from the endpoint."), nil
+	return v.Done(web.SettingsHref(v, s.Profile.ProfileID), "The events were removed from the endpoint."), nil
 }

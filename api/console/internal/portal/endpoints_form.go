@@ -271,7 +271,7 @@ func changeEndpoint(v *web.Visit) (*web.Answer, error) {
 	if err := change.Make(v.Ctx(), v.API); err != nil {
 		return view.rejected(v, err)
 	}
-	return v.Done(view.Cancel, "The endpoint was saved."), nil
+	return v.Done(web.SettingsHref(v, v.Param("id")), "The endpoint was saved."), nil
 }
 
 // Left returns the titles of the channels that saving leaves.

@@ -103,22 +103,19 @@ type webhookView struct {
 	Live string
 	// Missing lists the parts of the page that could not be loaded, with the reasons.
 	Missing []string
-
-	inPortal bool
 }
 
 // showWebhook shows the page. Only the response to a POST includes the secret.
 func showWebhook(v *web.Visit) (*web.Answer, error) {
-	view := &webhookView{Tabs: tabsOf(v), inPortal: v.InPortal()}
+	view := &webhookView{Tabs: tabsOf(v)}
 	if len(view.Tabs) == 0 {
 		return nil, v.Forbidden(model.ScopeSubscriptionsRead)
 	}
 	view.Tab = chosenTab(v, view.Tabs)
-	e, err := readEndpoint(v)
-	if err != nil {
+	var err error
+	if view.endpointRow, err = readProfile(v); err != nil {
 		return nil, err
 	}
-	view.endpointRow = rowOf(v, e)
 	if v.Can(model.ScopeEventsRead) {
 		view.addEvents(v)
 	}
@@ -130,33 +127,54 @@ func showWebhook(v *web.Visit) (*web.Answer, error) {
 	case view.Figures != nil:
 		view.Live += "&window=" + view.Figures.Period.Value
 	case view.Tab == tabSettings:
-		view.Settings = setup.SettingsOf(v, view.Profile)
+		view.Settings, err = setup.SettingsOf(v, view.Profile), view.addSubscriptions(v)
 	case view.Tab == tabSecret:
 		view.addSecret(v)
 	}
-	a := web.UnderWebhooks(v, v.Show(view)).Titled("%s", web.WebhookName(v, view.Profile))
-	a.File = webhookFile
-	return a, nil
-}
-
-// readEndpoint reads the profile that the address names, with its subscriptions. For a caller who may not
-// read them, such as support, it has only the ID.
-func readEndpoint(v *web.Visit) (endpoint.Endpoint, error) {
-	if !v.Can(model.ScopeSubscriptionsRead) {
-		return endpoint.Endpoint{Profile: client.Profile{ProfileID: v.Param("id")}}, nil
+	if err != nil {
+		return nil, err
 	}
-	return endpoint.Read(v.Ctx(), v.API, v.Param("id"))
+	a := v.Show(view)
+	if view.Test != nil && v.Request.PostForm.Has(fieldEvent) { // a test that keeps the secret in sight
+		view.Test.Form = v.Form()
+		if a, err = view.Test.send(v, view); err != nil {
+			return nil, err
+		}
+	}
+	a.File = webhookFile
+	return web.UnderWebhooks(v, a).Titled("%s", web.WebhookName(v, view.Profile)), nil
 }
 
-// readRow reads the profile that the address names, or what its state tells of it if the caller may only
-// read events.
+// readProfile reads the profile that the address names, without its subscriptions. For a caller who may
+// not read it, such as support, it has only the ID.
+func readProfile(v *web.Visit) (_ endpointRow, err error) {
+	p := client.Profile{ProfileID: v.Param("id")}
+	if v.Can(model.ScopeSubscriptionsRead) {
+		p, err = v.API.Profile(v.Ctx(), p.ProfileID, client.Read{})
+	}
+	return rowOf(v, endpoint.Endpoint{Profile: p}), err
+}
+
+// readRow is readProfile, but a caller who may only read events gets what the webhook's state tells of it.
 func readRow(v *web.Visit) (endpointRow, error) {
-	id := v.Param("id")
-	if !v.Can(model.ScopeSubscriptionsRead) {
+	if id := v.Param("id"); !v.Can(model.ScopeSubscriptionsRead) {
 		return rowOf(v, endpoint.Endpoint{Profile: health.ReadWebhook(v, id).AsProfile(id)}), nil
 	}
-	p, err := v.API.Profile(v.Ctx(), id, client.Read{})
-	return rowOf(v, endpoint.Endpoint{Profile: p}), err
+	return readProfile(v)
+}
+
+// subscriptionsShown is how many subscriptions the console lists on a profile's page.
+const subscriptionsShown = 20
+
+// addSubscriptions reads the subscriptions that the settings list. The portal has no list of them to lead
+// to, so it reads the whole endpoint.
+func (view *webhookView) addSubscriptions(v *web.Visit) (err error) {
+	if v.InPortal() {
+		view.Endpoint, err = endpoint.Read(v.Ctx(), v.API, view.Profile.ProfileID)
+		return err
+	}
+	view.Endpoint, err = view.WithFirst(v.Ctx(), v.API, subscriptionsShown)
+	return err
 }
 
 // addEvents adds all that needs the scope events:read. Each of these reads may wait for a node that hangs.
@@ -205,18 +223,6 @@ func (view *webhookView) addSecret(v *web.Visit) {
 			view.Missing = append(view.Missing, "the event types: "+err.Error())
 		}
 	}
-}
-
-// subscriptionsShown is how many subscriptions the console lists on a profile's page.
-const subscriptionsShown = 20
-
-// Listed returns the subscriptions that the settings show. The portal has no list to lead to, so it shows
-// all that were read.
-func (view *webhookView) Listed() []subscribed {
-	if view.inPortal {
-		return view.Subscribed()
-	}
-	return subscribedOf(view.Subscriptions[:min(len(view.Subscriptions), subscriptionsShown)])
 }
 
 // TabHref returns the address of a tab.

@@ -62,6 +62,11 @@ func offered(page string) string {
 	return labels(main) + " | " + labels(between(page, `class="incident-actions"`, "</div>")) + " | " + labels(between(page, "webhook-more", "</details>"))
 }
 
+// disabledIn returns the health of an account whose webhook live is disabled.
+func disabledIn(f *fakeapi.API) event.Health {
+	return event.Health{At: fakeapi.Now, Webhooks: []event.WebhookHealth{{Account: f.Caller.AccountID, ProfileID: "live", Trouble: event.TroubleDisabled}}}
+}
+
 // INV console-one-main-action
 func TestWebhook_actions(t *testing.T) {
 	t.Parallel()
@@ -75,15 +80,16 @@ func TestWebhook_actions(t *testing.T) {
 		customer bool
 		want     string
 	}{
-		"working":              {api: working, want: "Edit |  | Send test event, Recover events, Replay deliveries, Pause, Disable, Delete"},
-		"failing":              {api: failing, want: " | Recover events, Edit | Send test event, Retry now, Replay deliveries, Pause, Disable, Delete"},
-		"repaired":             {api: repaired(nil), want: " | Recover events, Edit | Send test event, Replay deliveries, Pause, Disable, Delete"},
-		"paused":               {api: halted(paused), want: "Resume |  | Edit, Send test event, Recover events, Replay deliveries, Disable, Delete"},
-		"disabled, with loss":  {api: repaired(disabledFor(0)), want: "Enable | Recover events, Edit | Send test event, Replay deliveries, Delete"},
-		"a customer's":         {api: working, customer: true, want: "Edit |  | Send test event, Recover events, Pause, Delete"},
-		"a customer's failing": {api: failing, customer: true, want: " | Recover events, Edit | Send test event, Pause, Delete"},
-		"for support":          {api: failing, scopes: support, want: " | Recover events | Retry now, Replay deliveries"},
-		"for a reader":         {api: failing, scopes: support[:1], want: " |  | "},
+		"working":               {api: working, want: "Edit |  | Send test event, Recover events, Replay deliveries, Pause, Disable, Delete"},
+		"failing":               {api: failing, want: " | Recover events, Edit | Send test event, Retry now, Replay deliveries, Pause, Disable, Delete"},
+		"repaired":              {api: repaired(nil), want: " | Recover events, Edit | Send test event, Replay deliveries, Pause, Disable, Delete"},
+		"paused":                {api: halted(paused), want: "Resume |  | Edit, Send test event, Recover events, Replay deliveries, Disable, Delete"},
+		"disabled, with loss":   {api: repaired(disabledFor(0)), want: "Enable | Recover events, Edit | Send test event, Replay deliveries, Delete"},
+		"a customer's":          {api: working, customer: true, want: "Edit |  | Send test event, Recover events, Pause, Delete"},
+		"a customer's failing":  {api: failing, customer: true, want: " | Recover events, Edit | Send test event, Pause, Delete"},
+		"for support":           {api: failing, scopes: support, want: " | Recover events | Retry now, Replay deliveries"},
+		"disabled, for support": {api: func(f *fakeapi.API) { repaired(nil)(f); f.Set(fakeapi.HealthRoute, disabledIn(f)) }, scopes: support, want: " |  | Replay deliveries"},
+		"for a reader":          {api: failing, scopes: support[:1], want: " |  | "},
 	} {
 		api := fakeapi.New()
 		tt.api(api)
@@ -202,7 +208,7 @@ func TestRecover_bySupport(t *testing.T) {
 	consoletest.WantRedirect(t, consoletest.Post(t, c, "/profiles/live/recover", url.Values{"since": {"1h"}}), web.At("/profiles/live/recoveries/r1"))
 	consoletest.HasTexts(t, consoletest.Get(t, c, "/profiles/live/recoveries/r1").Body.String(), "All events are on their way")
 
-	api.Set(fakeapi.HealthRoute, event.Health{At: fakeapi.Now, Webhooks: []event.WebhookHealth{{Account: api.Caller.AccountID, ProfileID: "live", Trouble: event.TroubleDisabled}}})
+	api.Set(fakeapi.HealthRoute, disabledIn(api))
 	consoletest.HasTexts(t, consoletest.Get(t, c, "/profiles/live/recover").Body.String(), "It must be enabled first")
 	if reads := api.Seen("GET /subscriptions/"); len(reads) > 0 {
 		t.Errorf("read without the scope: %v", reads)
@@ -214,9 +220,10 @@ func TestWebhook_subscriptionsShown(t *testing.T) {
 	for _, n := range []int{portal.SubscriptionsShown, portal.SubscriptionsShown + 1} {
 		api := fakeapi.New()
 		working(api)
-		api.Set(readRoute, client.Endpoint{Profile: live(), TotalSubscriptions: n, Subscriptions: fakeapi.Many(n, func(i int) client.ChannelSubscription {
-			return client.ChannelSubscription{Channel: "SMS", Subscription: client.Subscription{SubscriptionID: fmt.Sprint("s", i), Profile: fakeapi.Through("live", "")}}
-		})})
+		subs := fakeapi.Many(n, func(i int) client.Subscription {
+			return client.Subscription{SubscriptionID: fmt.Sprint("s", i), Profile: fakeapi.Through("live", "")}
+		})
+		fakeapi.Account{Profiles: []client.Profile{live()}, Subs: map[string][]client.Subscription{"SMS": subs}}.Behind(api)
 		page := consoletest.Get(t, consoletest.New(t, api), "/profiles/live?tab=settings").Body.String()
 		if rows := strings.Count(page, "/subscriptions/SMS/s"); rows != portal.SubscriptionsShown || strings.Contains(page, "View all") != (n > rows) {
 			t.Errorf("%d subscriptions: %d rows", n, rows)

@@ -4,7 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/belfry/api/client"
 	"example.com/belfry/api/console/internal/catalogue"
+	"example.com/belfry/api/console/internal/endpoint"
 	"example.com/belfry/api/console/internal/events"
 	"example.com/belfry/api/console/internal/eventtree"
 	"example.com/belfry/api/console/internal/web"
@@ -34,7 +36,10 @@ func testFormOf(v *web.Visit, row endpointRow, f *web.Form) (*testForm, error) {
 	if err != nil {
 		return nil, err
 	}
-	types := row.Takes(cat.Channels())
+	types, err := subscribedTypes(v, row.Endpoint, cat.Channels())
+	if err != nil {
+		return nil, err
+	}
 	if len(types) == 0 {
 		types = catalogue.OfferedTypes(cat)
 	}
@@ -49,6 +54,31 @@ func testFormOf(v *web.Visit, row endpointRow, f *web.Form) (*testForm, error) {
 		f.Set(fieldEvent, eventtree.Value(types[0].Channel, types[0].Name))
 	}
 	return &testForm{endpointRow: row, Form: f, Types: typeOptions(types)}, nil
+}
+
+// subscribedTypes returns the event types that a webhook's first page of subscriptions takes, and those of
+// one subscription in each further channel. It returns none if the caller may not read subscriptions.
+func subscribedTypes(v *web.Visit, e endpoint.Endpoint, channels []model.Channel) ([]eventtree.Type, error) {
+	if !v.Can(model.ScopeSubscriptionsRead) {
+		return nil, nil
+	}
+	e, err := e.WithFirst(v.Ctx(), v.API, model.MaxPageSize)
+	if err != nil || e.Total == len(e.Subscriptions) {
+		return e.Takes(channels), err
+	}
+	for _, c := range channels {
+		if slices.ContainsFunc(e.Subscriptions, func(s client.ChannelSubscription) bool { return s.Channel == c.Name }) {
+			continue
+		}
+		one, err := v.API.Subscriptions(v.Ctx(), c.Name, client.Filter{ProfileID: e.Profile.ProfileID}, client.Read{Size: 1, Stale: true})
+		if err != nil {
+			return nil, err
+		}
+		for _, s := range one.Results {
+			e.Subscriptions = append(e.Subscriptions, client.ChannelSubscription{Channel: c.Name, Subscription: s})
+		}
+	}
+	return e.Takes(channels), nil
 }
 
 // typeOptions returns event types as options. If they are in several channels, each label includes
@@ -66,11 +96,11 @@ func typeOptions(types []eventtree.Type) (out []web.Option) {
 }
 
 func openTest(v *web.Visit, f *web.Form) (*testForm, error) {
-	e, err := readEndpoint(v)
+	row, err := readProfile(v)
 	if err != nil {
 		return nil, err
 	}
-	return testFormOf(v, rowOf(v, e), f)
+	return testFormOf(v, row, f)
 }
 
 func askTest(v *web.Visit) (*web.Answer, error) {
@@ -86,12 +116,19 @@ func sendTest(v *web.Visit) (*web.Answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := v.Show(view)
-	channel, name, _ := strings.Cut(view.Form.Text(fieldEvent), " ")
-	if view.Tested, err = events.SendTest(v, view.Profile.ProfileID, channel, name); err != nil {
-		if a, err = v.Invalid(view, view.Form, web.MoveErrors(err, "channel", fieldEvent), fieldEvent); err != nil {
-			return nil, err
-		}
+	a, err := view.send(v, view)
+	if err != nil {
+		return nil, err
 	}
 	return web.UnderWebhook(v, a, view.Profile), nil
+}
+
+// send sends the event that the form names, and shows page, which has the form.
+func (t *testForm) send(v *web.Visit, page any) (*web.Answer, error) {
+	channel, name, _ := strings.Cut(t.Form.Text(fieldEvent), " ")
+	var err error
+	if t.Tested, err = events.SendTest(v, t.Profile.ProfileID, channel, name); err != nil {
+		return v.Invalid(page, t.Form, web.MoveErrors(err, "channel", fieldEvent), fieldEvent)
+	}
+	return v.Show(page), nil
 }

@@ -35,8 +35,7 @@ func TestProfiles_authorities(t *testing.T) {
 
 	api, _ := fakeapi.WithShop()
 	const update = "PUT /subscriptions/1/profiles/orders-hook"
-	stored := client.Profile{ProfileID: "orders-hook", Webhook: &client.Webhook{NotifyURL: "https://x.example"}, CACertificates: ca}
-	api.Set("GET /subscriptions/1/profiles/orders-hook", stored).Set("GET /subscriptions/1/endpoints/orders-hook", client.Endpoint{Profile: stored})
+	api.Set("GET /subscriptions/1/profiles/orders-hook", client.Profile{ProfileID: "orders-hook", Webhook: &client.Webhook{NotifyURL: "https://x.example"}, CACertificates: ca})
 	api.Set(update, fakeapi.Created(client.Profile{ProfileID: "orders-hook"}))
 	c := consoletest.New(t, api)
 	page := consoletest.Get(t, c, "/profiles/orders-hook?tab=settings").Body.String()

@@ -30,7 +30,6 @@ var (
 func withDefaults(f *fakeapi.API) {
 	fakeapi.Shop().Behind(f)
 	f.Set("GET "+defaultsRoute, acmeDefaults).Set("GET "+editedShape.route, editedShape.stored)
-	f.Set("GET /subscriptions/1/endpoints/p", map[string]any{"profile": editedShape.stored})
 }
 
 func defaultsFixtures() []consoletest.Fixture {

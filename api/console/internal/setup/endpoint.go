@@ -116,7 +116,7 @@ func subscriptionPlace(v *web.Visit) place {
 
 // conditionsSaved returns to the endpoint that a saved subscription belongs to.
 func conditionsSaved(v *web.Visit, s client.Subscription) *web.Answer {
-	return v.Done(web.At("/endpoints/{}", s.Profile.ProfileID), "The conditions were saved. They apply to events from now on.")
+	return v.Done(web.SettingsHref(v, s.Profile.ProfileID), "The conditions were saved. They apply to events from now on.")
 }
 
 // profileLink returns a link to a profile. Customers know an endpoint by its URL.

@@ -36,6 +36,7 @@ func endpointFixtures() (out []consoletest.Fixture) {
 // Each form below an endpoint makes its change and leads back to an endpoint.
 func TestEndpoint_forms(t *testing.T) {
 	t.Parallel()
+	const saved = "/profiles/orders-hook?tab=settings"
 	const subscription = "/subscriptions/1/subscription/SMS"
 	for _, tc := range []struct {
 		path            string
@@ -43,10 +44,10 @@ func TestEndpoint_forms(t *testing.T) {
 		route, sent, to string
 	}{
 		{"/new-polling-endpoint", url.Values{"profileId": {"night"}}, "POST /subscriptions/1/profiles", `"delivery":"PULL"`, "/endpoints/night/edit"},
-		{ordersEndpoint + "/settings", url.Values{"description": {"For **orders**"}}, "PUT /subscriptions/1/profiles/orders-hook", `{"description":"For **orders**"}`, ordersEndpoint},
-		{ordersEndpoint + "/new-conditions?channel=SMS", url.Values{"users": {"ana"}, "name": {"Ana"}}, "POST " + subscription, `"profileId":"orders-hook"`, ordersEndpoint},
-		{ordersConditions, url.Values{"filter": {"payload.ok"}}, "PUT " + subscription + "/orders-sms", `"filter":"payload.ok"`, ordersEndpoint},
-		{ordersConditions, url.Values{"useProfile": {"crm"}}, "PUT " + subscription + "/orders-sms", `"profileId":"crm"`, "/endpoints/crm"},
+		{ordersEndpoint + "/settings", url.Values{"description": {"For **orders**"}}, "PUT /subscriptions/1/profiles/orders-hook", `{"description":"For **orders**"}`, saved},
+		{ordersEndpoint + "/new-conditions?channel=SMS", url.Values{"users": {"ana"}, "name": {"Ana"}}, "POST " + subscription, `"profileId":"orders-hook"`, saved},
+		{ordersConditions, url.Values{"filter": {"payload.ok"}}, "PUT " + subscription + "/orders-sms", `"filter":"payload.ok"`, saved},
+		{ordersConditions, url.Values{"useProfile": {"crm"}}, "PUT " + subscription + "/orders-sms", `"profileId":"crm"`, "/profiles/crm?tab=settings"},
 	} {
 		api := fakeapi.New()
 		fakeapi.Shop().Behind(api)

@@ -62,7 +62,7 @@ func createProfile(v *web.Visit) (*web.Answer, error) {
 		if p, err = v.API.CreateProfile(v.Ctx(), p); err == nil && ofEndpoint(v) {
 			return v.Done(web.At("/endpoints/{}/edit", p.ProfileID), "The endpoint was added. Now select its events."), nil
 		} else if err == nil {
-			return v.Done(web.At("/profiles/{}", p.ProfileID), "The profile %s was created.", p.ProfileID), nil
+			return v.Done(web.SettingsHref(v, p.ProfileID), "The profile %s was created.", p.ProfileID), nil
 		}
 	}
 	return profileAgain(v, f, false, err)
@@ -120,9 +120,9 @@ func changeProfile(v *web.Visit) (*web.Answer, error) {
 			return err
 		})
 		if err == nil && ofEndpoint(v) {
-			return v.Done(web.At("/endpoints/{}", id), "The settings were saved."), nil
+			return v.Done(web.SettingsHref(v, id), "The settings were saved."), nil
 		} else if err == nil {
-			return v.Done(web.At("/profiles/{}", id), "The profile %s was saved.", id), nil
+			return v.Done(web.SettingsHref(v, id), "The profile %s was saved.", id), nil
 		}
 	}
 	return profileAgain(v, f, true, err)

@@ -67,7 +67,6 @@ func TestSigningSecret_scheme(t *testing.T) {
 	const page, route = "/profiles/hub/signing-secret", "/events/1/profiles/hub/signing-secret"
 	api, _ := fakeapi.WithShop()
 	api.Set("GET /subscriptions/1/profiles/hub", map[string]any{"profileId": "hub", "signing": map[string]any{"scheme": "github"}})
-	api.Set("GET /subscriptions/1/endpoints/hub", map[string]any{"profile": map[string]any{"profileId": "hub"}})
 	api.Set("GET "+route, map[string]any{"secretKey": "old", "inUse": true, "scheme": "github"})
 	api.Set("POST "+route+"/rotate", map[string]any{})
 	c := consoletest.New(t, api)

@@ -20,6 +20,9 @@ func ProfileWord(v *Visit) string { return profileWord(v.InPortal()) }
 // call it as profileHref.
 func ProfileHref(v *Visit, id string) string { return profileHref(v.InPortal(), id) }
 
+// SettingsHref returns the address of the tab with a profile's settings, which is where saving them leads.
+func SettingsHref(v *Visit, id string) string { return ProfileHref(v, id) + "?tab=settings" }
+
 func profileWord(portal bool) string {
 	if portal {
 		return "endpoint"
@@ -59,13 +62,13 @@ func WebhookName(v *Visit, p client.Profile) string {
 
 // UnderWebhooks puts a page below the list of profiles or endpoints, if the caller may open that.
 func UnderWebhooks(v *Visit, a *Answer) *Answer {
-	switch {
-	case !v.Can(model.ScopeSubscriptionsRead):
-		return a
-	case v.InPortal():
+	switch settings := v.Can(model.ScopeSubscriptionsRead); {
+	case v.InPortal() && settings:
 		return a.Under("Endpoints", At(endpointsPath))
+	case !v.InPortal() && (settings || v.Can(model.ScopeEventsRead)):
+		return a.Under("Notification profiles", At(profilesPath))
 	}
-	return a.Under("Notification profiles", At(profilesPath))
+	return a
 }
 
 // UnderWebhook puts a page below that of a profile.
