@@ -68,12 +68,13 @@ func TestBrowser_examplePlatform(t *testing.T) {
 				pay()
 			}
 			p.app.waitFor(t, email+" is failing.")
-			u.Press("a#to-deliveries")
+			u.Press(".endpoint-tabs a")
+			u.Visible("#deliveries")
 			arrive("Failing since", "3-failing")
 
 			broken.Kill()
 			repaired := p.startCustomer(t, secret)
-			u.Press("a#recover")
+			u.Press(`#trouble a[href$="/recover"]`)
 			arrive("Recover 3 events", "4-offer")
 			u.Tick(`[name="older"]`)
 			u.Press(`button[value="count"]`)

@@ -161,6 +161,7 @@ func (u consoleUser) editsAndIsRefused() {
 	u.Fill("#f-retry-maxAttempts", "1")
 	u.Press("main form .button.primary")
 	u.See("The profile shop was saved.")
+	u.Press(".webhook-more > summary")
 	u.Press(`a[data-dialog][href$="/delete"]`)
 	u.Until(`!!document.querySelector("dialog[open]")`)
 	u.See("This action is not available.")
@@ -282,7 +283,10 @@ func (u consoleUser) deletes() {
 	} {
 		u.menu(it.menu)
 		u.Press(`#list a[href="/console/` + it.path + `"]`)
-		u.Press(`a[data-dialog][href$="/delete"]`)
+		if it.menu == "profiles" {
+			u.Press(".webhook-more > summary")
+		}
+		u.Press(`main a[data-dialog][href="/console/` + it.path + `/delete"]`)
 		u.Until(`document.activeElement?.closest("dialog[open]") && document.activeElement.id === "f-confirm"`)
 		u.Type(it.name + "\r")
 		u.Until(`location.pathname === "/console/` + it.menu + `" && !document.querySelector('#list a[href="/console/` + it.path + `"]')`)

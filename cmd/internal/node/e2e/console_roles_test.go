@@ -260,8 +260,9 @@ func (w *walker) checkAddress(to *url.URL) {
 func (w *walker) follow(to *url.URL) {
 	address, q := strings.TrimPrefix(to.RequestURI(), w.base), to.Query()
 	path := strings.TrimPrefix(to.Path, w.base)
-	kind, most := variablePart.ReplaceAllString(path, "*")+fmt.Sprint(q["account"], slices.Sorted(maps.Keys(q))), alikeMost
+	kind, most := variablePart.ReplaceAllString(path, "*")+fmt.Sprint(q["account"], q["tab"], slices.Sorted(maps.Keys(q))), alikeMost
 	delete(q, "account")
+	delete(q, "tab")
 	if len(q) > 0 {
 		most = 1
 	}
@@ -341,7 +342,7 @@ func TestConsole_everyRole(t *testing.T) { //nolint:tparallel // the roles share
 			u.open("http://"+c.Nodes[0].APIAddr()+"/console/sign-in", url.Values{"way": {"key"}, "key": {created.Key}})
 			expected := []string{"settings"}
 			if slices.Contains(r.scopes, "events:read") {
-				expected = append(expected, "dead-letters", "profiles/down/health")
+				expected = append(expected, "dead-letters", "profiles/down", "profiles/down?tab=statistics")
 			}
 			if slices.Contains(r.scopes, "admin:accounts") || slices.Contains(r.scopes, "admin:events") && slices.Contains(r.scopes, "events:read") {
 				expected = append(expected, "channels?account=acme")
@@ -383,8 +384,8 @@ func TestPortal_unbranded(t *testing.T) {
 		{"endpoints/ok/conditions/BILLING/ok", "/BILLING/ok", url.Values{"step": {"preview"}}},
 		{"new-polling-endpoint", "/new-polling-endpoint", url.Values{"profileId": {"ok"}}},
 		{"test-event/BELFRY/delivery.dead", "/test-event/", url.Values{"payload": {"{}"}}},
-		{"endpoints/ok", "/ok/test", url.Values{"event": {"BELFRY delivery.dead"}}},
-		{"endpoints/lost", "/lost/test", nil},
+		{"endpoints/ok?tab=secret", "/ok/test", url.Values{"event": {"BELFRY delivery.dead"}}},
+		{"endpoints/lost/test", "/lost/test", nil},
 		{"endpoints/deleted", "", nil},
 		{"nowhere", "", nil},
 	} {

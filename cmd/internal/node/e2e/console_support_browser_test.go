@@ -141,7 +141,10 @@ func TestBrowser_supportAtNight(t *testing.T) {
 	u.Press(".switch a.button")
 
 	u.hook.On("/c-1041", dispatchtest.Answer{})
-	u.Press(`#attention form[action*="c-1041"] button`)
+	u.Press(`#attention a[href$="/recover?account=c-1041"]`)
+	u.Press("#start-recovery")
+	u.See("All events are on their way")
+	u.Go(u.url() + "/console/")
 	u.Until(`document.querySelector("#attention")?.innerText.includes("Ωμέγα") && !document.querySelector("#attention").innerText.includes("Acme")`)
 	u.tab.Quiet(t, u.url())
 }

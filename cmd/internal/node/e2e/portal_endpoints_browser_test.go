@@ -76,7 +76,7 @@ func TestBrowser_portalEndpoint(t *testing.T) {
 			u.Press(".endpoint-form button.primary")
 			arrive("whsec_", "secret")
 			u.See("stripe-signature")
-			u.Press(`form[action*="/test"] button`)
+			u.Press("#test button")
 			arrive("thanks from Acme", "tested")
 			u.See("Northwind/1.0")
 			if name != "keyboard" {

@@ -149,7 +149,7 @@ func TestPortal_endpoint(t *testing.T) {
 	u.sees("The endpoint was added", "whsec_", "stripe-signature")
 	page := strings.TrimSuffix(u.at.Path, "/secret")
 	id := page[strings.LastIndex(page, "/")+1:]
-	u.submit("/test", url.Values{"event": {"SHOP invoice.paid"}})
+	u.submit("/secret", url.Values{"event": {"SHOP invoice.paid"}})
 	u.sees("thanks at /a", "whsec_", "t=", `"total":4200`)
 
 	c.InAcme(http.MethodPut, "/subscriptions/1/subscription/SHOP/"+id, `{"events":["invoice.*"],"criteria":[{"entityId":"eu"}],"filter":"payload.total > 0","profile":{"profileId":"`+id+`"}}`)
@@ -271,7 +271,7 @@ func TestPortal_mostTypes(t *testing.T) {
 	declareTypes(c, "WIDE", types)
 	u := enterPortal(t, c, `{}`)
 	u.submit("/new-endpoint", url.Values{"webhook.notifyUrl": {"http://127.0.0.1:9/a"}, "events": values[1:]})
-	u.sees("whsec_", "and 4\u202f969 more")
+	u.sees("whsec_")
 	u.open("edit", nil)
 	u.submit("/edit", url.Values{"webhook.notifyUrl": {"http://127.0.0.1:9/b"}})
 	u.sees("The endpoint was saved", "and 4\u202f969 more")

@@ -41,7 +41,7 @@ func TestBrowser_pull(t *testing.T) {
 	}
 	c.Must(u.node, "POST", "/events/1/profiles/nightly/confirm", map[string]string{"cursor": page.Cursor})
 	for path, text := range map[string]string{
-		"events/polled": "Polled and confirmed", "events/pushed": "Pending until the receiver", "profiles/nightly/health": "is polling and confirming events",
+		"events/polled": "Polled and confirmed", "events/pushed": "Pending until the receiver", "profiles/nightly": "until the receiver polls and confirms them",
 		"subscriptions": "polled from nightly",
 	} {
 		u.Go(u.url() + "/console/" + path)
