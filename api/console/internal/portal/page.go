@@ -157,7 +157,8 @@ func readProfile(v *web.Visit) (_ endpointRow, err error) {
 
 // readRow is readProfile, but a caller who may only read events gets what the webhook's state tells of it.
 func readRow(v *web.Visit) (endpointRow, error) {
-	if id := v.Param("id"); !v.Can(model.ScopeSubscriptionsRead) {
+	if !v.Can(model.ScopeSubscriptionsRead) {
+		id := v.Param("id")
 		return rowOf(v, endpoint.Endpoint{Profile: health.ReadWebhook(v, id).AsProfile(id)}), nil
 	}
 	return readProfile(v)
