@@ -43,7 +43,8 @@ func TestBrowser_incident(t *testing.T) {
 	}
 	u.Go(u.url() + "/console/")
 	retry()
-	u.Until(`[...document.querySelectorAll(".banner.warn")].some((b) => /The retry for .* failed|Retrying /.test(b.textContent))`)
+	u.See("A retry of reports-hook was started.")
+	u.See("Attempt 3")
 	u.hook.Next(t)
 
 	u.Go(u.url() + "/console/events/e")
