@@ -16,7 +16,8 @@ import (
 // eventTypeScreens returns the screens on which the receivers of events browse the catalogue.
 func eventTypeScreens() []web.Screen {
 	return []web.Screen{
-		{Path: "/event-catalogue", File: "event_types.html", Title: "Event catalogue", Get: listEventTypes},
+		{Path: "/event-catalogue", File: "event_types.html", Title: "Event catalogue", Get: listEventTypes(TypeHref)},
+		{Path: "/test-event", File: "event_types.html", Title: "Send test event", Scope: model.ScopeEventsWrite, Get: listEventTypes(publishHref)},
 		{Path: "/event-catalogue/{channel}", File: "event_type.html", Title: "Event type", PostScope: model.ScopeEventsTest, Anytime: true, Get: showEventType, Post: testEventType},
 	}
 }
@@ -28,6 +29,9 @@ const typesPerPage = 100
 func TypeHref(channel, name string) string {
 	return web.Address(web.At("/event-catalogue/{}", channel), url.Values{"event": {name}})
 }
+
+// publishHref returns the URL of the form that publishes an event of a type.
+func publishHref(channel, name string) string { return web.At("/test-event/{}/{}", channel, name) }
 
 // OfferedTypes returns the event types of [web.OfferedChannels], with the platform's own channels first.
 func OfferedTypes(cat *model.Catalogue) (out []eventtree.Type) {
@@ -56,7 +60,12 @@ type typeRow struct {
 	Href string
 }
 
-func listEventTypes(v *web.Visit) (*web.Answer, error) {
+// listEventTypes returns the handler of a list of event types, each of which leads to its href.
+func listEventTypes(href func(channel, name string) string) func(*web.Visit) (*web.Answer, error) {
+	return func(v *web.Visit) (*web.Answer, error) { return showEventTypes(v, href) }
+}
+
+func showEventTypes(v *web.Visit, href func(channel, name string) string) (*web.Answer, error) {
 	cat, err := v.Catalogue()
 	if err != nil {
 		return nil, err
@@ -78,7 +87,7 @@ func listEventTypes(v *web.Visit) (*web.Answer, error) {
 			view.Groups = append(view.Groups, typeGroup{Title: web.ChannelTitle(c.Name), Description: c.Declared.Description})
 		}
 		group := &view.Groups[len(view.Groups)-1]
-		group.Types = append(group.Types, typeRow{t, TypeHref(t.Channel, t.Name)})
+		group.Types = append(group.Types, typeRow{t, href(t.Channel, t.Name)})
 	}
 	return v.Show(view), nil
 }
@@ -164,7 +173,7 @@ func testEventType(v *web.Visit) (*web.Answer, error) {
 		return nil, err
 	}
 	if id := view.Form.Text("profileId"); id == "" {
-		err = &model.Error{Code: model.CodeInvalid, Field: "profileId", Message: "select an endpoint"}
+		err = &model.Error{Code: model.CodeInvalid, Field: "profileId", Message: "select the " + web.ProfileWord(v) + " to test"}
 	} else if view.Tested, err = events.SendTest(v, id, view.Channel, view.Name); err == nil {
 		return view.answer(v, v.Show(view)), nil
 	}

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -221,19 +220,13 @@ func replayFixtures() []consoletest.Fixture {
 }
 
 func testEventFixtures() []consoletest.Fixture {
-	profiles := func(f *fakeapi.API) {
-		f.Set("GET /subscriptions/1/profiles", fakeapi.Paged([]client.Profile{{ProfileID: "orders"}, {ProfileID: fakeapi.TextUnicode}}))
-	}
 	match := func(rep client.MatchReport) func(*fakeapi.API) {
 		return func(f *fakeapi.API) { f.Set("POST /events/1/match", rep) }
 	}
 	odd := client.MatchReport{Unmatched: []event.UnmatchedSubscription{{SubscriptionID: fakeapi.TextUnicode, ProfileID: fakeapi.TextRTL, Reasons: []string{fakeapi.TextUnicode}}}}
 	return []consoletest.Fixture{
-		{Screen: "/test-event", Path: "/test-event", Kind: "one", Want: []string{"WHATSAPP", "/test-event/SMS/INBOUND_MESSAGE", "system events"}},
-		{Screen: "/test-event", Path: "/test-event?q=whatsapp+inbound", Kind: "found", Want: []string{"/test-event/WHATSAPP/INBOUND_MESSAGE"}, Not: []string{"/test-event/SMS/"}},
-		{Screen: "/test-event", Path: "/test-event?q=" + url.QueryEscape(fakeapi.TextUnicode), Kind: "empty", Want: []string{"No matching events"}},
-		{Screen: "/test-event/{channel}/{event}", Path: "/test-event/SMS/INBOUND_MESSAGE", Kind: "one", API: profiles, Want: []string{`"test-inbound-message"`, "Publish", "orders"}},
-		{Screen: "/test-event/{channel}/{event}", Path: "/test-event/BELFRY/delivery.dead", Kind: "reserved", API: profiles, Want: []string{"cannot be published"}, Not: []string{"Publish</button>"}},
+		{Screen: "/test-event/{channel}/{event}", Path: "/test-event/SMS/INBOUND_MESSAGE", Kind: "one", Want: []string{`"test-inbound-message"`, "Publish", "/event-catalogue/SMS?event=INBOUND_MESSAGE"}},
+		{Screen: "/test-event/{channel}/{event}", Path: "/test-event/BELFRY/delivery.dead", Kind: "reserved", Want: []string{"cannot be published"}, Not: []string{"Publish</button>"}},
 		{Screen: "/match", Path: "/match", Kind: "empty", Want: []string{"curl"}},
 		{Screen: "/match", Path: "/match?channel=SMS&event=DELIVERY&applicationId=shop", Kind: "one", API: match(sampleMatch), Want: []string{
 			"2 matching subscriptions", "shop-sms", "the profile is disabled", "no criterion names the application shop", "More non-matching subscriptions",
@@ -249,8 +242,6 @@ func ownEventFixtures() []consoletest.Fixture {
 	return []consoletest.Fixture{
 		{Screen: "/events", Path: "/events", Kind: "own", API: own, Want: []string{`<option value="invoice.sent">`, `{"channel":"BILLING","event":"invoice.created","payload":{}}`}, Not: []string{"SMS", "INBOUND_MESSAGE"}},
 		{Screen: "/events", Path: "/events", Kind: "many", API: all, Want: []string{"object99.action49"}},
-		{Screen: "/test-event", Path: "/test-event", Kind: "own", API: own, Want: []string{"/test-event/BILLING/orders%2FCreate"}, Not: []string{"invoice.sent", "WHATSAPP"}},
-		{Screen: "/test-event", Path: "/test-event", Kind: "many", API: all, Want: []string{"4\u202f800 more"}},
 		{Screen: "/test-event/{channel}/{event}", Path: "/test-event/BILLING/invoice.paid", Kind: "own", API: own, Want: []string{`"total": 4200`, "An invoice was paid.", "<bdi>invoice.paid</bdi>"}},
 		{Screen: "/test-event/{channel}/{event}", Path: "/test-event/BILLING/orders%2FCreate", Kind: "slash", API: own, Want: []string{`action="/console/test-event/BILLING/orders%2FCreate"`}},
 	}

@@ -1,7 +1,6 @@
 package events_test
 
 import (
-	"encoding/json"
 	"net/http"
 	"net/url"
 	"strings"
@@ -148,7 +147,7 @@ func TestTestEvent_publish(t *testing.T) {
 	receipt := func(n int) any {
 		return map[string]any{"events": []event.Receipt{{EventID: "e-1", Status: event.Accepted, Deliveries: n}}}
 	}
-	api := fakeapi.New().Set("POST /events/1/events", receipt(2)).Set("GET /subscriptions/1/profiles", fakeapi.Paged([]client.Profile{}))
+	api := fakeapi.New().Set("POST /events/1/events", receipt(2))
 	c := consoletest.New(t, api)
 	if res := consoletest.Post(t, c, path, values); res.Header().Get("Location") != web.Prefix+"/events/e-1" {
 		t.Errorf("published: %d %v", res.Code, res.Header())
@@ -178,7 +177,7 @@ func TestTestEvent_publish(t *testing.T) {
 
 func TestTestEvent_preview(t *testing.T) {
 	t.Parallel()
-	api := fakeapi.New().Set("POST /events/1/match", sampleMatch).Set("GET /subscriptions/1/profiles", fakeapi.Paged([]client.Profile{}))
+	api := fakeapi.New().Set("POST /events/1/match", sampleMatch)
 	c := consoletest.New(t, api)
 	res := consoletest.Post(t, c, "/test-event/SMS/DELIVERY/preview", url.Values{"applicationId": {"shop"}, "payload": {`{"kept":1}`}})
 	body := res.Body.String()
@@ -188,22 +187,6 @@ func TestTestEvent_preview(t *testing.T) {
 	consoletest.CheckPage(t, c, body)
 	if res := consoletest.Get(t, c, "/test-event/SMS/DELIVERY/preview"); res.Header().Get("Location") != web.Prefix+"/test-event/SMS/DELIVERY" {
 		t.Errorf("a reload goes to %q", res.Header().Get("Location"))
-	}
-}
-
-func TestTestEvent_profile(t *testing.T) {
-	t.Parallel()
-	rep := event.TestReport{Attempt: fakeapi.SampleAttempts("x")[1], URL: "https://shop.example/hooks", Payload: json.RawMessage(`{"results":[]}`)}
-	api := fakeapi.New().Set("POST /events/1/profiles/orders/test", rep).Set("GET /subscriptions/1/profiles", fakeapi.Paged([]client.Profile{{ProfileID: "orders"}}))
-	c := consoletest.New(t, api)
-	res := consoletest.Post(t, c, "/test-event/SMS/DELIVERY/profile", url.Values{"profileId": {"orders"}, "payload": {"{}"}})
-	body := res.Body.String()
-	if res.Code != http.StatusOK || !strings.Contains(body, "Test result for") || !strings.Contains(body, "overloaded") || !strings.Contains(body, "TLS handshake") {
-		t.Errorf("%d\n%s", res.Code, body)
-	}
-	consoletest.CheckPage(t, c, body)
-	if res := consoletest.Post(t, c, "/test-event/SMS/DELIVERY/profile", nil); res.Code != http.StatusUnprocessableEntity || !strings.Contains(res.Body.String(), "Choose the profile to test.") {
-		t.Errorf("without a profile: %d", res.Code)
 	}
 }
 

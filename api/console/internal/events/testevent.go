@@ -3,9 +3,7 @@ package events
 import (
 	"encoding/json"
 	"net/http"
-	"strings"
 
-	"example.com/belfry/api/client"
 	"example.com/belfry/api/console/internal/format"
 	"example.com/belfry/api/console/internal/health"
 	"example.com/belfry/api/console/internal/web"
@@ -16,63 +14,10 @@ import (
 func testEventScreens() []web.Screen {
 	const one = "/test-event/{channel}/{event}"
 	return []web.Screen{
-		{
-			Path: "/test-event", File: "catalogue.html", Title: "Send test event", Scope: model.ScopeEventsWrite, Get: showCatalogue,
-		},
 		{Path: one, File: "test_event.html", Title: "Test event", Scope: model.ScopeEventsWrite, Get: showTestEvent, Post: publishTestEvent},
 		{Path: one + "/preview", Scope: model.ScopeEventsRead, Anytime: true, Get: backToTestEvent, Post: previewTestEvent},
-		{Path: one + "/profile", Scope: model.ScopeEventsWrite, Anytime: true, Get: backToTestEvent, Post: tryProfile},
+		{Path: one + "/profile", Get: backToTestEvent},
 	}
-}
-
-// catalogueView lists the event types that have samples, by channel.
-type catalogueView struct {
-	Channels []catalogueChannel
-	Found    int
-}
-
-type catalogueChannel struct {
-	Name     string
-	Reserved bool
-	Events   []string
-	// More is the number of matching event types that are not listed.
-	More int
-}
-
-// testableMost is how many event types of a channel the page offers at a time.
-const testableMost = 200
-
-func showCatalogue(v *web.Visit) (*web.Answer, error) {
-	words := strings.Fields(strings.ToUpper(v.Query("q")))
-	cat, err := v.Catalogue()
-	if err != nil {
-		return nil, err
-	}
-	var view catalogueView
-	for _, c := range web.OfferedChannels(cat) {
-		row := catalogueChannel{Name: c.Name, Reserved: c.Reserved}
-		for _, e := range web.OfferedEvents(c) {
-			if fitsWords(strings.ToUpper(c.Name+" "+e+" "+format.Human(e)), words) {
-				row.Events = append(row.Events, e)
-			}
-		}
-		view.Found += len(row.Events)
-		if len(row.Events) > 0 {
-			row.More = max(0, len(row.Events)-testableMost)
-			row.Events = row.Events[:len(row.Events)-row.More]
-			view.Channels = append(view.Channels, row)
-		}
-	}
-	return v.Show(view), nil
-}
-
-func fitsWords(text string, words []string) bool {
-	for _, w := range words {
-		if !strings.Contains(text, w) {
-			return false
-		}
-	}
-	return true
 }
 
 // testEventView is the form that sends a test event of one event type.
@@ -83,23 +28,20 @@ type testEventView struct {
 	// Reserved reports whether only the nodes themselves emit this event type. Reserved and archived
 	// types cannot be published.
 	Reserved, Archived bool
-	Profiles           []web.Option
-	// Report is the result of a match preview, and Tested the result of a test.
+	// Report is the result of a match preview.
 	Report *matchReport
-	Tested *TestedProfile
 }
 
 // TestedProfile is the result of sending a test event to a profile.
 type TestedProfile struct {
-	Remedy    health.Remedy
-	ProfileID string
-	URL       string
-	Body      ShownBody
-	Report    AttemptReport
+	Remedy health.Remedy
+	URL    string
+	Body   ShownBody
+	Report AttemptReport
 }
 
 // testFields are the fields of the form.
-var testFields = []string{"applicationId", "entityId", "callsConfigurationId", "resource", "user", "format", "orderingKey", "payload", "profileId"}
+var testFields = []string{"applicationId", "entityId", "callsConfigurationId", "resource", "user", "format", "orderingKey", "payload"}
 
 func showTestEvent(v *web.Visit) (*web.Answer, error) {
 	f := v.Filters(testFields...)
@@ -134,14 +76,6 @@ func testEvent(v *web.Visit, f *web.Form) (*testEventView, error) {
 	view := &testEventView{Form: f, Channel: c.Name, Event: v.Param("event"), Description: t.Description, Reserved: c.Reserved, Archived: c.Archived(t.Name)}
 	f.Set("channel", view.Channel)
 	f.Set("event", view.Event)
-	if v.Can(model.ScopeSubscriptionsRead) {
-		// If the list has several pages or cannot be loaded, the user types an ID instead.
-		if p, err := v.API.Profiles(v.Ctx(), client.ProfileFilter{}, client.Read{Size: web.MaxChoices}); err == nil && p.Paging.TotalPages < 2 {
-			for _, it := range p.Results {
-				view.Profiles = append(view.Profiles, web.ProfileOption(it))
-			}
-		}
-	}
 	return view, nil
 }
 
@@ -219,32 +153,11 @@ func publishTestEvent(v *web.Visit) (*web.Answer, error) {
 	return v.Done(web.At("/events/{}", r.EventID), "The event was accepted and queued for %s.", format.Plural(r.Deliveries, "webhook", "webhooks")), nil
 }
 
-// tryProfile sends a sample event to one profile, bypassing its subscriptions.
-func tryProfile(v *web.Visit) (*web.Answer, error) {
-	f := v.Form()
-	view, err := testEvent(v, f)
-	if err != nil {
-		return nil, err
-	}
-	id := f.Text("profileId")
-	if id == "" {
-		f.AddError("profileId", "Choose the "+web.ProfileWord(v)+" to test.")
-		return testPage(v, view).With(http.StatusUnprocessableEntity), nil
-	}
-	if err := view.fillPayload(v); err != nil {
-		return nil, err
-	}
-	if view.Tested, err = SendTest(v, id, view.Channel, view.Event); err != nil {
-		return badTest(v, view, err)
-	}
-	return testPage(v, view), nil
-}
-
 // SendTest sends a sample of an event type to the profile with the given ID and returns the result.
 func SendTest(v *web.Visit, id, channel, name string) (*TestedProfile, error) {
 	r, err := v.API.TestProfile(v.Ctx(), id, channel, name)
 	if err != nil {
 		return nil, err
 	}
-	return &TestedProfile{ProfileID: id, URL: r.URL, Body: BodyOfTest(channel, name, r), Report: ReportOf(r.Attempt), Remedy: health.RemedyOf(id, r.URL, &r.Attempt)}, nil
+	return &TestedProfile{URL: r.URL, Body: BodyOfTest(channel, name, r), Report: ReportOf(r.Attempt), Remedy: health.RemedyOf(id, r.URL, &r.Attempt)}, nil
 }

@@ -139,7 +139,7 @@ func (u consoleUser) publishes(t *testing.T) {
 	t.Helper()
 	u.menu("test-event")
 	u.Fill("#f-q", "sms delivery")
-	u.Until(`document.querySelectorAll(".ev-chip").length < 10`)
+	u.Until(`document.querySelectorAll("#list li").length < 10`)
 	u.Press(`a[href="/console/test-event/SMS/DELIVERY"]`)
 	u.Press(`.ev-test .button.primary`)
 	u.See("queued for 1 webhook")
