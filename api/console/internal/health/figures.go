@@ -63,9 +63,8 @@ type Statistics struct {
 	Charts []chart
 	// From is when the period begins: on a full minute, hour or day, so a little earlier than its label says.
 	From time.Time
-	// LastDelivery and FailingSince may be zero or lie before the period. Only the figures of one
-	// profile have FailingSince.
-	LastDelivery, FailingSince time.Time
+	// LastDelivery may be zero or lie before the period.
+	LastDelivery time.Time
 	// IncompleteBefore is the time before which figures may be missing, or zero.
 	IncompleteBefore time.Time
 }
@@ -75,17 +74,16 @@ func (s *Statistics) addTotal(v *web.Visit, st client.Stats, p event.ProfileStat
 	s.From, s.LastDelivery, s.IncompleteBefore = st.From, p.LastDeliveredAt, st.IncompleteBefore
 }
 
-// AddProfile fills s from the figures of one profile in st and returns those figures. A profile
+// addProfile fills s from the figures of one profile in st and returns those figures. A profile
 // without traffic in the period is not in st, so its last delivery is read from its destination state.
-func (s *Statistics) AddProfile(v *web.Visit, st client.Stats, id string) event.ProfileStats {
+func (s *Statistics) addProfile(v *web.Visit, st client.Stats, id string) event.ProfileStats {
 	p := event.ProfileStats{ProfileID: id}
 	if i := slices.IndexFunc(st.Profiles, func(p event.ProfileStats) bool { return p.ProfileID == id }); i >= 0 {
 		p = st.Profiles[i]
 	} else if states, err := v.API.Destinations(v.Ctx(), id); err == nil && len(states.Activity) > 0 { // the page reports an error elsewhere
-		p.LastDeliveredAt, p.FailingSince = states.Activity[0].DeliveredAt, states.Activity[0].FailingSince
+		p.LastDeliveredAt = states.Activity[0].DeliveredAt
 	}
 	s.addTotal(v, st, p)
-	s.FailingSince = p.FailingSince
 	return p
 }
 
@@ -102,11 +100,12 @@ func (s *Statistics) addAccepted(series event.Series) {
 	s.Tiles = slices.Insert(s.Tiles, 0, s.Period.flow("Accepted", accepted, float64(accepted)/series.To.Sub(from).Seconds(), "event", "events"))
 }
 
-// healthTiles returns the tiles for the figures in t, most important first.
+// healthTiles returns the tiles for the figures in t, most important first. They have no colour, because
+// they describe a period, while the state above them is about now.
 func healthTiles(t event.ProfileStats, p Period, now time.Time) []web.Tile {
 	tiles := []web.Tile{
 		p.flow("Delivered", t.Delivered, t.RatePerSecond, "delivery", "deliveries"),
-		{Label: "Success", Value: format.Percent(t.SuccessRate), Note: format.Plural(t.Attempts, "attempt", "attempts"), Tone: RateTone(t.SuccessRate)},
+		{Label: "Success", Value: format.Percent(t.SuccessRate), Note: format.Plural(t.Attempts, "attempt", "attempts")},
 		{Label: "Latency p50", Value: "–", Note: "per attempt"},
 		{Label: "Backlog", Value: format.Number(t.Backlog), Note: "No pending deliveries"},
 		{Label: "Retried", Value: format.Number(t.Retried), Note: "retries scheduled in " + p.Label},
@@ -119,14 +118,7 @@ func healthTiles(t event.ProfileStats, p Period, now time.Time) []web.Tile {
 		tiles[3].Note = "pending"
 	}
 	if t.OldestPendingAt != nil {
-		age := now.Sub(*t.OldestPendingAt)
-		tiles[3].Note = "oldest " + format.Duration(age)
-		if age > time.Minute {
-			tiles[3].Tone = "warn"
-		}
-	}
-	if t.DeadLetters > 0 {
-		tiles[5].Tone = "bad"
+		tiles[3].Note = "oldest " + format.Duration(now.Sub(*t.OldestPendingAt))
 	}
 	if t.Dead > 0 {
 		tiles[5].Note += "; " + format.Number(t.Dead) + " failed in " + p.Label

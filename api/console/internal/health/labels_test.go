@@ -50,7 +50,7 @@ func TestTiles_deadLettersHeld(t *testing.T) {
 		stats event.ProfileStats
 		want  web.Tile
 	}{
-		{event.ProfileStats{DeadLetters: 3}, web.Tile{Label: "Dead letters", Value: "3", Note: "held now", Tone: "bad"}},
+		{event.ProfileStats{DeadLetters: 3}, web.Tile{Label: "Dead letters", Value: "3", Note: "held now"}},
 		{event.ProfileStats{Dead: 2}, web.Tile{Label: "Dead letters", Value: "0", Note: "held now; 2 failed in 5 minutes"}},
 	} {
 		if tiles := healthTiles(tc.stats, periods[0], fakeapi.Now); !slices.Contains(tiles, tc.want) {

@@ -106,9 +106,6 @@ func (o *overviewView) missing(what string, err error) bool {
 // describe a period, and only the status line judges how things are now.
 func (o *overviewView) addFigures(v *web.Visit, st client.Stats) {
 	o.addTotal(v, st, st.Total)
-	for i := range o.Tiles {
-		o.Tiles[i].Tone = ""
-	}
 	deadLetters := web.At("/dead-letters")
 	if o.Accounts != nil {
 		o.Accounts.fill(v, st)

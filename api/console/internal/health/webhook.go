@@ -81,8 +81,7 @@ func ReadWebhookFigures(v *web.Visit, id string) (f *WebhookFigures, missing []s
 	if len(st.Unreachable) > 0 {
 		missing = append(missing, v.Unreached("statistics", len(st.Unreachable)))
 	}
-	p := f.AddProfile(v, st, id)
-	f.FailingSince = time.Time{} // the page says it once, at its top
+	p := f.addProfile(v, st, id)
 	f.Outcomes = sharesOf(p)
 	if failed == nil && p.Attempts+p.Delivered > 0 {
 		f.Charts = chartsOf(points, false)

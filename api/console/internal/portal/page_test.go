@@ -67,7 +67,7 @@ func disabledIn(f *fakeapi.API) event.Health {
 	return event.Health{At: fakeapi.Now, Webhooks: []event.WebhookHealth{{Account: f.Caller.AccountID, ProfileID: "live", Trouble: event.TroubleDisabled}}}
 }
 
-// INV console-one-main-action
+// INV console-one-main-action, in each state and for each role.
 func TestWebhook_actions(t *testing.T) {
 	t.Parallel()
 	support := []model.Scope{model.ScopeEventsRead, model.ScopeEventsResend}
