@@ -2,6 +2,7 @@ package dispatch
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	"example.com/belfry/dispatch/event"
@@ -65,12 +66,16 @@ func (d *Dispatcher) Pressure(ctx context.Context) (p Pressure, err error) {
 }
 
 // Destinations returns the state of the webhooks of profiles, as far as this
-// node delivers to them; others are missing. The error is that of Busy.
+// node delivers to them; others are missing. A URL in place of an ID, which no ID can be,
+// names the webhook that events have brought along. The error is that of Busy.
 func (d *Dispatcher) Destinations(ctx context.Context, account string, profileIDs []string) (out []event.DestinationState, err error) {
 	err = d.ask(ctx, func(s *scheduler) {
 		now := d.opts.Now()
 		for _, id := range profileIDs {
 			t := outbox.Target{ProfileID: id}
+			if strings.Contains(id, "://") {
+				t = outbox.Target{URL: id}
+			}
 			k := outbox.LaneKey{Account: account, Destination: t.Destination()}
 			k.Partition = partition.Of(k.Account, k.Destination)
 			if st, ok := s.describe(k, now); ok {

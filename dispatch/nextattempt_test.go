@@ -8,6 +8,8 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/breaker"
+	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/dispatch/partition"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
 )
@@ -83,5 +85,27 @@ func TestDispatcher_untilInStrictOrder(t *testing.T) {
 		pass(time.Second)
 		w.acceptInPlace(2)
 		w.wantRequestAtUntil(event.BlockedUnauthorized)
+	})
+}
+
+// The URL that came with an event is held back like a profile's, and is asked for by that URL.
+func TestDispatcher_untilOfOwnURL(t *testing.T) {
+	bubble(t, func(w *world) {
+		const url = "https://shop.example/in"
+		w.partition = partition.Of("acme", outbox.Target{URL: url}.Destination())
+		w.sender.script(func(context.Context, int, *webhook.Request) webhook.Result {
+			return webhook.Result{Class: webhook.ClassThrottled, StatusCode: 429, RetryAfter: time.Hour, Pause: time.Hour, Started: time.Now()}
+		})
+		w.start()
+		pass(time.Second)
+		w.accept(url, flatEvent(`{}`))
+		pass(time.Second)
+		got, err := w.d.Destinations(w.t.Context(), "acme", []string{url})
+		if err != nil || len(got) != 1 || got[0].ProfileID != url || got[0].Blocked == nil || got[0].Blocked.Until == nil {
+			w.t.Fatalf("the states are %+v, %v", got, err)
+		}
+		if wait := time.Until(*got[0].Blocked.Until); wait < time.Hour-time.Second {
+			w.t.Errorf("the next request is said to start in %s", wait)
+		}
 	})
 }

@@ -1,6 +1,7 @@
 package query
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -18,8 +19,9 @@ func (q *inquiry) postponeRetries(ctx context.Context, account string, records .
 			switch d := &rec.Deliveries[i]; {
 			case d.WaitReason != "":
 				d.NextAttemptAt = nil
-			case d.NextAttemptAt != nil && d.ProfileID != "":
-				retries[d.ProfileID] = append(retries[d.ProfileID], d)
+			case d.NextAttemptAt != nil:
+				to := cmp.Or(d.ProfileID, d.URL)
+				retries[to] = append(retries[to], d)
 			}
 		}
 	}

@@ -15,6 +15,7 @@ func TestService_Event_nextAttempt(t *testing.T) {
 	for name, tt := range map[string]struct {
 		blocked *event.Blocked
 		waits   string
+		ownURL  bool
 		want    time.Time
 	}{
 		"not blocked":             {want: due},
@@ -22,6 +23,7 @@ func TestService_Event_nextAttempt(t *testing.T) {
 		"the breaker ends before": {blocked: &event.Blocked{Reason: event.BlockedCircuitOpen, Until: &early}, want: due},
 		"a probe is under way":    {blocked: &event.Blocked{Reason: event.BlockedCircuitOpen}, want: due},
 		"Retry-After":             {blocked: &event.Blocked{Reason: event.BlockedRetryAfter, Until: &late}, want: late},
+		"the event's own URL":     {blocked: &event.Blocked{Reason: event.BlockedRetryAfter, Until: &late}, ownURL: true, want: late},
 		"just made due":           {blocked: &event.Blocked{Reason: event.BlockedRetryLater, Until: &late}, want: due},
 		"paused":                  {waits: "its profile is paused"},
 	} {
@@ -32,8 +34,12 @@ func TestService_Event_nextAttempt(t *testing.T) {
 				Deliveries: []event.Delivery{{DeliveryID: "d1", ProfileID: "p", Status: event.StatusRetrying, NextAttemptAt: &due, WaitReason: tt.waits}},
 			},
 		}
-		owner := dispatcher{destinations: func(string, []string) ([]event.DestinationState, error) {
-			return []event.DestinationState{{ProfileID: "p", Blocked: tt.blocked}}, nil
+		if tt.ownURL {
+			d := &own.record.Deliveries[0]
+			d.ProfileID, d.URL = "", "https://shop.example/in"
+		}
+		owner := dispatcher{destinations: func(_ string, ids []string) ([]event.DestinationState, error) {
+			return []event.DestinationState{{ProfileID: ids[0], Blocked: tt.blocked}}, nil
 		}}
 		s := New(Options{NodeID: "n1", Deliveries: own, Caller: peers{"n2": New(Options{Deliveries: owner})}, Peers: func() []string { return []string{"n2"} }})
 		rec, err := s.Event(t.Context(), "a", "e1")
