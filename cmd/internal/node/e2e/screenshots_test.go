@@ -88,17 +88,17 @@ func TestScreenshots(t *testing.T) {
 	u.Go(portalLink(p.Cluster, `{}`))
 	u.Press("button.primary")
 	u.See("Acme Ltd")
-	take("portal", "light", origin+path.Dir(u.Path())+"/endpoints/billing?window=1h", "healthy", "Delivered")
+	take("portal", "light", origin+path.Dir(u.Path())+"/endpoints/billing", "healthy", "Delivered")
 
 	p.Must(p.Nodes[0], http.MethodPost, "/accounts/1/accounts/default/users", `{"username":"operator","password":"correct horse battery",
-		"scopes":["admin:cluster","subscriptions:read","subscriptions:manage","events:read","events:write","events:resend"]}`)
+		"scopes":["admin:cluster","admin:accounts","admin:events","accounts:manage","audit:read","subscriptions:manage","events:read","events:write","events:resend"]}`)
 	u.Go(origin + "/console/")
 	u.Fill("#f-username", "operator")
 	u.Fill("#f-password", "correct horse battery")
 	u.Press("form:has(#f-username) button")
 	u.See("Figures for")
 	for _, theme := range []string{"light", "dark"} {
-		take("overview", theme, origin+"/console/", "No failing webhooks", "Attempt latency")
+		take("overview", theme, origin+"/console/", "Everything is all right", "Attempt latency")
 		take("event", theme, origin+"/console/events/"+picturedEvent, "3 delivered", "Attempt 3")
 		take("hierarchy", theme, origin+"/console/hierarchy", "ledger-client", "shop-hmac")
 	}
