@@ -109,6 +109,8 @@ func (h *Hands) Choose(selector, text string) {
 	} else {
 		h.do(chromedp.Focus(selector), "focus "+selector)
 	}
+	// A select joins what is typed to the text of a moment ago, unless it has lost the focus since.
+	h.Until(`(field => (field.blur(), field.focus(), true))(document.activeElement)`)
 	h.keys(text)
 	h.answered(selector)
 }

@@ -200,7 +200,7 @@ func TestBrowser_dailyWork(t *testing.T) {
 	u.poses("move")
 	u.Type(kb.ArrowDown + "\r\r")
 	u.See("Moved 2 subscriptions.")
-	u.Until(`document.querySelectorAll('#list a[href="/console/profiles/store-4"]').length === 2`)
+	u.Until(`document.querySelectorAll('#list [data-label=Webhook] a[href="/console/profiles/store-4"]').length === 2`)
 
 	// A colleague is faster.
 	u.Type("jje")

@@ -78,7 +78,7 @@ func TestBrowser_portal(t *testing.T) {
 	u.Tick(`[value="SHOP *"]`)
 	u.Press(".endpoint-form button.primary")
 	u.See("was added")
-	u.Press(`form[action*="/test"] button`)
+	u.Press("#test button")
 	u.See("thanks from Acme")
 	u.Press("blf-theme button")
 	u.Press(`.side a[href$="/events"]`)
