@@ -135,7 +135,7 @@ func showWebhook(v *web.Visit) (*web.Answer, error) {
 		return nil, err
 	}
 	a := v.Show(view)
-	if view.Test != nil && v.Request.PostForm.Has(fieldEvent) { // a test that keeps the secret in sight
+	if view.Test != nil && v.Form().Value(fieldEvent) != "" { // a test that keeps the secret in sight
 		view.Test.Form = v.Form()
 		if a, err = view.Test.send(v, view); err != nil {
 			return nil, err

@@ -31,7 +31,7 @@ func failingCustomer(t *testing.T) consoleUser {
 func TestBrowser_overviewOfCustomer(t *testing.T) {
 	t.Parallel()
 	u := failingCustomer(t)
-	u.signsInAs("default", "nadia", "events:read", "events:resend", "admin:events")
+	u.signsInAs("nadia", "events:read", "events:resend", "admin:events")
 	u.See("Figures for all accounts")
 	u.keepsPictures(t, "overview-1-platform")
 	u.succeeds(u.tab.As(u.tab.Ctx, browsertest.Narrow))

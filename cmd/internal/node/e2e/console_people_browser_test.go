@@ -12,9 +12,9 @@ import (
 	"example.com/belfry/dispatch/dispatchtest"
 )
 
-func (u consoleUser) signsInAs(account, name string, scopes ...string) {
+func (u consoleUser) signsInAs(name string, scopes ...string) {
 	u.c.TB.Helper()
-	u.postsIn("default", "/accounts/1/accounts/"+account+"/users", map[string]any{"username": name, "password": "correct horse battery", "scopes": scopes})
+	u.postsIn("default", "/accounts/1/accounts/default/users", map[string]any{"username": name, "password": "correct horse battery", "scopes": scopes})
 	u.Fill("#f-username", name)
 	u.Fill("#f-password", "correct horse battery")
 	u.Press("form:has(#f-username) button")
@@ -37,7 +37,7 @@ func TestBrowser_supportRole(t *testing.T) {
 	c.Do(u.node, http.MethodDelete, "/subscriptions/1/subscription/SMS/reports", nil, "Belfry-Account", "bank")
 	u.getsReports("bank", 5)
 	u.awaitsFailing(2)
-	u.signsInAs("default", "nadia", "events:read", "admin:events")
+	u.signsInAs("nadia", "events:read", "admin:events")
 
 	u.See("2 webhooks are failing.")
 	u.See("Events from Northbank no longer match")
@@ -85,7 +85,7 @@ func TestBrowser_customerVerifies(t *testing.T) {
 	u.postsIn("default", "/events/1/events", strings.ReplaceAll(`[{"eventId":"`+long+`1",R},{"eventId":"short",R}]`, "R", `"channel":"SMS","event":"DELIVERY","payload":{"text":"salt&pepper <b>"}`))
 	u.postsIn("default", "/events/1/events", report("01936f2e-7c1a-7b3e-9d55-0c6e1f2a3b4c"))
 	secret := regexp.MustCompile(`whsec_[^"]+`).FindString(c.Must(u.node, http.MethodGet, "/events/1/profiles/"+long+"north/signing-secret", nil).String())
-	u.signsInAs("default", "dev", "subscriptions:manage", "events:read")
+	u.signsInAs("dev", "subscriptions:manage", "events:read")
 	u.See("Overview")
 
 	u.Go(u.url() + "/console/subscriptions")

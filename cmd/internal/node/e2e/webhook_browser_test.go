@@ -54,7 +54,7 @@ func TestBrowser_fourClicks(t *testing.T) {
 			fails("c-1041", "Acme Ltd", missed)
 			u.awaitsFailing(worse + 1)
 			u.hook.On("/c-1041", dispatchtest.Answer{})
-			u.signsInAs("default", "nadia", "events:read", "events:resend", "admin:events")
+			u.signsInAs("nadia", "events:read", "events:resend", "admin:events")
 			u.arrives(t, "5 webhooks are failing", "1-all")
 
 			u.Press(".palette-open")
@@ -86,7 +86,7 @@ func TestBrowser_webhookPage(t *testing.T) {
 			t.Parallel()
 			u := looksAs(t, look)
 			u.hasWebhook("default", "reports")
-			u.signsInAs("default", "dev", "subscriptions:manage", "signing:reveal", "events:read", "events:test", "events:resend")
+			u.signsInAs("dev", "subscriptions:manage", "signing:reveal", "events:read", "events:test", "events:resend")
 			u.See("Overview")
 			u.Go(u.url() + "/console/endpoints/reports")
 			u.at("/console/profiles/reports")
