@@ -5,6 +5,7 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -29,13 +30,16 @@ func TestNode_filtersAtTheirLimit(t *testing.T) {
 	t.Parallel()
 	c := newCrowdedPages(t, 100)
 	filters := textFilters(t, c)
-	for _, must := range []textFilter{{"/subscriptions", "q"}, {"/subscriptions", "user"}, {"/", "q"}, {"/profiles", "q"}, {"/events", "orderingKey"}, {"/dead-letters", "profileId"}, {"/match", "user"}} {
+	for _, must := range []textFilter{{"/subscriptions", "q"}, {"/subscriptions", "user"}, {"/", "q"}, {"/profiles", "q"}, {"/events", "orderingKey"}, {"/dead-letters", "profileId"}, {"/match", "user"}, {"/hierarchy", "q"}, {"/subscriptions", "keyword"}} {
 		if !slices.Contains(filters, must) {
 			t.Errorf("there is no field %s on %s", must.name, must.path)
 		}
 	}
 	for _, f := range filters {
 		most := strings.Repeat("x", model.MaxIDLength)
+		if f.name == "keyword" {
+			most = most[:model.MaxKeywordLength]
+		}
 		t.Run(strings.Trim(f.path, "/")+" "+f.name, func(t *testing.T) {
 			t.Parallel()
 			if code, body := c.filtered(t, f, most); code != http.StatusOK && !refusedFor(body, f.name, "event of") {
@@ -48,7 +52,7 @@ func TestNode_filtersAtTheirLimit(t *testing.T) {
 				}
 				return
 			}
-			if code != http.StatusUnprocessableEntity || !refusedFor(body, f.name, "255 ") {
+			if code != http.StatusUnprocessableEntity || !refusedFor(body, f.name, strconv.Itoa(len(most))+" ") {
 				t.Errorf("%d characters: %d without what is wrong at the field\n%s", len(most)+1, code, said(body))
 			}
 			if !strings.Contains(body, `value="`+most+`x"`) || strings.Contains(body, "Invalid request") || strings.Contains(body, "<tbody>") {
@@ -76,13 +80,14 @@ func (c *crowdedPages) filtered(t *testing.T, f textFilter, value string) (int, 
 	return w.Code, w.Body.String()
 }
 
-// textFilters finds the fields on the screens of the menu.
+// textFilters finds the fields on the screens of the menu, and on those that have a shortcut.
 func textFilters(t *testing.T, c *crowdedPages) []textFilter {
 	t.Helper()
 	var out []textFilter
 	for _, link := range elements(t, c.get(t, "/"), atom.A) {
 		path, ok := strings.CutPrefix(attribute(link, "href"), console.Prefix)
-		if !ok || link.Parent.DataAtom != atom.Li || !inNav(link) || slices.ContainsFunc([]string{"/cluster", "/keys", "/users", "/accounts", "/audit", "/settings"}, func(s string) bool { return path == s }) {
+		offered := link.Parent.DataAtom == atom.Li && inNav(link) || attribute(link, "data-key") != ""
+		if !ok || !offered || slices.ContainsFunc([]string{"/destinations", "/cluster", "/keys", "/users", "/accounts", "/audit", "/settings"}, func(s string) bool { return path == s }) {
 			continue
 		}
 		for _, form := range elements(t, c.get(t, path), atom.Form) {
