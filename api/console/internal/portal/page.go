@@ -25,8 +25,8 @@ func webhookScreens() []web.Screen {
 	screens := []web.Screen{
 		{Path: one, File: webhookFile, Title: "Webhook", Scripts: health.ChartScripts, Get: showWebhook}, // its tabs have the scopes
 		{Path: one + "/secret", PostScope: model.ScopeSigningReveal, MaxBody: web.MaxEventsForm, Get: toTab(tabSecret), Post: showWebhook},
-		{Path: one + "/health", Get: toTab(tabStatistics)},
-		{Path: one + "/url", Get: toEdit},
+		{Path: one + "/health", Moved: true, Get: toTab(tabStatistics)},
+		{Path: one + "/url", Moved: true, Get: toEdit},
 		{Path: one + "/test", File: "webhook_test.html", Title: "Send test event", Scope: model.ScopeEventsTest, Anytime: true, Get: askTest, Post: sendTest},
 		{Path: one + "/state", Title: "Pause or resume", Scope: model.ScopeSubscriptionsManage, Post: switchWebhook},
 		{Path: one + "/recover", File: "recover.html", Title: "Recover events", Scope: resend, AlsoScope: read, Get: askRecovery, Post: startRecovery},

@@ -58,8 +58,11 @@ func generatedIDs(t *testing.T, c *nodetest.Cluster) *strings.Replacer {
 	)
 }
 
+// notPages matches the downloads and the scripts' requests, which other sites may not start.
+var notPages = regexp.MustCompile(`^/(alive|state|palette\.json|cluster/backup|tail/stream|export/|pick/)`)
+
 // Every address of the console and the portal that was released opens, directly or by a redirect that
-// stays in the account and in the portal.
+// stays in the account and in the portal. A page also opens from a link on another site.
 //
 //test:long
 func TestConsole_releasedAddresses(t *testing.T) {
@@ -76,7 +79,14 @@ func TestConsole_releasedAddresses(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		res, err := w.client.Get(to.String())
+		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, to.String(), http.NoBody)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !notPages.MatchString(address) {
+			req.Header.Set("Sec-Fetch-Site", "cross-site")
+		}
+		res, err := w.client.Do(req)
 		if err != nil {
 			t.Fatal(err)
 		}
