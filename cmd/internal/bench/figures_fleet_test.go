@@ -16,7 +16,7 @@ import (
 
 var (
 	fleetHosts    = flag.Int("hosts", 2000, "of the fleets")
-	fleetRounds   = flag.Int("fleet-rounds", 3, "of 7 s; a difference of a few percent takes ten or more to show")
+	fleetRounds   = flag.Int("fleet-rounds", 3, "of 7 s or of -lasting; a difference of a few percent takes ten or more to show")
 	firstRate     = flag.Int("from", 1600, "the rate at which a search begins")
 	knownHighest  = flag.Int("highest", 0, "the rate that the overload doubles; 0: search for it")
 	overloadPosts = flag.Int("posts", 5000, "the most posts that wait for an answer in an overload; beyond them the rate falls")
@@ -194,24 +194,17 @@ func TestFigures_outage(t *testing.T) {
 	fmt.Printf("%.0f MiB; a p99 under a second: %s\n", r.OwnMiB, aim(max(got.During.P99, got.Draining.P99) < milliseconds(arrivalLimit)))
 }
 
-// TestFigures_lasting compares five rounds of two minutes. Each subject has new processes for each, and the
+// TestFigures_lasting compares long rounds. Each subject has new processes for each, and the
 // machine to itself: the retries and idle connections of one would count for the tail of the other.
 func TestFigures_lasting(t *testing.T) {
-	if *rival == "" {
-		t.Skip("it compares two builds: name the other with -rival")
-	}
-	const runs = 5
 	own := builtBinary(t)
 	defer func() { *binary = own }()
 	for _, c := range []struct{ nodes, rate int }{{1, 1500}, {3, usualRate}} {
 		t.Run(fmt.Sprint("nodes=", c.nodes), func(t *testing.T) {
 			var rounds [2][]Round
-			for i := range 2 * runs {
+			for i := range 2 * *fleetRounds {
 				t.Run(fmt.Sprint(i), func(t *testing.T) {
-					*binary = [...]string{own, *rival}[i%2]
-					o := openFleet(t, c.nodes, UsualFleet(*fleetHosts), false)
-					o.Rate, o.Duration, o.Rounds = c.rate, *lastingFor, 1
-					rounds[i%2] = append(rounds[i%2], measure(t, o).Belfry.Round)
+					rounds[i%2] = append(rounds[i%2], lastingRound(t, [...]string{own, *rival}[i%2], c.nodes, c.rate))
 				})
 			}
 			b, base := resultOf(rounds[0], rounds[0]), resultOf(rounds[1], rounds[1])
@@ -219,4 +212,27 @@ func TestFigures_lasting(t *testing.T) {
 			writeTable(os.Stdout, "BELFRY", b, other(), base, b.over(base))
 		})
 	}
+}
+
+// lastingRound measures new nodes of a build, or the reference if build is empty.
+func lastingRound(t *testing.T, build string, nodes, rate int) Round {
+	t.Helper()
+	f := UsualFleet(*fleetHosts)
+	if build != "" {
+		*binary = build
+		o := openFleet(t, nodes, f, false)
+		o.Rate, o.Duration, o.Rounds = rate, *lastingFor, 1
+		return measure(t, o).Belfry.Round
+	}
+	o := Options{
+		Load: f.Load(), Authority: must(NewAuthority(f.TLS, nil)), Reference: referenceOn(t, 0),
+		Listen: loopback + ":0", Duration: *lastingFor, Patience: time.Minute, Progress: func(string, ...any) {},
+	}
+	o.Rate = rate
+	var alone run
+	defer alone.close()
+	must(0, alone.addReference(t.Context(), o))
+	s := alone.subjects[0]
+	must(0, s.measure(t.Context(), o.warmUp()))
+	return must(s.round(t.Context(), s, o.plan()))
 }

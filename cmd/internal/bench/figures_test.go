@@ -126,6 +126,7 @@ var cases = []struct {
 	{"3 nodes, 16 connections", 3, Load{Connections: 16}},
 	{"3 nodes, 64 connections", 3, Load{}},
 	{"3 nodes, 200 a second", 3, Load{Connections: 15, Rate: 200}},
+	{"5 nodes, 64 connections", 5, Load{}},
 }
 
 // figures are kept in keptFile. All but Allocations and Bytes are ratios to the reference; 0: not kept.
@@ -240,7 +241,6 @@ func TestFigures_growth(t *testing.T) {
 		{"accounts", []int{1, 100, 1e3, 1e4, 1e5}, func(n int) (int, Load) { return 1, Load{Accounts: n} }},
 		{"destinations", []int{1, 100, 1e3, 1e4, 1e5}, func(n int) (int, Load) { return 1, Load{Destinations: n} }},
 		{"payload", []int{100, 1 << 10, 10 << 10, 100 << 10, 256 << 10}, func(n int) (int, Load) { return 1, Load{Payload: n} }},
-		{"nodes", []int{1, 3, 5}, func(n int) (int, Load) { return n, Load{Accounts: 64} }},
 		{"batch", []int{1, 3}, func(n int) (int, Load) { return n, Load{Accounts: 16, Connections: 15, Batch: 100, Bucket: 100} }},
 	} {
 		for _, n := range d.sizes {
