@@ -13,8 +13,6 @@ import (
 const (
 	profilesPath      = "/subscriptions/1/profiles"
 	eventProfilesPath = "/events/1/profiles"
-	// maxTestTime is how long a node waits for a webhook's response to a test event.
-	maxTestTime = 45 * time.Second
 )
 
 // Profile is a notification profile: it says where and how the events of its subscriptions are
@@ -306,6 +304,6 @@ func (c *Client) TestProfile(ctx context.Context, profileID, channel, name strin
 		Event   string `json:"event"`
 	}{channel, name}
 	var report event.TestReport
-	err := c.do(ctx, call{method: http.MethodPost, path: path(eventProfilesPath, profileID, "test"), in: in, out: &report, waits: maxTestTime})
+	err := c.do(ctx, call{method: http.MethodPost, path: path(eventProfilesPath, profileID, "test"), in: in, out: &report, waits: event.MaxTestTime})
 	return report, err
 }

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"example.com/belfry/dispatch/event"
 )
 
 // slowNode responds after this time with the report of a test that has timed out.
@@ -24,7 +26,7 @@ func (n slowNode) RoundTrip(r *http.Request) (*http.Response, error) {
 // A webhook that hangs is the result of a test, not a node that does not respond.
 func TestTestProfile_outwaitsTheNode(t *testing.T) {
 	t.Parallel()
-	for after, reported := range map[time.Duration]bool{maxTestTime: true, maxTestTime + DefaultTimeout + time.Second: false} {
+	for after, reported := range map[time.Duration]bool{event.MaxTestTime: true, event.MaxTestTime + DefaultTimeout + time.Second: false} {
 		synctest.Test(t, func(t *testing.T) {
 			c, err := New(Options{BaseURLs: []string{"http://127.0.0.1:1"}, Transport: slowNode(after), AnyServer: true})
 			if err != nil {

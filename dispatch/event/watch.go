@@ -98,6 +98,10 @@ type UnmatchedSubscription struct {
 	MatchesNow bool `json:"matchesNow,omitempty"`
 }
 
+// MaxTestTime is how long a node waits for a test event, including what its request needs first, such
+// as an access token. It is below the API's timeout for responses.
+const MaxTestTime = 45 * time.Second
+
 // TestReport is what came of a test event to a profile.
 type TestReport struct {
 	Attempt Attempt         `json:"attempt"`

@@ -3,6 +3,8 @@ package events
 import (
 	"bytes"
 	"context"
+	"errors"
+	"fmt"
 	"maps"
 	"net/http"
 	"time"
@@ -30,10 +32,6 @@ const (
 	minStatsWindow      = time.Minute
 	defaultSeriesWindow = time.Hour
 )
-
-// testEventTimeout bounds a test event with everything that it needs before
-// its request, such as an access token. It is below Limits.SendTimeout.
-const testEventTimeout = 45 * time.Second
 
 // watchHandler serves match previews, test events and statistics.
 type watchHandler struct {
@@ -162,11 +160,14 @@ func (h *watchHandler) testProfile(r *rest.Request) error {
 	if err := h.rates.AllowTest(r.Header(), r.Caller); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), testEventTimeout)
+	ctx, cancel := context.WithTimeout(r.Context(), event.MaxTestTime)
 	defer cancel()
 	rep, err := h.watcher.TestProfile(ctx, r.Caller.Account, id, in.Channel, in.Event)
 	if err != nil {
 		return rest.NotFoundAs(err, rest.ProfileNotFound())
+	}
+	if rep.Attempt.Error != "" && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		rep.Attempt.Error += fmt.Sprintf(": a test ends after %.0f s, but deliveries wait as long as the profile's timeouts allow", event.MaxTestTime.Seconds())
 	}
 	if len(bytes.TrimSpace(rep.Payload)) == 0 {
 		rep.Payload = []byte("null")
