@@ -155,13 +155,23 @@ func readProfile(v *web.Visit) (_ endpointRow, err error) {
 	return rowOf(v, endpoint.Endpoint{Profile: p}), err
 }
 
-// readRow is readProfile, but a caller who may only read events gets what the webhook's state tells of it.
-func readRow(v *web.Visit) (endpointRow, error) {
-	if !v.Can(model.ScopeSubscriptionsRead) {
-		id := v.Param("id")
-		return rowOf(v, endpoint.Endpoint{Profile: health.ReadWebhook(v, id).AsProfile(id)}), nil
+// readWithState is readProfile with the webhook's present state, from which a caller who may only read
+// events learns the rest of the profile.
+func readWithState(v *web.Visit) (endpointRow, health.Webhook, error) {
+	row, err := readProfile(v)
+	if err != nil {
+		return row, health.Webhook{}, err
 	}
-	return readProfile(v)
+	state := health.ReadWebhook(v, row.Profile.ProfileID)
+	return row.seenIn(v, state), state, nil
+}
+
+// seenIn returns the row with what the webhook's state tells of it, if the caller may not read its profile.
+func (r endpointRow) seenIn(v *web.Visit, state health.Webhook) endpointRow {
+	if v.Can(model.ScopeSubscriptionsRead) {
+		return r
+	}
+	return rowOf(v, endpoint.Endpoint{Profile: state.AsProfile(r.Profile.ProfileID)})
 }
 
 // subscriptionsShown is how many subscriptions the console lists on a profile's page.
@@ -201,9 +211,7 @@ func (view *webhookView) addEvents(v *web.Visit) {
 	}
 	reads.Wait()
 	view.Missing = slices.Concat(view.Now.Missing, ofTab, ofRecovered)
-	if !v.Can(model.ScopeSubscriptionsRead) {
-		view.endpointRow = rowOf(v, endpoint.Endpoint{Profile: view.Now.AsProfile(id)})
-	}
+	view.endpointRow = view.seenIn(v, view.Now)
 	if view.Deliveries != nil {
 		view.Deliveries.choose(v, view.Now.Incident != nil)
 	}

@@ -90,9 +90,9 @@ type recoverView struct {
 	// Earlier is what only an earlier time would recover.
 	Earlier earlier
 	// Wakes reports whether the recovery first enables or resumes the endpoint.
-	Wakes     bool
-	Incidents health.IncidentList
-	Running   []recoveryJob
+	Wakes   bool
+	Webhook health.Webhook
+	Running []recoveryJob
 }
 
 // Spans returns the choices of how far back to reach.
@@ -146,11 +146,11 @@ func (view *recoverView) Verb() string {
 }
 
 func openRecovery(v *web.Visit, f *web.Form) (*recoverView, error) {
-	row, err := readRow(v)
+	row, state, err := readWithState(v)
 	if err != nil {
 		return nil, err
 	}
-	view := &recoverView{endpointRow: row, Form: f, Span: f.Text(fieldSince), Older: f.Has(fieldOlder, "true")}
+	view := &recoverView{endpointRow: row, Webhook: state, Form: f, Span: f.Text(fieldSince), Older: f.Has(fieldOlder, "true")}
 	view.Wakes = view.State != "enabled" && v.Can(model.ScopeSubscriptionsManage)
 	view.From = web.TimeField(f, fieldFrom).Truncate(time.Minute)
 	if f.Text(fieldFrom) != "" {
@@ -209,7 +209,6 @@ func (view *recoverView) show(v *web.Visit, refused error) (*web.Answer, error) 
 	if view.Unlimited() {
 		view.Form.Forget(fieldFrom)
 	}
-	view.Incidents = health.IncidentsOf(v, id)
 	view.Running, _ = runningRecoveries(v, id) // starting another one sends nothing twice
 	a := v.Show(view)
 	if refused != nil {
