@@ -75,8 +75,14 @@ func (s *Screen) bodyLimit() int64 { return cmp.Or(s.MaxBody, MaxForm) }
 
 // Allows reports whether a caller with these scopes may see the screen.
 func (s *Screen) Allows(scopes []model.Scope) bool {
+	need := s.scopeFor(scopes)
+	return (need == "" || need.Allows(scopes)) && (s.AlsoScope == "" || s.AlsoScope.Allows(scopes))
+}
+
+// scopeFor returns OrScope for a caller who has it, and otherwise Scope.
+func (s *Screen) scopeFor(scopes []model.Scope) model.Scope {
 	if s.OrScope != "" && s.OrScope.Allows(scopes) {
-		return true
+		return s.OrScope
 	}
-	return (s.Scope == "" || s.Scope.Allows(scopes)) && (s.AlsoScope == "" || s.AlsoScope.Allows(scopes))
+	return s.Scope
 }

@@ -203,10 +203,7 @@ func (v *Visit) mayVisit() error {
 	if v.Caller.Portal.LinkID != v.link() { // INV console-frames-portal-only: no other session gets into a frame.
 		return errSignIn
 	}
-	need := v.screen.Scope
-	if or := v.screen.OrScope; or != "" && v.Can(or) {
-		need = or
-	}
+	need := v.screen.scopeFor(v.Caller.Scopes)
 	if v.Request.Method == http.MethodPost && v.screen.PostScope != "" {
 		need = v.screen.PostScope
 	}
