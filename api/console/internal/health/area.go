@@ -19,6 +19,14 @@ func Area() web.Area {
 	return web.Area{
 		Screens:   slices.Concat(overviewScreens(), compareScreens(), usageScreens(), incidentScreens()),
 		Templates: templates,
-		Funcs:     template.FuncMap{"failedAttempts": failedAttempts},
+		Funcs:     template.FuncMap{"failedAttempts": failedAttempts, "errorRate": errorRate, "inAccount": inAccount},
 	}
+}
+
+// inAccount returns href in the account of a card or row. That is empty for the page's own.
+func inAccount(account, href string) string {
+	if account == "" {
+		return href
+	}
+	return web.InAccount(account, href)
 }

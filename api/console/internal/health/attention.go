@@ -105,14 +105,6 @@ func (a *attention) noteDeadLetters(held int, href string) {
 	}
 }
 
-// In returns href in the row's account.
-func (r attentionRow) In(href string) string {
-	if r.Account == "" {
-		return href
-	}
-	return web.InAccount(r.Account, href)
-}
-
 // rejectionRow has no reason in the portal, because that is written for whoever posts the events.
 func rejectionRow(v *web.Visit, r event.Rejection) attentionRow {
 	row := attentionRow{Account: r.Account, Name: cmp.Or(r.AccountName, r.Account), What: format.Plural(r.Events, "event", "events") + " rejected", Since: r.Since}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/api/console/internal/format"
 	"example.com/belfry/api/console/internal/web"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
@@ -99,3 +100,11 @@ func pagerOfFound[T any](rows []T, r client.Read, found int) web.Pager {
 
 // failedAttempts counts the attempts that did not succeed.
 func failedAttempts(p event.ProfileStats) int64 { return p.Attempts - p.Outcomes["ok"] }
+
+// errorRate returns the share of attempts that failed, or "" without attempts.
+func errorRate(p event.ProfileStats) string {
+	if p.Attempts == 0 {
+		return ""
+	}
+	return format.Percent(new(float64(failedAttempts(p)) / float64(p.Attempts)))
+}

@@ -141,14 +141,6 @@ func quoteOf(response string) string {
 	return string(line)
 }
 
-// In returns href in the profile's account.
-func (in incident) In(href string) string {
-	if in.Account == "" {
-		return href
-	}
-	return web.InAccount(in.Account, href)
-}
-
 // IncidentList holds the incident cards of a page: {{template "incidents" (args $ .)}}.
 type IncidentList struct {
 	Cards []incident

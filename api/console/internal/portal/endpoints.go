@@ -128,20 +128,6 @@ type listedEndpoint struct {
 	Figures event.ProfileStats
 }
 
-// Failures counts the attempts that did not succeed.
-func (r listedEndpoint) Failures() int64 { return r.Figures.Attempts - r.Figures.Outcomes["ok"] }
-
-// ErrorRate returns the share of attempts that failed, or "" without attempts. It is 0 % only if none did.
-func (r listedEndpoint) ErrorRate() string {
-	if r.Figures.Attempts == 0 {
-		return ""
-	}
-	if r.Failures() == 0 {
-		return "0 %"
-	}
-	return format.Percent(new(max(float64(r.Failures())/float64(r.Figures.Attempts), 0.0001)))
-}
-
 // ErrorTone returns the tone of the error rate.
 func (r listedEndpoint) ErrorTone() string { return health.RateTone(r.Figures.SuccessRate) }
 
