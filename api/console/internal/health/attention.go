@@ -23,7 +23,7 @@ const (
 // attention is the part of the overview that lists problems, worst first. Each has a card or a row,
 // never both.
 type attention struct {
-	Cards []incident
+	Cards []IncidentCard
 	Rows  []attentionRow
 	// More counts the rows that are not shown. Truncated reports whether there are more than were read.
 	More      int
@@ -76,7 +76,7 @@ func (o *overviewView) addAttention(v *web.Visit) {
 		a.Rows = append(a.Rows, unmatchedRow(u))
 	}
 	for _, w := range h.Webhooks {
-		if !slices.ContainsFunc(a.Cards, func(c incident) bool {
+		if !slices.ContainsFunc(a.Cards, func(c IncidentCard) bool {
 			return c.ProfileID == w.ProfileID && cmp.Or(c.Account, v.Caller.AccountID) == w.Account
 		}) {
 			a.Rows = append(a.Rows, webhookRow(v, w))
@@ -146,8 +146,8 @@ func webhookRow(v *web.Visit, w event.WebhookHealth) attentionRow {
 
 // worstCards returns the incident cards of the worst webhooks. A webhook whose incident cannot be
 // loaded has no card.
-func worstCards(v *web.Visit, webhooks []event.WebhookHealth) (all []incident) {
-	var reads []func() ([]incident, error)
+func worstCards(v *web.Visit, webhooks []event.WebhookHealth) (all []IncidentCard) {
+	var reads []func() ([]IncidentCard, error)
 	for _, w := range webhooks {
 		if w.Trouble == event.TroubleBacklog || web.StoppedByPerson(w) || w.ProfileID == "" || len(reads) == attentionCards {
 			continue
@@ -155,7 +155,7 @@ func worstCards(v *web.Visit, webhooks []event.WebhookHealth) (all []incident) {
 		if w.Account == v.Caller.AccountID {
 			w.Account = ""
 		}
-		reads = append(reads, web.Ahead(func() ([]incident, error) {
+		reads = append(reads, web.Ahead(func() ([]IncidentCard, error) {
 			cards, _ := readIncidents(v, w.Account, w.ProfileID)
 			for i := range cards {
 				cards[i].AccountName = w.AccountName

@@ -20,8 +20,8 @@ const (
 	maxQuote = 120
 )
 
-// incident is the card of a failing webhook: {{template "incident" (args $ .)}}.
-type incident struct {
+// IncidentCard is the card of a failing webhook: {{template "incident" (args $ .)}}.
+type IncidentCard struct {
 	// Account is empty for the page's account.
 	Account, AccountName string
 	ProfileID            string
@@ -39,7 +39,7 @@ type incident struct {
 
 // readIncidents returns the cards of the profiles that are failing, in the given order. account is
 // empty for the page's account. missing describes the data that could not be loaded.
-func readIncidents(v *web.Visit, account string, profileIDs ...string) (cards []incident, missing string) {
+func readIncidents(v *web.Visit, account string, profileIDs ...string) (cards []IncidentCard, missing string) {
 	ids := slices.DeleteFunc(slices.Clone(profileIDs), func(id string) bool { return id == "" })
 	if len(ids) == 0 || account == "" && !v.Can(model.ScopeEventsRead) {
 		return nil, ""
@@ -69,7 +69,7 @@ func apiOf(v *web.Visit, account string) *client.Client {
 }
 
 // cardsOf is like readIncidents for destination states that are already loaded.
-func cardsOf(v *web.Visit, account string, states []event.DestinationState) (cards []incident, missing string) {
+func cardsOf(v *web.Visit, account string, states []event.DestinationState) (cards []IncidentCard, missing string) {
 	recalled := map[string]func() (*event.Incident, error){}
 	for _, d := range states {
 		if d.Incident == nil && d.Blocked != nil && d.Blocked.Reason == event.BlockedRetryLater && len(recalled) < maxRecalled {
@@ -114,8 +114,8 @@ func recallIncident(v *web.Visit, api *client.Client, profileID string) (*event.
 }
 
 // incidentOf returns the card of a destination. d.Incident must not be nil.
-func incidentOf(account string, d event.DestinationState) incident {
-	in := incident{
+func incidentOf(account string, d event.DestinationState) IncidentCard {
+	in := IncidentCard{
 		Account: account, ProfileID: d.ProfileID, Incident: *d.Incident, Quote: quoteOf(d.Incident.Response),
 		Remedy: remedyFor(*d.Incident), Waiting: d.Pending, Disabled: d.Disabled, Paused: d.Paused,
 	}
@@ -143,7 +143,7 @@ func quoteOf(response string) string {
 
 // IncidentList holds the incident cards of a page: {{template "incidents" (args $ .)}}.
 type IncidentList struct {
-	Cards []incident
+	Cards []IncidentCard
 	// Missing describes the data that could not be loaded, or is empty.
 	Missing string
 }

@@ -14,7 +14,7 @@ import (
 type Webhook struct {
 	verdict
 	// Incident is nil unless its last attempt has failed.
-	Incident *incident
+	Incident *IncidentCard
 	// FailingSince is the first failure since the last success, or zero.
 	FailingSince time.Time
 	// Missing lists what could not be loaded, with the reasons.

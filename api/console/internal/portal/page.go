@@ -155,23 +155,19 @@ func readProfile(v *web.Visit) (_ endpointRow, err error) {
 	return rowOf(v, endpoint.Endpoint{Profile: p}), err
 }
 
-// readWithState is readProfile with the webhook's present state, from which a caller who may only read
-// events learns the rest of the profile.
-func readWithState(v *web.Visit) (endpointRow, health.Webhook, error) {
+// readWithState is readProfile with a function that reads the webhook's present state, at most once.
+func readWithState(v *web.Visit) (endpointRow, func() health.Webhook, error) {
 	row, err := readProfile(v)
-	if err != nil {
-		return row, health.Webhook{}, err
+	state := sync.OnceValue(func() health.Webhook { return health.ReadWebhook(v, v.Param("id")) })
+	if !v.Can(model.ScopeSubscriptionsRead) {
+		row = rowOfState(v, state())
 	}
-	state := health.ReadWebhook(v, row.Profile.ProfileID)
-	return row.seenIn(v, state), state, nil
+	return row, state, err
 }
 
-// seenIn returns the row with what the webhook's state tells of it, if the caller may not read its profile.
-func (r endpointRow) seenIn(v *web.Visit, state health.Webhook) endpointRow {
-	if v.Can(model.ScopeSubscriptionsRead) {
-		return r
-	}
-	return rowOf(v, endpoint.Endpoint{Profile: state.AsProfile(r.Profile.ProfileID)})
+// rowOfState returns what a webhook's state tells of it, for a caller who may not read its profile.
+func rowOfState(v *web.Visit, state health.Webhook) endpointRow {
+	return rowOf(v, endpoint.Endpoint{Profile: state.AsProfile(v.Param("id"))})
 }
 
 // subscriptionsShown is how many subscriptions the console lists on a profile's page.
@@ -211,7 +207,9 @@ func (view *webhookView) addEvents(v *web.Visit) {
 	}
 	reads.Wait()
 	view.Missing = slices.Concat(view.Now.Missing, ofTab, ofRecovered)
-	view.endpointRow = view.seenIn(v, view.Now)
+	if !v.Can(model.ScopeSubscriptionsRead) {
+		view.endpointRow = rowOfState(v, view.Now)
+	}
 	if view.Deliveries != nil {
 		view.Deliveries.choose(v, view.Now.Incident != nil)
 	}

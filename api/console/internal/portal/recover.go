@@ -90,9 +90,12 @@ type recoverView struct {
 	// Earlier is what only an earlier time would recover.
 	Earlier earlier
 	// Wakes reports whether the recovery first enables or resumes the endpoint.
-	Wakes   bool
-	Webhook health.Webhook
-	Running []recoveryJob
+	Wakes    bool
+	Incident *health.IncidentCard
+	Running  []recoveryJob
+
+	// state asks every node, so only a page that is shown calls it.
+	state func() health.Webhook
 }
 
 // Spans returns the choices of how far back to reach.
@@ -150,7 +153,7 @@ func openRecovery(v *web.Visit, f *web.Form) (*recoverView, error) {
 	if err != nil {
 		return nil, err
 	}
-	view := &recoverView{endpointRow: row, Webhook: state, Form: f, Span: f.Text(fieldSince), Older: f.Has(fieldOlder, "true")}
+	view := &recoverView{endpointRow: row, state: state, Form: f, Span: f.Text(fieldSince), Older: f.Has(fieldOlder, "true")}
 	view.Wakes = view.State != "enabled" && v.Can(model.ScopeSubscriptionsManage)
 	view.From = web.TimeField(f, fieldFrom).Truncate(time.Minute)
 	if f.Text(fieldFrom) != "" {
@@ -189,6 +192,7 @@ func (view *recoverView) countEarlier(v *web.Visit) earlier {
 
 // show counts the events and shows the page, with refused if starting has failed.
 func (view *recoverView) show(v *web.Visit, refused error) (*web.Answer, error) {
+	view.Incident = view.state().Incident
 	if view.Form.Failed() {
 		return web.UnderWebhook(v, v.Show(view).With(http.StatusUnprocessableEntity), view.Profile), nil
 	}

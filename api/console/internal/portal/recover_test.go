@@ -22,6 +22,7 @@ const (
 	countRoute   = "POST /events/1/profiles/live/recover/count"
 	recoverRoute = "POST /events/1/profiles/live/recover"
 	jobRoute     = "GET /events/1/replays/r1"
+	stateRoute   = "GET /events/1/destinations"
 	switchRoute  = "PUT /subscriptions/1/profiles/live"
 )
 
@@ -162,6 +163,51 @@ func TestRecover_start(t *testing.T) {
 		}
 		if started := api.Seen(recoverRoute); switched != tt.switched || len(started) != 1 || !strings.Contains(started[0].Body, "2026-11-20T08:30:00Z") {
 			t.Errorf("%s: switched with %q and started %v", name, switched, started)
+		}
+		if reads := api.Seen(stateRoute); len(reads) > 0 {
+			t.Errorf("%s: the start waited for every node's state: %v", name, reads)
+		}
+	}
+}
+
+// Both pages of a recovery warn of a server that is not repaired, from one read of the webhook's state.
+func TestRecover_lastFailure(t *testing.T) {
+	t.Parallel()
+	const failure, stillFailing = "Last attempt: 503 ‘", "The endpoint is still failing."
+	failedAt := fakeapi.SampleAttempts("shop")[1].At
+	for name, tt := range map[string]struct {
+		path      string
+		began     time.Time
+		want, not []string
+	}{
+		"before it starts":       {path: "recover", want: []string{failure, "overloaded shop", "the events will fail again"}},
+		"failed since it began":  {path: "recoveries/r1", began: failedAt.Add(-time.Second), want: []string{stillFailing, failure, "overloaded shop"}},
+		"failed before it began": {path: "recoveries/r1", began: failedAt.Add(time.Second), not: []string{stillFailing, failure}},
+	} {
+		for _, role := range []string{"customer", "support"} {
+			t.Run(name+", for "+role, func(t *testing.T) {
+				t.Parallel()
+				api, j := fakeapi.New(), job(event.ReplayDone)
+				j.CreatedAt = tt.began
+				repaired(nil)(api)
+				failing(api.Set(jobRoute, j))
+				var page string
+				if role == "customer" {
+					page = mainOf(t, api, "/endpoints/live/"+tt.path)
+				} else {
+					api.Caller.Scopes = []model.Scope{model.ScopeEventsRead, model.ScopeEventsResend}
+					page = consoletest.Get(t, consoletest.New(t, api), "/profiles/live/"+tt.path).Body.String()
+				}
+				consoletest.HasTexts(t, page, tt.want...)
+				for _, text := range tt.not {
+					if strings.Contains(page, text) {
+						t.Errorf("the page says %q", text)
+					}
+				}
+				if reads := api.Seen(stateRoute); len(reads) != 1 {
+					t.Errorf("the state was read %d times", len(reads))
+				}
+			})
 		}
 	}
 }

@@ -58,9 +58,9 @@ func readRecovery(v *web.Visit) (recoveryJob, error) {
 // recoveryView is the page of a recovery's progress.
 type recoveryView struct {
 	endpointRow
-	Job     recoveryJob
-	History events.History
-	Webhook health.Webhook
+	Job      recoveryJob
+	History  events.History
+	Incident *health.IncidentCard
 	// Now has the endpoint's deliveries that are pending now. It is nil if they could not be counted.
 	Now *event.ProfileStats
 	// FailedAgain reports whether a delivery has been given up since the recovery began.
@@ -100,7 +100,7 @@ func showRecovery(v *web.Visit) (*web.Answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	view := &recoveryView{endpointRow: row, Job: job, Webhook: state, word: web.ProfileWord(v)}
+	view := &recoveryView{endpointRow: row, Job: job, Incident: state().Incident, word: web.ProfileWord(v)}
 	view.History = events.HistoryOf(job.Coverage().Besides(job.Skipped), nil)
 	view.Now = figuresNow(v, id)
 	dead, err := v.API.DeadLetters(v.Ctx(), event.DeadFilter{ProfileID: id, From: job.CreatedAt}, client.Part{Limit: 1})
