@@ -224,11 +224,8 @@ func lastingRound(t *testing.T, build string, nodes, rate int) Round {
 		o.Rate, o.Duration, o.Rounds = rate, *lastingFor, 1
 		return measure(t, o).Belfry.Round
 	}
-	o := Options{
-		Load: f.Load(), Authority: must(NewAuthority(f.TLS, nil)), Reference: referenceOn(t, 0),
-		Listen: loopback + ":0", Duration: *lastingFor, Patience: time.Minute, Progress: func(string, ...any) {},
-	}
-	o.Rate = rate
+	o := optionsOf(f.Load())
+	o.Rate, o.Duration, o.Authority, o.Reference = rate, *lastingFor, must(NewAuthority(f.TLS, nil)), referenceOn(t, 0)
 	var alone run
 	defer alone.close()
 	must(0, alone.addReference(t.Context(), o))

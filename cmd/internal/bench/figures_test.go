@@ -63,15 +63,18 @@ func openBinary(t *testing.T, binary string, nodes int, l Load, flags ...string)
 	for v, usual := range map[*int]int{&l.Connections: 64, &l.Batch: 1, &l.Payload: 1024, &l.Accounts: 1, &l.Destinations: 1, &l.FanOut: 1, &l.Bucket: 1, &l.Window: 200} {
 		*v = cmp.Or(*v, usual)
 	}
-	var pids []int
+	o := optionsOf(l)
 	for _, n := range c.Nodes() {
-		pids = append(pids, n.Pid())
+		o.Pids = append(o.Pids, n.Pid())
 	}
-	url, key := c.Nodes()[0].URL(), client.Secret(adminKey)
-	return c, Options{
-		Load: l, Pids: pids, URL: url, Key: key, Admin: must(client.New(client.Options{BaseURLs: []string{url}, Key: key, Retry: client.Retry{Attempts: setUpAttempts}})),
-		Spread: true, Listen: "127.0.0.1:0", Duration: 2 * time.Second, Rounds: *rounds, Patience: time.Minute, Keep: true, Progress: func(string, ...any) {},
-	}
+	o.URL, o.Key = c.Nodes()[0].URL(), client.Secret(adminKey)
+	o.Admin = must(client.New(client.Options{BaseURLs: []string{o.URL}, Key: o.Key, Retry: client.Retry{Attempts: setUpAttempts}}))
+	return c, o
+}
+
+// optionsOf returns how to measure l, without nodes.
+func optionsOf(l Load) Options {
+	return Options{Load: l, Spread: true, Listen: loopback + ":0", Duration: 2 * time.Second, Rounds: *rounds, Patience: time.Minute, Keep: true, Progress: func(string, ...any) {}}
 }
 
 // compare has the reference take turns with the nodes of o, or as many nodes of -rival.
