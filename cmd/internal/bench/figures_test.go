@@ -24,13 +24,15 @@ const (
 	adminKey = "bench-admin-key-0123456789"
 	// tolerance is how much worse than kept a figure may be.
 	tolerance = 0.15
-	// fleetTolerance is the same for the ratios of a fleet: each of two searches is 6 % coarse, and
-	// memory depends on when the collector last ran. A few slow syncs decide a p99.
+	// fleetTolerance is the same for the ratios of a fleet: each of two searches is 6 % coarse. A few
+	// slow syncs decide a p99.
 	fleetTolerance, p99Tolerance = 0.25, 1
-	keptFile                     = "testdata/figures.json"
-	// searches is how often the check finds the highest rate. One slow second in one step can lower
-	// a search's result by a fifth.
-	searches = 3
+	// memoryTolerance is that of a fleet's memory, whose runs differ by a few percent.
+	memoryTolerance = 0.1
+	keptFile        = "testdata/figures.json"
+	// fleetRuns is how often the check measures a fleet, each time with new processes. One slow second
+	// in one step can lower a search's result by a fifth, and a process's memory depends on its start.
+	fleetRuns = 3
 )
 
 var (
@@ -138,6 +140,10 @@ type figures struct {
 	CPU, Memory, Handshakes, P99 float64 `json:",omitempty"`
 }
 
+func (f *figures) each() []*float64 {
+	return []*float64{&f.Ratio, &f.Allocations, &f.Bytes, &f.CPU, &f.Memory, &f.Handshakes, &f.P99}
+}
+
 // check compares the figures of a case with those that are kept.
 func check(t *testing.T, name string, got figures, ratioTolerance float64) {
 	t.Helper()
@@ -151,7 +157,7 @@ func check(t *testing.T, name string, got figures, ratioTolerance float64) {
 	t.Logf("%+v", got)
 	above := func(got, want, tolerance float64) bool { return got > want*(1+tolerance) }
 	if !ok || got.Ratio < want.Ratio*(1-ratioTolerance) || above(got.Allocations, want.Allocations, tolerance) || above(got.Bytes, want.Bytes, tolerance) ||
-		above(got.CPU, want.CPU, ratioTolerance) || above(got.Memory, want.Memory, ratioTolerance) || above(got.Handshakes, want.Handshakes, ratioTolerance) ||
+		above(got.CPU, want.CPU, ratioTolerance) || above(got.Memory, want.Memory, memoryTolerance) || above(got.Handshakes, want.Handshakes, ratioTolerance) ||
 		above(got.P99, want.P99, p99Tolerance) {
 		t.Errorf("%+v is too much worse than %+v", got, want)
 	}
@@ -175,22 +181,41 @@ func TestFigures_check(t *testing.T) {
 	}
 	const steady, highest = "fleet, 1000 a second", "fleet, highest rate"
 	t.Run(steady, func(t *testing.T) {
-		r := measure(t, openFleet(t, 1, mixedFleet(1), true))
-		got, b, ref := figuresOf(r), r.Belfry, r.Reference
-		got.CPU, got.Memory = hundredths(b.CPUSecondsPer1000/ref.CPUSecondsPer1000), hundredths(b.OwnMiB/max(1, ref.OwnMiB))
-		got.Handshakes, got.P99 = hundredths(b.HandshakesPer100/ref.HandshakesPer100), hundredths(b.Arrival.P99/ref.Arrival.P99)
-		check(t, steady, got, fleetTolerance)
+		check(t, steady, medianOfRuns(t, func(t *testing.T) figures {
+			t.Helper()
+			r := measure(t, openFleet(t, 1, mixedFleet(1), true))
+			got, b, ref := figuresOf(r), r.Belfry, r.Reference
+			got.CPU, got.Memory = hundredths(b.CPUSecondsPer1000/ref.CPUSecondsPer1000), hundredths(settledMiB(b)/max(1, settledMiB(ref)))
+			got.Handshakes, got.P99 = hundredths(b.HandshakesPer100/ref.HandshakesPer100), hundredths(b.Arrival.P99/ref.Arrival.P99)
+			return got
+		}), fleetTolerance)
 	})
 	t.Run(highest, func(t *testing.T) {
-		var ratios [searches]float64
-		for i := range ratios {
-			t.Run(strconv.Itoa(i), func(t *testing.T) { // its processes end before the next search
-				ratios[i] = measure(t, searching(openFleet(t, 1, UsualFleet(*fleetHosts), true))).Ratio
-			})
-		}
-		ratio := median(searches, func(i int) float64 { return ratios[i] })
-		check(t, highest, figures{Ratio: hundredths(ratio)}, fleetTolerance)
+		check(t, highest, medianOfRuns(t, func(t *testing.T) figures {
+			t.Helper()
+			return figures{Ratio: hundredths(measure(t, searching(openFleet(t, 1, UsualFleet(*fleetHosts), true))).Ratio)}
+		}), fleetTolerance)
 	})
+}
+
+// settledMiB is the memory after the last round. The warm-up, which connects to every host, leaves a
+// node larger by a varying amount, and it takes about two rounds to return those pages.
+func settledMiB(r *Result) float64 { return r.Rounds[len(r.Rounds)-1].OwnMiB }
+
+// medianOfRuns returns the median of each figure over fleetRuns runs.
+func medianOfRuns(t *testing.T, run func(*testing.T) figures) (typical figures) {
+	t.Helper()
+	var runs [fleetRuns]figures
+	for i := range runs {
+		t.Run(strconv.Itoa(i), func(t *testing.T) { // its processes end before the next run
+			runs[i] = run(t)
+			t.Logf("%+v", runs[i])
+		})
+	}
+	for n, f := range typical.each() {
+		*f = median(fleetRuns, func(i int) float64 { return *runs[i].each()[n] })
+	}
+	return typical
 }
 
 // TestFigures_easy has the cases of the check by themselves, to compare them with -rival.
