@@ -28,7 +28,7 @@ const (
 	// slow syncs decide a p99.
 	fleetTolerance, p99Tolerance = 0.25, 1
 	// memoryTolerance is that of a fleet's memory, whose runs differ by a few percent.
-	memoryTolerance = 0.1
+	memoryTolerance = 0.06
 	keptFile        = "testdata/figures.json"
 	// fleetRuns is how often the check measures a fleet, each time with new processes. One slow second
 	// in one step can lower a search's result by a fifth, and a process's memory depends on its start.
