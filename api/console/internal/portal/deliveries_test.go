@@ -86,7 +86,7 @@ func failing(f *fakeapi.API) {
 	in := event.IncidentOf(live().Webhook.NotifyURL, &fakeapi.SampleAttempts("shop")[1])
 	in.Since = fakeapi.Now.Add(-time.Minute)
 	f.Set(fakeapi.StatsRoute, fakeapi.StatsOf(event.Stats{Profiles: []event.ProfileStats{figures}}))
-	f.Set("GET /events/1/destinations", event.DestinationStates{
+	f.Set(stateRoute, event.DestinationStates{
 		Destinations: []event.DestinationState{{ProfileID: "live", Pending: 7, Failed: 9, Incident: &in}},
 		Activity:     []event.Activity{{ProfileID: "live", FailingSince: figures.FailingSince}},
 	})
