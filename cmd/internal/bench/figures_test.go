@@ -18,15 +18,15 @@ import (
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/chaos/process"
+	"example.com/belfry/fsm/model"
 )
 
 const (
 	adminKey = "bench-admin-key-0123456789"
 	// tolerance is how much worse than kept a figure may be.
 	tolerance = 0.15
-	// fleetTolerance is the same for the ratios of a fleet: each of two searches is 6 % coarse. A few
-	// slow syncs decide a p99.
-	fleetTolerance, p99Tolerance = 0.25, 1
+	// fleetTolerance is the same for the ratios of a fleet: each of two searches is 6 % coarse.
+	fleetTolerance = 0.25
 	// memoryTolerance is that of a fleet's memory, whose runs differ by a few percent.
 	memoryTolerance = 0.06
 	keptFile        = "testdata/figures.json"
@@ -134,14 +134,15 @@ var cases = []struct {
 	{"5 nodes, 64 connections", 5, Load{}},
 }
 
-// figures are kept in keptFile. All but Allocations and Bytes are ratios to the reference; 0: not kept.
+// figures are kept in keptFile. All but Allocations, Bytes and Wait (see addedWait) are ratios to the
+// reference; 0: not kept.
 type figures struct {
-	Ratio, Allocations, Bytes    float64 `json:",omitempty"`
-	CPU, Memory, Handshakes, P99 float64 `json:",omitempty"`
+	Ratio, Allocations, Bytes     float64 `json:",omitempty"`
+	CPU, Memory, Handshakes, Wait float64 `json:",omitempty"`
 }
 
 func (f *figures) each() []*float64 {
-	return []*float64{&f.Ratio, &f.Allocations, &f.Bytes, &f.CPU, &f.Memory, &f.Handshakes, &f.P99}
+	return []*float64{&f.Ratio, &f.Allocations, &f.Bytes, &f.CPU, &f.Memory, &f.Handshakes, &f.Wait}
 }
 
 // check compares the figures of a case with those that are kept.
@@ -158,7 +159,7 @@ func check(t *testing.T, name string, got figures, ratioTolerance float64) {
 	above := func(got, want, tolerance float64) bool { return got > want*(1+tolerance) }
 	if !ok || got.Ratio < want.Ratio*(1-ratioTolerance) || above(got.Allocations, want.Allocations, tolerance) || above(got.Bytes, want.Bytes, tolerance) ||
 		above(got.CPU, want.CPU, ratioTolerance) || above(got.Memory, want.Memory, memoryTolerance) || above(got.Handshakes, want.Handshakes, ratioTolerance) ||
-		above(got.P99, want.P99, p99Tolerance) {
+		above(got.Wait, want.Wait, ratioTolerance) {
 		t.Errorf("%+v is too much worse than %+v", got, want)
 	}
 }
@@ -186,7 +187,7 @@ func TestFigures_check(t *testing.T) {
 			r := measure(t, openFleet(t, 1, mixedFleet(1), true))
 			got, b, ref := figuresOf(r), r.Belfry, r.Reference
 			got.CPU, got.Memory = hundredths(b.CPUSecondsPer1000/ref.CPUSecondsPer1000), hundredths(settledMiB(b)/max(1, settledMiB(ref)))
-			got.Handshakes, got.P99 = hundredths(b.HandshakesPer100/ref.HandshakesPer100), hundredths(b.Arrival.P99/ref.Arrival.P99)
+			got.Handshakes, got.Wait = hundredths(b.HandshakesPer100/ref.HandshakesPer100), hundredths(addedWait(r))
 			return got
 		}), fleetTolerance)
 	})
@@ -196,6 +197,14 @@ func TestFigures_check(t *testing.T) {
 			return figures{Ratio: hundredths(measure(t, searching(openFleet(t, 1, UsualFleet(*fleetHosts), true))).Ratio)}
 		}), fleetTolerance)
 	})
+}
+
+// addedWait is how much longer belfry's p99 is than the reference's, as a multiple of the time between
+// two responses to a full window. The busiest hosts of a skewed fleet fill their windows, so their
+// response time sets belfry's p99. The reference has no windows, so the machine's speed sets its p99,
+// and the ratio of the two would grow on a faster machine.
+func addedWait(r *Report) float64 {
+	return (r.Belfry.Arrival.P99 - r.Reference.Arrival.P99) / milliseconds(r.Load.Fleet.Answer/model.DefaultWindowSize)
 }
 
 // settledMiB is the memory after the last round. The warm-up, which connects to every host, leaves a
