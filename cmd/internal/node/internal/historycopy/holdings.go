@@ -109,7 +109,9 @@ type segments []segment
 
 func sorted(parts ...segments) segments {
 	all := slices.Concat(parts...)
-	slices.SortFunc(all, func(a, b segment) int { return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Version, b.Version)) })
+	slices.SortFunc(all, func(a, b segment) int {
+		return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Version, b.Version), cmp.Compare(a.To, b.To)) // trimmed ones have no version
+	})
 	return all
 }
 

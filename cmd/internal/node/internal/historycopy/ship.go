@@ -256,10 +256,11 @@ func (c *copier) serveChunk(_ context.Context, _ string, body []byte) ([]byte, e
 			r.Refusal, r.Later = err.Error(), errors.Is(err, attemptlog.ErrUnerased)
 		}
 	}
-	if r.Has = c.versions(h.ID); ended && len(r.Has) == 0 { // the log has trimmed it at once
-		r.Has = segments{s.trimmed()}
+	if r.Has = c.versions(h.ID); ended && !r.Has.accountsFor(s) { // the log has trimmed it at once
+		gone := segments{s.trimmed()}
+		r.Has = sorted(r.Has, gone)
 		c.mu.Lock()
-		c.setSegments(sorted(c.self.Segments, r.Has))
+		c.setSegments(sorted(c.self.Segments, gone))
 		c.mu.Unlock()
 	}
 	r.Room = c.source.Log.Room()

@@ -49,13 +49,19 @@ func (c *copier) needsCopy(h *holdings, s segment) bool {
 	return trimmed && (fits || smaller)
 }
 
+// accountsFor reports whether the list says what has become of every record of s. A shorter version does
+// not: if it took the place of a trimmed one, the rest would count as never copied, or as lost.
+func (l segments) accountsFor(s segment) bool {
+	return slices.ContainsFunc(l.of(s.ID), func(x segment) bool { return x.Damaged || x.covers(s) })
+}
+
 // trimmed returns the segments that this log has removed and still lists. A segment stays listed while another
 // node has it, so that it is not sent straight back. A segment that was removed for a full disk is unlisted once
 // the disk has space, and is then copied back as to a new node. c.mu is held.
 func (c *copier) trimmed(have segments) (gone segments) {
 	capped := c.self.Room.Limit < c.self.Room.MaxBytes
 	for _, s := range c.self.Segments {
-		if s.To == 0 || !s.Sealed && !s.Own || s.Damaged || len(have.of(s.ID)) > 0 || !c.heldElsewhere(s.ID) {
+		if s.To == 0 || !s.Sealed && !s.Own || s.Damaged || have.accountsFor(s) || !c.heldElsewhere(s.ID) {
 			continue
 		}
 		if !s.Trimmed {

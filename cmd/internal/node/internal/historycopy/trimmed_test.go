@@ -4,6 +4,7 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"math"
+	"slices"
 	"testing"
 	"time"
 
@@ -176,6 +177,59 @@ func TestStore_erasedIsNotCopiedBack(t *testing.T) {
 				s.t.Errorf("after the erasure on %s, n1 has it: %t, erased: %t", id, found, r.Erased)
 			}
 		}
+	})
+}
+
+// beginning adds a sealed segment of three records to an empty log. It returns the segment's id, and a
+// copy of only its first record.
+func (l *fakeLog) beginning(size int) (uint64, attemptlog.Chunk) {
+	id := l.old(1, 3, size)[0]
+	first, _ := l.Export(id, l.Segments()[0].Version, 0, 1)
+	first.Version++ // no copy continues it
+	return id, first
+}
+
+// What a node has trimmed is not lost with its other holder, even if the node has a shorter copy.
+func TestCopies_shorterCopyOfATrimmedSegment(t *testing.T) {
+	t.Parallel()
+	for name, arrivesFirst := range map[string]bool{"arrives later": false, "stays behind": true} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, 3, func(s *site) {
+				id, short := s.node("n1").log.beginning(100)
+				pass(3 * time.Second)
+				log := s.node(s.partner(id)).log
+				arrive := func() { _ = log.Import(short) }
+				trim := func() {
+					log.with(func() { log.files = slices.DeleteFunc(log.files, func(f *fakeFile) bool { return f.Sealed }) })
+				}
+				before, after := trim, arrive
+				if arrivesFirst {
+					before, after = arrive, trim
+				}
+				before()
+				pass(time.Second)
+				s.remove("n1")
+				after()
+				s.nothingLost()
+			})
+		})
+	}
+}
+
+// INV historycopy-no-ping-pong.
+func TestCopies_trimmedOnArrivalAfterAShorterCopy(t *testing.T) {
+	simulate(t, 2, func(s *site) {
+		_, short := s.node("n1").log.beginning(3000)
+		short.End = true
+		log := s.node("n2").log
+		_ = log.Import(short)
+		log.with(func() { log.refuse = attemptlog.ErrNoRoom })
+		pass(time.Second)
+		log.with(func() { log.files, log.refuse, log.trims = nil, nil, true })
+		if _, sent := s.traffic(time.Minute); sent > 15_000 {
+			s.t.Errorf("%d bytes were sent for 9,000", sent)
+		}
+		s.state("n1", api.HistoryCopied)
 	})
 }
 
