@@ -50,6 +50,7 @@ type Config struct {
 
 	TrustedProxy   []string      `section:"Proxies and metrics" flag:"trusted-proxy" shared:"true" arg:"CIDR" help:"Network of proxies in front of the API. Only their Forwarded and X-Forwarded-For, -Proto and -Host headers are trusted. Can be repeated."`
 	CORSOrigin     []string      `flag:"cors-origin" shared:"true" arg:"ORIGIN" help:"Origin, such as https://app.example.com, whose web pages may call the API from a browser; * allows every origin. Can be repeated. Pages need their own API key or token and cannot use a visitor's console session. Does not apply to /metrics."`
+	HSTSMaxAge     time.Duration `flag:"hsts-max-age" shared:"true" default:"0s" min:"0s" max:"17520h" help:"How long browsers use only HTTPS for this host name, on every port, such as 365d. Sent as Strict-Transport-Security with responses over TLS, also that of a --trusted-proxy. 0 sends no header."`
 	APIIdleTimeout time.Duration `flag:"api-idle-timeout" default:"2m" min:"1s" max:"1h" help:"How long the API keeps an idle connection open. Set it higher than the idle timeout of your load balancer."`
 	Metrics        string        `flag:"metrics" shared:"true" default:"open" enum:"open,key,off" help:"Who may read /metrics at --api-addr: anyone (open), API keys with the scope admin:cluster (key), or no one (off). Metrics are always readable at --admin-addr."`
 
@@ -84,6 +85,7 @@ type Config struct {
 	MemoryBudget      Bytes         `flag:"memory-budget" default:"32MiB" min:"1MiB" max:"64GiB" help:"Memory for the events of pending deliveries. The rest stays on disk."`
 	EgressAllow       []string      `flag:"egress-allow" shared:"true" arg:"CIDR" help:"Private or special-purpose network that webhooks may use. Can be repeated. The node's own addresses are always blocked."`
 	EgressPorts       []uint16      `flag:"egress-ports" shared:"true" arg:"PORT" help:"Ports that webhooks may use. Empty: all ports."`
+	RequireHTTPS      bool          `flag:"require-https" shared:"true" help:"Refuse http:// URLs of webhooks, token endpoints and events, also on loopback. Deliveries to stored webhooks that use one stay pending until it is changed."`
 	WebhookCA         string        `flag:"webhook-ca" shared:"true" arg:"FILE" help:"PEM certificates of private certificate authorities to trust for webhooks and token endpoints, in addition to those of the system."`
 	HMACHeader        string        `flag:"hmac-header" shared:"true" arg:"NAME" help:"Header of the HMAC signature, for authentication settings that do not set their own. Without it, both X-Ib-Hmac-Signature and X-Hub-Signature are sent."`
 	HMACEncoding      string        `flag:"hmac-encoding" shared:"true" default:"hex" enum:"hex,base64" help:"Encoding of the HMAC signature, for authentication settings that do not set their own."`
