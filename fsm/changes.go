@@ -74,7 +74,10 @@ func membersOf(row []byte) map[string]json.RawMessage {
 	if row != nil {
 		m = decodeRow[map[string]json.RawMessage](nil, row)
 	}
-	maps.DeleteFunc(m, func(_ string, v json.RawMessage) bool { return string(v) == "null" })
+	// A user of the identity provider has an empty hash, which must not look like a password.
+	maps.DeleteFunc(m, func(name string, v json.RawMessage) bool {
+		return string(v) == "null" || name == "passwordHash" && string(v) == `""`
+	})
 	return m
 }
 
@@ -100,7 +103,7 @@ func rowName(versions ...map[string]json.RawMessage) string {
 var unsaid = map[string]bool{
 	"id": true, "account": true, "channel": true, "createdAt": true, "updatedAt": true, "createdIndex": true, "updatedIndex": true, "createdStep": true, "dataKey": true, "generation": true, "tokensEnded": true, "payloadsGoneBy": true, "editedIndex": true, "chainPem": true,
 	"sealedHeaders": true, "spentTokens": true, "refreshIssued": true, "grantedRate": true, "history": true,
-	"disabledBy": true, "disabledAt": true, "resumedAt": true, "skipping": true, "rerouted": true, "schemeForms": true,
+	"disabledBy": true, "disabledAt": true, "resumedAt": true, "skipping": true, "rerouted": true, "schemeForms": true, "createdBy": true, "createdByName": true,
 }
 
 // masked are members whose values are secret, even sealed or hashed.

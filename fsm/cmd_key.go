@@ -97,8 +97,12 @@ func (c CreateKey) apply(t *txn) (any, error) {
 }
 
 func (t *txn) insertKey(k model.Key) model.Key {
+	t.stampCreator(&k)
 	insert(t, keys, &k)
 	t.noteAdmin(k)
+	if entry := creatorEntry(k); entry != nil {
+		t.put(bCluster, entry, key(k.ID))
+	}
 	return k
 }
 
@@ -112,6 +116,9 @@ func (t *txn) noteAdmin(k model.Key) {
 
 func (t *txn) removeKey(k model.Key) {
 	remove(t, keys, &k)
+	if entry := creatorEntry(k); entry != nil {
+		t.del(bCluster, entry)
+	}
 	t.del(bAdminKey, key(k.ID))
 }
 

@@ -15,8 +15,8 @@ func (t *txn) checkUser(u model.User) error {
 	if strings.Contains(u.Username, ":") {
 		return model.Invalid("username", "must not contain a colon, because Basic authentication does not allow it")
 	}
-	if msg := model.CheckText(u.PasswordHash, 1, 1024); msg != "" {
-		return model.Errorf(model.CodeInternal, "a user needs the hash of a password")
+	if msg := model.CheckText(u.PasswordHash, 1, 1024); msg != "" || u.Issuer != "" {
+		return model.Errorf(model.CodeInternal, "a user needs the hash of a password, and no issuer")
 	}
 	return t.checkScopes(u.Scopes)
 }
@@ -56,6 +56,9 @@ func (c UpdateUser) apply(t *txn) (any, error) {
 	u, err := t.ownUser(c.Account, c.Username)
 	if err != nil {
 		return nil, err
+	}
+	if u.Issuer != "" {
+		return t.changeProviderUser(u, c.Patch)
 	}
 	was := u.Reach()
 	before := &was

@@ -78,6 +78,7 @@ const (
 	tagCreateUser          tag = 60
 	tagUpdateUser          tag = 61
 	tagDeleteUser          tag = 62
+	tagSyncUser            tag = 63
 	tagRevokeToken         tag = 70
 	tagSetPartitions       tag = 80
 	tagSetFeatureLevel     tag = 90
@@ -140,6 +141,7 @@ var commands = map[tag]struct {
 	tagCreateUser:          {decodeAs[CreateUser], 0},
 	tagUpdateUser:          {decodeAs[UpdateUser], 0},
 	tagDeleteUser:          {decodeAs[DeleteUser], 0},
+	tagSyncUser:            {decodeAs[SyncUser], model.LevelFive},
 	tagRevokeToken:         {decodeAs[RevokeToken], 0},
 	tagSetPartitions:       {decodeAs[SetPartitions], 0},
 	tagSetFeatureLevel:     {decodeAs[SetFeatureLevel], 0},

@@ -58,6 +58,7 @@ func examples() []Command {
 		CreateUser{h, testUser("a", "u")},
 		UpdateUser{h, "a", "u", model.UserPatch{PasswordHash: model.Some("$x")}},
 		DeleteUser{h, "a", "u"},
+		SyncUser{h, testPerson("p", model.ScopeEventsRead)},
 		RevokeToken{h, "a", model.RevokedToken{ID: "t", Until: epoch}},
 		CreatePortalLink{h, testLink("a", "l", epoch)},
 		UsePortalLink{h, "a", "l"},

@@ -110,7 +110,7 @@ func (f *finder) rank(row []byte) (rank int, ok bool) {
 			if string(text(value)) != f.Account {
 				rank = 1
 			}
-		case "id", "name", "url", "issuedTo", "subscriptionGroupId":
+		case "id", "name", "displayName", "url", "issuedTo", "subscriptionGroupId":
 			f.add(value)
 		case "username":
 			if f.Entity == model.EntityUser {
@@ -147,9 +147,9 @@ func (f *finder) add(value []byte) {
 func foundObject(entity model.Entity, row []byte) model.FoundObject {
 	o := decodeRow[struct {
 		model.FoundObject
-		Username, IssuedTo string
+		Username, IssuedTo, DisplayName string
 	}]([]byte(entity), row)
-	o.ID, o.Name = cmp.Or(o.ID, o.Username), cmp.Or(o.Name, o.IssuedTo)
+	o.ID, o.Name = cmp.Or(o.ID, o.Username), cmp.Or(o.Name, o.IssuedTo, o.DisplayName)
 	if entity == model.EntityAccount {
 		o.Account = o.ID
 	}

@@ -160,6 +160,12 @@ func (g *generator) next() Command {
 		}
 		return CreateUser{h, testUser(a, g.id("u"))}
 	case 37:
+		switch g.IntN(4) {
+		case 0:
+			return SyncUser{h, testPerson(g.id("p"), scopes...)}
+		case 1:
+			return UpdateUser{h, model.DefaultAccount, testPerson(g.id("p")).Username, model.UserPatch{Disabled: model.Some(g.chance(2))}}
+		}
 		return UpdateUser{h, a, g.id("u"), model.UserPatch{Disabled: model.Some(g.chance(2))}}
 	case 38:
 		return RevokeToken{h, a, model.RevokedToken{ID: fmt.Sprintf("t%d", g.IntN(1000)), Until: g.now.Add(time.Second)}}

@@ -131,6 +131,18 @@ func (r *reference) runRest(c Command) model.Code {
 			return model.CodeForbidden
 		}
 		r.users[u.Username] = refUser{u.Account, u.Disabled, u.Reach()}
+	case SyncUser:
+		u, found := r.users[c.Person.Username]
+		switch {
+		case r.level < model.LevelFive:
+			return model.CodeConflict
+		case !r.has("default"):
+			return model.CodeNotFound
+		case !found && count(r.users, func(_ string, o refUser) bool { return o.account == "default" }) >= r.quota("default", model.QuotaUsers):
+			return model.CodeQuota
+		}
+		u.account, u.reach.Scopes = "default", c.Person.Scopes
+		r.users[c.Person.Username] = u
 	case UpdateUser:
 		u := r.users[c.Username]
 		if u.account != c.Account || !r.has(c.Account) {

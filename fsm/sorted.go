@@ -132,7 +132,7 @@ func (so *sorter) addRow(f found) error {
 	}
 	switch so.order.By {
 	case model.SortName:
-		x.text = textMember(row, "name", "id", "username")
+		x.text = textMember(row, "name", "displayName", "id", "username")
 	case model.SortChannel:
 		x.text = textMember(row, "channel")
 	case model.SortType:

@@ -309,7 +309,7 @@ func (s *Store) ApplyBatch(ls []*raft.Log) []any {
 		must(f.db.View(func(tx *bbolt.Tx) error {
 			v := view{tx: tx, index: applied}
 			for _, o := range s.o.Observers {
-				o.Committed(v, model.ChangeSet{Index: applied, Changes: t.changes})
+				o.Committed(v, model.ChangeSet{Index: applied, Changes: t.changes, Audit: t.records})
 			}
 			return nil
 		}))
@@ -324,6 +324,8 @@ func (t *txn) run(l *raft.Log) any {
 		panic(fmt.Sprintf("fsm: entry %d: %v: this node stops, as its state would differ from that of the others", l.Index, err))
 	}
 	t.index, t.head, t.writes, t.rows, t.rowsCut, t.notes = l.Index, c.header(), 0, nil, false, nil
+	t.actorName = displayNameOf(t.tx, t.head.By.Name)
+	recorded := len(t.records)
 	var res any
 	//mutant:actor-not-looked-up
 	if err = t.permit(t.head.By); err == nil {
@@ -334,6 +336,7 @@ func (t *txn) run(l *raft.Log) any {
 			// INV fsm-refusal-writes-nothing: rules first, then writes.
 			panic(fmt.Sprintf("fsm: command %d wrote before it was refused", c.tag()))
 		}
+		t.records = t.records[:recorded] // of steps that were undone
 		return err
 	}
 	if account, action, object := c.record(); action != "" {

@@ -51,8 +51,12 @@ type txn struct {
 	all     *together           // what the steps of a command have in common; nil: it has none
 	dry     *dryRun             // nil: the transaction is to be committed
 
-	redeclared redeclared // by the batch
-	stale      staleRows  // by the batch
+	// actorName is the display name of the command's actor, from before the command could delete them.
+	actorName string
+
+	records    []model.AuditRecord // added by the batch
+	redeclared redeclared          // by the batch
+	stale      staleRows           // by the batch
 }
 
 // limits are the bounds as variables, so that tests reach them.
@@ -233,10 +237,15 @@ func (t *txn) recordNumber(log []byte) uint64 {
 func (t *txn) audit(account, action, object string) {
 	pre := prefix(account)
 	changes, cut := t.differences()
-	t.put(bAudit, seqKey(pre, placeAt(t.index, t.step)), encodeRow(model.AuditRecord{
-		Index: t.recordNumber(pre), At: t.at(), Account: account, Actor: t.head.By.Name, ActorFrom: t.head.By.From,
+	r := model.AuditRecord{
+		Index: t.recordNumber(pre), At: t.at(), Account: account, Actor: t.head.By.Name, ActorName: t.actorName, ActorFrom: t.head.By.From,
 		RequestID: t.head.By.RequestID, Action: action, Object: object, Changes: changes, ChangesCut: cut,
-	}))
+	}
+	t.put(bAudit, seqKey(pre, placeAt(t.index, t.step)), encodeRow(r))
+	if t.level() < model.LevelTwo { // stored as release 0.1 does, and masked for every reader
+		maskChanges(r.Changes)
+	}
+	t.records = append(t.records, r)
 	if openRecords(t.tx, account) < t.limits.audit {
 		t.bump("audit", pre, 1)
 		return

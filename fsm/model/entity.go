@@ -80,6 +80,10 @@ type Key struct {
 	// another one. From feature level three on, as is History.
 	GrantedRate *int       `json:"grantedRate,omitempty"`
 	History     KeyHistory `json:"history,omitzero"`
+	// CreatedBy is the actor who created the key, and CreatedByName the display name that this user
+	// had then. From feature level five on.
+	CreatedBy     string `json:"createdBy,omitempty"`
+	CreatedByName string `json:"createdByName,omitempty"`
 	Meta
 }
 
@@ -96,6 +100,10 @@ type User struct {
 	// GrantedRate is the request rate that the operator allows whoever set the password; 0:
 	// the default. From feature level three on.
 	GrantedRate int `json:"grantedRate,omitempty"`
+	// Issuer and DisplayName are set for a user of the identity provider, who has no password; see
+	// Person. From feature level five on.
+	Issuer      string `json:"issuer,omitempty"`
+	DisplayName string `json:"displayName,omitempty"`
 	Meta
 }
 
@@ -303,6 +311,8 @@ type AuditRecord struct {
 	RequestID string    `json:"requestId,omitempty"`
 	Action    string    `json:"action"` // "profile.update", …
 	Object    string    `json:"object"` // id of what was touched
+	// ActorName is the display name of an actor who is a user of the identity provider.
+	ActorName string `json:"actorName,omitempty"`
 	// Changes are the members that the command changed; ChangesCut: and more.
 	Changes    []AuditChange `json:"changes,omitempty"`
 	ChangesCut bool          `json:"changesCut,omitempty"`

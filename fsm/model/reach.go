@@ -44,11 +44,10 @@ func (s Scope) MayGrant(have []Scope) bool {
 // is there to make a lasting one.
 func (r Reach) Denies(to Reach) string {
 	admin := slices.Contains(r.Scopes, ScopeAdminAccounts)
-	administers := slices.ContainsFunc(to.Scopes, func(s Scope) bool { return strings.HasPrefix(string(s), "admin:") })
 	switch {
 	case slices.ContainsFunc(to.Scopes, func(s Scope) bool { return !s.MayGrant(r.Scopes) }):
 		return ReachScopes
-	case admin && !administers:
+	case admin && !to.Administers():
 		return ""
 	case !within(to.CIDRs, r.CIDRs):
 		return ReachCIDRs
@@ -56,6 +55,11 @@ func (r Reach) Denies(to Reach) string {
 		return ReachExpiresAt
 	}
 	return ""
+}
+
+// Administers reports whether r has a scope that reaches beyond its own account.
+func (r Reach) Administers() bool {
+	return slices.ContainsFunc(r.Scopes, func(s Scope) bool { return strings.HasPrefix(string(s), "admin:") })
 }
 
 // Widens reports whether credentials that had the reach before can do anything

@@ -69,6 +69,8 @@ type Change struct {
 type ChangeSet struct {
 	Index   uint64
 	Changes []Change
+	// Audit has the records that the batch added to audit logs.
+	Audit []AuditRecord
 }
 
 // Page is one page of a list. Page numbers start at 0.
