@@ -86,6 +86,9 @@ func TestAuthorization_matrix(t *testing.T) {
 						t.Errorf("%s on a public route: %d, want %d", name, res.Code, s.Status)
 					}
 				}
+				if r.Path == apitest.SessionPath { // the password in the body is right, so these are sign-ins
+					before += rest.SessionRecords
+				}
 			}
 			if h.Config.Changes() != before || h.Cluster.Calls() != written {
 				t.Error("credentials that open nothing changed something")

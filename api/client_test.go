@@ -51,6 +51,7 @@ func TestClient_everyMethod(t *testing.T) {
 	c, m := apitest.ClientOf(t, h, apitest.KeyEverything), tried{}
 	clientConfig(t, c, m)
 	clientAccounts(t, c, m)
+	clientSignOn(t, c, m)
 	clientDeleted(t, c, m)
 	clientErasures(t, c, m)
 	clientNode(t, c, m)
@@ -66,6 +67,18 @@ func TestClient_everyMethod(t *testing.T) {
 		if !m[f.Name] {
 			t.Errorf("%s is not tried", f.Name)
 		}
+	}
+}
+
+func clientSignOn(t *testing.T, c *client.Client, m tried) {
+	t.Helper()
+	a := answerOf[client.SignInAttempt](t, m, "BeginSignIn")(c.BeginSignIn(t.Context(), "/console/events"))
+	token, next, err := c.FinishSignIn(t.Context(), a.Attempt, a.State, "a-code")
+	if m.ok(t, "FinishSignIn", err); token.IsZero() || next != "/console/events" {
+		t.Errorf("FinishSignIn leads to %q", next)
+	}
+	if p := answerOf[client.Page[client.Key]](t, m, "UserKeys")(c.UserKeys(t.Context(), apitest.Acme, "ana", client.Read{})); len(p.Results) != 0 {
+		t.Errorf("UserKeys: %+v", p)
 	}
 }
 

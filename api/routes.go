@@ -24,7 +24,7 @@ func (s *Server) routerOptions() rest.Options {
 	return rest.Options{
 		Reader: o.Reader, Writer: o.Writer, Cluster: o.Cluster, Freshness: freshness, Catalogue: o.Catalogue,
 		PortalLinks: o.PortalLinks, SignOuts: o.SignOuts, ReplayAudit: o.ReplayAudit, Batches: o.Batches, EventHealth: o.EventHealth,
-		Older: o.Older, Sorted: o.Sorted, Activities: o.Activities,
+		Older: o.Older, Sorted: o.Sorted, Activities: o.Activities, Issuer: o.SingleSignOn.Issuer, ProviderOnly: o.SingleSignOn.Only,
 		TrustedProxies: o.TrustedProxies, Origins: o.Origins, TokenKeys: tokenKeys, Registerer: o.Registerer, Logger: s.log, Now: o.Now,
 		Limits: rest.Limits{
 			ConfigBody: l.ConfigBody, BodyBytes: l.BodyBytes, Exports: l.Exports, ExportRows: l.ExportRows,
@@ -86,7 +86,8 @@ func (s *Server) eventRoutes() []rest.Route {
 func (s *Server) accountRoutes(reviewer *rest.Reviewer) []rest.Route {
 	o, l := &s.o, &s.o.Limits
 	return accounts.Routes(accounts.Options{
-		Reader: o.Reader, Writer: o.Writer, Quotas: o.Quotas,
+		Reader: o.Reader, Writer: o.Writer, Quotas: o.Quotas, KeyCreators: o.KeyCreators,
+		Provider: o.SingleSignOn.Provider, ProviderUsers: o.SingleSignOn.Users, ProviderSessionLimit: o.SingleSignOn.SessionLimit,
 		AuditPeriods: o.AuditPeriods, DeletedAccounts: o.DeletedAccounts, DeletedAuditAge: o.DeletedAuditAge,
 		PortalLinks: o.PortalLinks, PortalOrigin: o.PortalOrigin, TrustedProxies: o.TrustedProxies,
 		Auth: s.router.Auth, Tokens: s.router.Tokens, SignOuts: s.router.SignOuts, Lists: s.router.Lists, Exports: s.router.Exports, Reviewer: reviewer,

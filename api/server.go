@@ -54,8 +54,11 @@ type Options struct {
 	DeletedAccounts DeletedAccounts
 	// DeletedAuditAge is how long the audit logs of deleted accounts are kept.
 	DeletedAuditAge time.Duration
-	Quotas          Quotas
-	Erasures        Erasures
+	// KeyCreators nil: the keys of a user answer 503, and removing a user warns of none.
+	KeyCreators  KeyCreators
+	SingleSignOn SingleSignOn
+	Quotas       Quotas
+	Erasures     Erasures
 	// Catalogue returns the current catalogue; nil: the built-in channels alone.
 	Catalogue      func() *model.Catalogue
 	Channels       Channels
@@ -126,6 +129,9 @@ func (o *Options) validate() error {
 	if len(o.TokenKey) < minTokenKey {
 		return fmt.Errorf("api: Options.TokenKey has %d bytes, it needs at least %d", len(o.TokenKey), minTokenKey)
 	}
+	if s := o.SingleSignOn; s.Provider != nil && (s.Users == nil || s.Issuer == "" || s.SessionLimit <= 0) {
+		return errors.New("api: Options.SingleSignOn needs Users, Issuer and SessionLimit")
+	}
 	if o.Logger == nil {
 		o.Logger = hclog.NewNullLogger()
 	}
@@ -179,7 +185,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.router.Se
 // when it was asked for, as soon as there is a quorum. It returns when ctx ends.
 func (s *Server) FinishSignOuts(ctx context.Context) error { return s.router.SignOuts.Run(ctx) }
 
-// FinishViews tells the audit log who opened other accounts while it could not be
+// FinishViews tells the audit log who signed in or opened other accounts while it could not be
 // written: without a quorum, or during an upgrade. It returns when ctx ends.
 func (s *Server) FinishViews(ctx context.Context) error { return s.router.Audit.Run(ctx) }
 

@@ -18,6 +18,8 @@ type AuditRecord struct {
 	At time.Time `json:"at"`
 	// Actor is "key:<id>", "user:<name>", "portal:<link>", or "system" for belfry itself.
 	Actor string `json:"actor"`
+	// ActorName is the actor's display name, if they are a user of the identity provider.
+	ActorName string `json:"actorName,omitempty"`
 	// ActorFrom is the client address of the request.
 	ActorFrom string `json:"actorFrom,omitempty"`
 	// RequestID is the ID of the API request.

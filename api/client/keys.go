@@ -31,6 +31,11 @@ type Key struct {
 	CreatedAt time.Time `json:"createdAt"`
 	// UpdatedAt is the time of the last change.
 	UpdatedAt time.Time `json:"updatedAt"`
+	// CreatedBy identifies who created the key, in the form of AuditRecord.Actor. It is empty for a
+	// key from release 0.4 or earlier.
+	CreatedBy string `json:"createdBy,omitempty"`
+	// CreatedByName is the creator's display name, if they are a user of the identity provider.
+	CreatedByName string `json:"createdByName,omitempty"`
 	// Secret is the value for Options.Key. Only CreateKey sets it.
 	Secret model.Secret `json:"-"`
 }

@@ -158,6 +158,14 @@ func methods() map[string]method {
 			s, err := c.OpenSession(ctx, "u", "p")
 			return s.Reveal(), err
 		}, "POST /auth/1/session", `{"password":"p","username":"u"}`, `{"token":"t.s"}`, "t.s"},
+		"BeginSignIn": {func(ctx context.Context, c *Client) (any, error) {
+			a, err := c.BeginSignIn(ctx, "/n")
+			return []string{a.URL, a.State, a.Attempt.Reveal()}, err
+		}, "POST /auth/1/oidc/attempt", `{"next":"/n"}`, `{"url":"u","state":"s","attempt":"a"}`, []string{"u", "s", "a"}},
+		"FinishSignIn": {func(ctx context.Context, c *Client) (any, error) {
+			token, next, err := c.FinishSignIn(ctx, model.NewSecret("a"), "s", "c")
+			return token.Reveal() + next, err
+		}, "POST /auth/1/oidc/session", `{"attempt":"a","code":"c","state":"s"}`, `{"token":"t.s","next":"/n"}`, "t.s/n"},
 		"ChangePassword": {func(ctx context.Context, c *Client) (any, error) {
 			s, err := c.ChangePassword(ctx, "u", "p", "n")
 			return s.Reveal(), err
@@ -230,6 +238,9 @@ func methods() map[string]method {
 
 		"Users": {func(ctx context.Context, c *Client) (any, error) { return with(c.Users(ctx, "a/b", stale)) }, "GET " + account + "/users" + read, "", page, nil},
 		"User":  {func(ctx context.Context, c *Client) (any, error) { return with(c.User(ctx, "a/b", "ü@x", Read{})) }, "GET " + account + "/users/%C3%BC@x", "", `{"username":"ü@x"}`, User{Username: "ü@x"}},
+		"UserKeys": {func(ctx context.Context, c *Client) (any, error) {
+			return with(c.UserKeys(ctx, "a/b", "u", stale))
+		}, "GET " + account + "/users/u/keys" + read, "", page, nil},
 		"CreateUser": {func(ctx context.Context, c *Client) (any, error) {
 			return with(c.CreateUser(ctx, "a/b", NewUser{Username: "u", Password: "p", Scopes: []model.Scope{}}))
 		}, "POST " + account + "/users", `{"username":"u","password":"p","scopes":[]}`, "", nil},

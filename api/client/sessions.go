@@ -23,6 +23,8 @@ type Caller struct {
 	KeyID string `json:"keyId,omitempty"`
 	// Username is the name of the calling user.
 	Username string `json:"username,omitempty"`
+	// DisplayName is set if the user signed in through the identity provider.
+	DisplayName string `json:"displayName,omitempty"`
 	// Scopes lists the permissions in effect.
 	Scopes []model.Scope `json:"scopes"`
 	// TokenExpiresAt is the time at which the caller's token expires. It is zero for a key or a

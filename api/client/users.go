@@ -7,7 +7,8 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// User is a person who signs in to an account with a name and a password.
+// User is a person who signs in to an account with a name and a password, or through the operator's
+// identity provider.
 type User struct {
 	// Username identifies the user. It is unique across all accounts.
 	Username string `json:"username"`
@@ -21,6 +22,11 @@ type User struct {
 	CreatedAt time.Time `json:"createdAt"`
 	// UpdatedAt is the time of the last change.
 	UpdatedAt time.Time `json:"updatedAt"`
+	// Issuer is the identity provider through which the user signs in. It is empty for a user with
+	// a password.
+	Issuer string `json:"issuer,omitempty"`
+	// DisplayName is the email address or the name that the provider gave at the last sign-in.
+	DisplayName string `json:"displayName,omitempty"`
 }
 
 // NewUser describes a user to create.
@@ -60,6 +66,15 @@ func (c *Client) Users(ctx context.Context, account string, r Read) (Page[User],
 // accounts:manage.
 func (c *Client) User(ctx context.Context, account, username string, r Read) (User, error) {
 	return get[User](ctx, c, path(accountsPath, account, "users", username), r.query())
+}
+
+// UserKeys returns a page of the API keys that a user has created, who may have been deleted. With
+// admin:accounts it covers all accounts. It takes no cursor and no order.
+//
+// It calls GET /accounts/1/accounts/{accountId}/users/{username}/keys and requires the scope
+// accounts:manage.
+func (c *Client) UserKeys(ctx context.Context, account, username string, r Read) (Page[Key], error) {
+	return get[Page[Key]](ctx, c, path(accountsPath, account, "users", username, "keys"), r.query())
 }
 
 // CreateUser creates a user in an account.

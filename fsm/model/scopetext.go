@@ -21,7 +21,7 @@ var scopeTexts = map[Scope]string{
 	ScopeAccountsManage:      "View and change the account's API keys and users, create and revoke its portal links, and rotate its signing secret.",
 	ScopeAuditRead:           "View the account's audit log.",
 	ScopeAdminAccounts:       "View and change all accounts with their quotas, API keys, users, portal links and audit logs, rotate their signing secrets, change the catalogue, and create join tokens. Can grant any scope, so it amounts to full access. Includes admin:customers, admin:events and events:erase.",
-	ScopeAdminCustomers:      "Create customer accounts, and create and revoke their portal links, with at most a link's default scopes. Gives no link into the account default or the holder's own.",
+	ScopeAdminCustomers:      "Create customer accounts, and create and revoke their portal links, with at most a link's default scopes. Gives no link into the account default or the holder's own. A holder can open these links, and so reaches every customer's events, signing secrets and stored credentials that are not restricted to hosts.",
 	ScopeAdminEvents:         "Post, view, test, resend and erase the events of any account, in combination with events:write, events:read, events:test, events:resend and events:erase.",
 	ScopeAdminCluster:        "View and manage the cluster: nodes, partitions, event groups, health, digests, drains, the leader, master keys, the certificate authority of the nodes and existing join tokens. Read node metrics and download configuration backups of all accounts. With events:read and admin:accounts, backups can include events.",
 }

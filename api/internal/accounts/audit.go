@@ -52,6 +52,7 @@ func (l auditLog) hasDeleted() (bool, error) {
 type auditHandler struct {
 	reader    ConfigReader
 	periods   AuditPeriods
+	named     bool // there is an identity provider, so CSV files get a last column with the names of its users
 	deleted   DeletedAccounts
 	retention time.Duration
 	lists     *rest.Lister
@@ -120,6 +121,9 @@ func (h *auditHandler) exportAudit(r *rest.Request, form rest.ExportForm, log au
 	if marked {
 		columns = append(columns, "accountDeletedAt")
 	}
+	if h.named {
+		columns = append(columns, "actorName")
+	}
 	number, seen := 0, map[[2]uint64]bool{} // every account numbers its own records
 	return h.exports.Send(r, rest.Export{
 		Form: form, Name: "audit", Columns: columns,
@@ -139,7 +143,7 @@ func (h *auditHandler) exportAudit(r *rest.Request, form rest.ExportForm, log au
 					return out, nil
 				}
 				seen[id] = true
-				out.Rows = append(out.Rows, rest.ExportRow{JSON: auditWire(a), Lines: auditLines(auditWire(a), marked)})
+				out.Rows = append(out.Rows, rest.ExportRow{JSON: auditWire(a), Lines: auditLines(auditWire(a), marked, h.named)})
 			}
 			out.More = number*model.MaxPageSize < p.Total
 			return out, nil
@@ -147,7 +151,7 @@ func (h *auditHandler) exportAudit(r *rest.Request, form rest.ExportForm, log au
 	})
 }
 
-func auditLines(a client.AuditRecord, marked bool) (lines [][]string) {
+func auditLines(a client.AuditRecord, marked, named bool) (lines [][]string) {
 	begin := []string{rest.TimeCell(a.At), strconv.FormatUint(a.Index, 10), a.Actor, a.ActorFrom, a.RequestID, a.Action, a.Object}
 	for _, c := range a.Changes {
 		lines = append(lines, append(slices.Clip(begin), c.Member, c.Before, c.After))
@@ -162,6 +166,11 @@ func auditLines(a client.AuditRecord, marked bool) (lines [][]string) {
 		}
 		for i := range lines {
 			lines[i] = append(lines[i], deleted)
+		}
+	}
+	if named {
+		for i := range lines {
+			lines[i] = append(lines[i], a.ActorName)
 		}
 	}
 	return lines

@@ -21,6 +21,7 @@ type credentialKind[T rest.Versioned, Out any] struct {
 	older       func(o rest.OlderLists, account string, before uint64, size int) (model.Part[T], error)
 	sorted      func(lists rest.SortedLists, account string, o model.Order) (model.Page[T], error)
 	remove      func(ctx context.Context, by model.Actor, account, id string) error
+	removed     func(*rest.Request) // adds warnings; may be nil
 	wire        func(T) Out
 }
 
@@ -86,6 +87,9 @@ func (k credentialKind[T, Out]) delete(r *rest.Request) error {
 	defer cancel()
 	if err := k.remove(ctx, r.Caller.Actor, r.Caller.Account, r.Param(k.param)); err != nil {
 		return rest.NotFoundAs(err, k.errMissing())
+	}
+	if k.removed != nil {
+		k.removed(r)
 	}
 	return r.NoContent()
 }

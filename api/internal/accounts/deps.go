@@ -46,6 +46,22 @@ type DeletedAccounts interface {
 	QueryAuditBefore(q model.AuditQuery, before uint64, size int) (model.Part[model.AuditRecord], error)
 }
 
+// IdentityProvider is what this package uses of api.IdentityProvider.
+type IdentityProvider interface {
+	SignInURL(ctx context.Context, state, nonce, verifier string) (string, error)
+	Identify(ctx context.Context, code model.Secret, nonce, verifier string) (model.Person, error)
+}
+
+// KeyCreators is what this package uses of api.KeyCreators.
+type KeyCreators interface {
+	KeysCreatedBy(username, account string, page, size int) (model.Page[model.Key], error)
+}
+
+// ProviderUsers is what this package uses of api.ProviderUsers.
+type ProviderUsers interface {
+	SyncUser(ctx context.Context, by model.Actor, p model.Person) (model.User, error)
+}
+
 // PortalLinks is what this package uses of api.PortalLinks.
 type PortalLinks interface {
 	CreatePortalLink(ctx context.Context, by model.Actor, l model.PortalLink) error

@@ -22,3 +22,8 @@ type (
 	PortalLinkOut = portalLinkOut
 	RenewedOut    = renewedOut
 )
+
+const (
+	ProviderSteps = providerSteps
+	MaxWarnedKeys = maxWarnedKeys
+)

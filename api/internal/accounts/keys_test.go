@@ -31,8 +31,9 @@ func TestKey_life(t *testing.T) {
 	if id, _ := api.HashKey(made.Plaintext); id != made.KeyID || !regexp.MustCompile(`^blf_[0-9a-z]{12}_[0-9A-Za-z]{43}$`).MatchString(made.Plaintext) || res.Header().Get("Location") != url {
 		t.Errorf("key %s of id %s at %s", made.Plaintext, made.KeyID, res.Header().Get("Location"))
 	}
+	creator, _ := api.HashKey(apitest.KeyFull)
 	want := `{"keyId":"` + made.KeyID + `","accountId":"acme","name":"Billing","scopes":["subscriptions:manage","events:write"],"expiresAt":"2026-11-23T12:00:00Z",` +
-		`"cidrs":["192.0.2.0/24","2001:db8::1/128"],"disabled":false,"createdAt":"2026-11-23T10:00:00Z","updatedAt":"2026-11-23T10:00:00Z"}`
+		`"cidrs":["192.0.2.0/24","2001:db8::1/128"],"disabled":false,"createdAt":"2026-11-23T10:00:00Z","updatedAt":"2026-11-23T10:00:00Z","createdBy":"key:` + creator + `"}`
 	if got := h.Must(t, "GET", url, apitest.KeyFull, "", 200); got != want {
 		t.Errorf("shown: %s\nwant %s", got, want)
 	}

@@ -77,6 +77,7 @@ func (h *sessionHandler) issueBearer(r *rest.Request) error {
 	if err != nil {
 		return err
 	}
+	h.auth.SignIns.Token(r, k)
 	token := h.tokens.IssueKey(acct, k, ttl)
 	return r.JSON(http.StatusOK, tokenOut{AccessToken: token, TokenType: "Bearer", ExpiresIn: int(ttl.Seconds()), Scope: strings.Join(have, " ")})
 }

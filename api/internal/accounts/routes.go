@@ -19,6 +19,11 @@ type Options struct {
 	AuditPeriods    AuditPeriods
 	DeletedAccounts DeletedAccounts
 	PortalLinks     PortalLinks
+	KeyCreators     KeyCreators
+
+	Provider             IdentityProvider
+	ProviderUsers        ProviderUsers
+	ProviderSessionLimit time.Duration
 
 	Auth     *rest.Authenticator
 	Tokens   *authtoken.Signer
@@ -42,18 +47,20 @@ type Options struct {
 func Routes(o Options) []rest.Route {
 	sessions := &sessionHandler{
 		reader: o.Reader, writer: o.Writer, auth: o.Auth, tokens: o.Tokens, signOuts: o.SignOuts, level: o.Level,
-		sessionLifetime: o.SessionLifetime, bearerLifetime: o.BearerLifetime, sessionLimit: o.SessionLimit,
+		sessionLifetime: o.SessionLifetime, bearerLifetime: o.BearerLifetime, sessionLimit: o.SessionLimit, providerLimit: o.ProviderSessionLimit,
 	}
+	userKeys := &userKeysHandler{creators: o.KeyCreators}
 	audit := &auditHandler{
 		reader: o.Reader, periods: o.AuditPeriods, deleted: o.DeletedAccounts, retention: o.DeletedAuditAge,
-		lists: o.Lists, exports: o.Exports, level: o.Level,
+		lists: o.Lists, exports: o.Exports, level: o.Level, named: o.Provider != nil,
 	}
 	return slices.Concat(
-		rest.WithAccount(rest.ByCredentials, sessions.passwordRoutes(), sessions.oauthRoutes()),
+		rest.WithAccount(rest.ByCredentials, sessions.passwordRoutes(), sessions.oauthRoutes(), newOIDCHandler(o).routes()),
 		rest.WithAccount(rest.ByHeader, sessions.routes()),
 		rest.WithAccount(rest.ByPath,
 			(&keyHandler{reader: o.Reader, writer: o.Writer, now: o.Now, defaultRate: o.KeyRequests, lists: o.Lists}).routes(),
-			(&userHandler{reader: o.Reader, writer: o.Writer, lists: o.Lists, passwords: o.Auth.Passwords}).routes(),
+			(&userHandler{reader: o.Reader, writer: o.Writer, lists: o.Lists, auth: o.Auth, keys: userKeys}).routes(),
+			userKeys.routes(),
 			(&portalHandler{
 				reader: o.Reader, writer: o.Writer, links: o.PortalLinks, origin: o.PortalOrigin, proxies: o.TrustedProxies,
 				now: o.Now, auth: o.Auth, tokens: o.Tokens, sessionLimit: o.SessionLimit,

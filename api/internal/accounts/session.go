@@ -3,6 +3,7 @@ package accounts
 import (
 	"cmp"
 	"net/http"
+	"strings"
 	"time"
 
 	"example.com/belfry/api/client"
@@ -23,6 +24,7 @@ type sessionHandler struct {
 	sessionLifetime time.Duration
 	bearerLifetime  time.Duration
 	sessionLimit    time.Duration
+	providerLimit   time.Duration // sessionLimit of the identity provider's users
 	level           rest.FeatureLevel
 }
 
@@ -54,6 +56,7 @@ func (h *sessionHandler) openSession(r *rest.Request) error {
 	if err := r.CheckSignInAccount(u.Account, nil); err != nil {
 		return err
 	}
+	h.auth.SignIns.Session(r, u)
 	return h.beginSession(r, u)
 }
 
@@ -69,8 +72,11 @@ func (h *sessionHandler) beginSession(r *rest.Request, u model.User) error {
 // sessionEnd is when the session of a token ends, however often it is renewed;
 // of one that cannot be, the end of the token.
 func (h *sessionHandler) sessionEnd(c *authtoken.Claims) time.Time {
-	end := time.Unix(c.Expires, 0).UTC()
-	if last := time.Unix(c.SignedIn, 0).UTC().Add(h.sessionLimit); c.SignedIn != 0 && last.After(end) {
+	end, limit := time.Unix(c.Expires, 0).UTC(), h.sessionLimit
+	if strings.HasPrefix(c.Subject, "user:"+model.ProviderUserPrefix) {
+		limit = h.providerLimit
+	}
+	if last := time.Unix(c.SignedIn, 0).UTC().Add(limit); c.SignedIn != 0 && last.After(end) {
 		return last
 	}
 	return end
@@ -121,7 +127,7 @@ func (h *sessionHandler) endSession(r *rest.Request) error {
 // do. It needs no quorum, so that it works on a node that has lost the others.
 func (h *sessionHandler) showSession(r *rest.Request) error {
 	c := r.Caller
-	out := client.Caller{AccountID: c.Account, KeyID: c.KeyID, Username: c.Username, Scopes: rest.NonNil(c.Scopes), Portal: c.Portal}
+	out := client.Caller{AccountID: c.Account, KeyID: c.KeyID, Username: c.Username, DisplayName: c.DisplayName, Scopes: rest.NonNil(c.Scopes), Portal: c.Portal}
 	a, err := h.reader.Account(c.Account)
 	if err != nil {
 		return err

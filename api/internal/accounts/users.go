@@ -1,11 +1,11 @@
 package accounts
 
 import (
+	"cmp"
 	"net/http"
 	"strings"
 
 	"example.com/belfry/api/client"
-	"example.com/belfry/api/internal/passhash"
 	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/fsm/model"
 )
@@ -15,16 +15,17 @@ const minPasswordLength, maxPasswordLength = 12, 128
 
 // userHandler serves users.
 type userHandler struct {
-	reader    ConfigReader
-	writer    ConfigWriter
-	lists     *rest.Lister
-	passwords *passhash.Checker
+	reader ConfigReader
+	writer ConfigWriter
+	lists  *rest.Lister
+	auth   *rest.Authenticator
+	keys   *userKeysHandler
 }
 
 func (h *userHandler) kind() credentialKind[model.User, client.User] {
 	return credentialKind[model.User, client.User]{
 		path: "users", param: "username", missing: "there is no such user", account: func(u model.User) string { return u.Account },
-		lists: h.lists, read: h.reader.User, page: h.reader.ListUsers, older: rest.OlderLists.UsersBefore, sorted: rest.SortedLists.SortedUsers, remove: h.writer.DeleteUser, wire: userWire,
+		lists: h.lists, read: h.reader.User, page: h.reader.ListUsers, older: rest.OlderLists.UsersBefore, sorted: rest.SortedLists.SortedUsers, remove: h.writer.DeleteUser, removed: h.warnOfDeleted, wire: userWire,
 	}
 }
 
@@ -61,12 +62,12 @@ func (h *userHandler) createUser(r *rest.Request) error {
 	if u.Scopes, err = grant(&r.Caller, in.Scopes, &v); err != nil {
 		return err
 	}
-	if err := givesUser(by, nil, u.Reach()); err != nil {
+	if err := cmp.Or(givesUser(by, nil, u.Reach()), h.checkTakesPassword(u)); err != nil {
 		return err
 	}
 	ctx, cancel := r.WriteContext()
 	defer cancel()
-	if u.PasswordHash, err = h.passwords.Hash(ctx, r.Caller.Account, in.Password.Reveal()); err != nil {
+	if u.PasswordHash, err = h.auth.Passwords.Hash(ctx, r.Caller.Account, in.Password.Reveal()); err != nil {
 		return err
 	}
 	if u, err = h.writer.CreateUser(ctx, r.Caller.Actor, u); err != nil {
@@ -122,13 +123,18 @@ func (h *userHandler) updateUser(r *rest.Request) error {
 	if err := givesUser(by, before, after); err != nil {
 		return err
 	}
+	if in.Password.Set {
+		if err := h.checkTakesPassword(model.User{Account: u.Account, Issuer: u.Issuer, Scopes: after.Scopes}); err != nil {
+			return err
+		}
+	}
 	ctx, cancel, err := rest.EditContext(r, func() (model.User, error) { return h.kind().find(r) })
 	if err != nil {
 		return err
 	}
 	defer cancel()
 	if in.Password.Set {
-		hash, err := h.passwords.Hash(ctx, r.Caller.Account, in.Password.Value.Reveal())
+		hash, err := h.auth.Passwords.Hash(ctx, r.Caller.Account, in.Password.Value.Reveal())
 		if err != nil {
 			return err
 		}
@@ -137,5 +143,24 @@ func (h *userHandler) updateUser(r *rest.Request) error {
 	if u, err = h.writer.UpdateUser(ctx, r.Caller.Actor, u.Account, u.Username, p); err != nil {
 		return err
 	}
+	if u.Disabled && !was.Disabled {
+		h.keys.warn(r)
+	}
 	return r.JSON(http.StatusOK, userWire(u))
+}
+
+// checkTakesPassword refuses a password with which u could not sign in.
+func (h *userHandler) checkTakesPassword(u model.User) error {
+	if h.auth.TakesPassword(u) {
+		return nil
+	}
+	return model.Invalid("password", "cannot be set, because this user must sign in through the identity provider: give them a rule in --oidc-rules, or create an API key for a program")
+}
+
+// warnOfDeleted says what deleting a user does not end.
+func (h *userHandler) warnOfDeleted(r *rest.Request) {
+	h.keys.warn(r)
+	if strings.HasPrefix(r.Param("username"), model.ProviderUserPrefix) {
+		r.Warn("this person can sign in again for as long as the identity provider and a rule admit them: to keep somebody out, disable their user")
+	}
 }

@@ -76,14 +76,16 @@ type (
 	}
 	keyPatchIn struct {
 		timestampsIn
-		KeyID       string               `json:"keyId"`
-		AccountID   string               `json:"accountId"`
-		Name        model.Opt[string]    `json:"name"`
-		Scopes      model.Opt[[]string]  `json:"scopes"`
-		ExpiresAt   model.Opt[time.Time] `json:"expiresAt"`
-		CIDRs       model.Opt[[]string]  `json:"cidrs"`
-		Disabled    model.Opt[bool]      `json:"disabled"`
-		RequestRate model.Opt[int]       `json:"requestRate"`
+		CreatedBy     strictjson.ReadOnly  `json:"createdBy"`
+		CreatedByName strictjson.ReadOnly  `json:"createdByName"`
+		KeyID         string               `json:"keyId"`
+		AccountID     string               `json:"accountId"`
+		Name          model.Opt[string]    `json:"name"`
+		Scopes        model.Opt[[]string]  `json:"scopes"`
+		ExpiresAt     model.Opt[time.Time] `json:"expiresAt"`
+		CIDRs         model.Opt[[]string]  `json:"cidrs"`
+		Disabled      model.Opt[bool]      `json:"disabled"`
+		RequestRate   model.Opt[int]       `json:"requestRate"`
 	}
 	// keyCreatedOut is the only answer that shows a key's secret.
 	keyCreatedOut struct {
@@ -99,11 +101,13 @@ type (
 	}
 	userPatchIn struct {
 		timestampsIn
-		Username  string                  `json:"username"`
-		AccountID string                  `json:"accountId"`
-		Password  model.Opt[model.Secret] `json:"password"`
-		Scopes    model.Opt[[]string]     `json:"scopes"`
-		Disabled  model.Opt[bool]         `json:"disabled"`
+		DisplayName strictjson.ReadOnly     `json:"displayName"`
+		Issuer      strictjson.ReadOnly     `json:"issuer"`
+		Username    string                  `json:"username"`
+		AccountID   string                  `json:"accountId"`
+		Password    model.Opt[model.Secret] `json:"password"`
+		Scopes      model.Opt[[]string]     `json:"scopes"`
+		Disabled    model.Opt[bool]         `json:"disabled"`
 	}
 )
 
@@ -115,6 +119,7 @@ func keyWire(k model.Key) client.Key {
 	out := client.Key{
 		KeyID: k.ID, AccountID: k.Account, Name: k.Name, Scopes: rest.NonNil(k.Scopes), CIDRs: make([]string, 0, len(k.CIDRs)),
 		ExpiresAt: k.ExpiresAt.UTC(), Disabled: k.Disabled, RequestRate: k.RequestRate, CreatedAt: k.CreatedAt, UpdatedAt: k.UpdatedAt,
+		CreatedBy: k.CreatedBy, CreatedByName: k.CreatedByName,
 	}
 	for _, p := range k.CIDRs {
 		out.CIDRs = append(out.CIDRs, p.String())
@@ -125,11 +130,12 @@ func keyWire(k model.Key) client.Key {
 func userWire(u model.User) client.User {
 	return client.User{
 		Username: u.Username, AccountID: u.Account, Scopes: rest.NonNil(u.Scopes), Disabled: u.Disabled, CreatedAt: u.CreatedAt, UpdatedAt: u.UpdatedAt,
+		DisplayName: u.DisplayName, Issuer: u.Issuer,
 	}
 }
 
 func auditWire(a model.AuditRecord) client.AuditRecord {
-	out := client.AuditRecord{Index: a.Index, At: a.At, Actor: a.Actor, ActorFrom: a.ActorFrom, RequestID: a.RequestID, Action: a.Action, Object: a.Object, MoreChanges: a.ChangesCut, AccountDeletedAt: a.AccountDeletedAt}
+	out := client.AuditRecord{Index: a.Index, At: a.At, Actor: a.Actor, ActorName: a.ActorName, ActorFrom: a.ActorFrom, RequestID: a.RequestID, Action: a.Action, Object: a.Object, MoreChanges: a.ChangesCut, AccountDeletedAt: a.AccountDeletedAt}
 	for _, c := range a.Changes {
 		if name, ok := auditMembers[c.Member]; ok {
 			c.Member = name

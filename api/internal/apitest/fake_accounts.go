@@ -69,7 +69,7 @@ func (f *FakeConfig) CreateKey(_ context.Context, by model.Actor, k model.Key) (
 		if _, ok := f.Keys[k.ID]; ok {
 			return exists("key", k.ID)
 		}
-		k.Meta = m
+		k.Meta, k.CreatedBy = m, by.Name
 		f.Keys[k.ID] = k
 		return nil
 	})

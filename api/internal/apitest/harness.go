@@ -68,7 +68,7 @@ func New(tb testing.TB, change ...func(*api.Options)) *Harness {
 	h.Config = newFakeConfig(clock)
 	h.seed(tb)
 	o := api.Options{
-		Reader: h.Config, Older: h.Config, Writer: h.Config, ReplayAudit: h.Config, Opener: h.Config, Quotas: h.Config, Defaults: &fakeDefaults{}, SigningSecrets: h.Config, Changes: h.Config, Cluster: h.Cluster, Now: clock, Version: "test",
+		Reader: h.Config, Older: h.Config, Writer: h.Config, ReplayAudit: h.Config, Opener: h.Config, Quotas: h.Config, KeyCreators: h.Config, Defaults: &fakeDefaults{}, SigningSecrets: h.Config, Changes: h.Config, Cluster: h.Cluster, Now: clock, Version: "test",
 		Catalogue: h.Config.Catalogue.Load, Channels: fakeChannels{h.Config},
 		TokenKey: bytes.Repeat([]byte("k"), 32), Gatherer: h.Registry, Registerer: h.Registry, Finder: fakeFinder{},
 		Logger: hclog.New(&hclog.LoggerOptions{Output: h.Log, Level: hclog.Trace}),

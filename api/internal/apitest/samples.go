@@ -76,6 +76,8 @@ type Sample struct {
 	Token bool
 	// OwnAuth: the route proves the credentials of the request itself, wherever they are.
 	OwnAuth bool
+	// Staff: the route signs in to the account default, not to acme.
+	Staff bool
 	// Grants are scopes that the request gives away or uses, so that the caller needs them too.
 	Grants []model.Scope
 }
@@ -104,6 +106,9 @@ func Samples() map[string]Sample {
 
 		"POST /auth/1/session":                   {Body: `{"username":"ana","password":"` + Canary + `-password"}`, Status: 200},
 		"PUT /auth/1/password":                   {Body: `{"username":"ana","password":"` + Canary + `-password","newPassword":"` + Canary + `-next-password"}`, Status: 200, OwnAuth: true},
+		"POST /auth/1/oidc/attempt":              {Body: `{"next":"/console/"}`, Status: 200, Staff: true},
+		"POST /auth/1/oidc/session":              {Body: sampleCode(), Status: 200, OwnAuth: true, Staff: true},
+		"GET " + own + "/users/{username}/keys":  {URL: acct + "/users/ana/keys", Status: 200, Other: 404},
 		"GET /auth/1/session":                    {Status: 200, Token: true},
 		"POST /auth/1/session/renewal":           {Body: "{}", Status: 200, Token: true},
 		"DELETE /auth/1/session":                 {Status: 204, Token: true},
@@ -239,7 +244,7 @@ func SampleHarness(t *testing.T) *Harness {
 	watcher.SeriesResult.Points = []event.SeriesPoint{{At: time.Unix(0, 0).UTC(), Attempts: 7}}
 	watcher.Report.Matched = []event.MatchedSubscription{{SubscriptionID: "sub-1"}}
 	states := event.DestinationStates{Destinations: []event.DestinationState{{ProfileID: "hook.acme.example", Breaker: event.BreakerClosed}}}
-	h := ContractHarness(t, WithPortal, func(o *api.Options) {
+	h := ContractHarness(t, WithPortal, WithProvider(&FakeProvider{Person: SamplePerson()}), func(o *api.Options) {
 		o.Puller, o.DeletedAccounts = &FakePuller{}, FakeDeleted{}
 		o.Events, o.Archive, o.Watcher, o.Fleet, o.Destinations = events, archive, watcher, &FakeFleet{}, &FakeDestinations{only: Acme, Answer: states}
 		o.EventHealth = &FakeEventHealth{}

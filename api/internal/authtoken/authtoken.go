@@ -92,36 +92,41 @@ func (t *Signer) Renew(c Claims, ttl time.Duration, end time.Time) (token string
 }
 
 // Sign returns the token for c.
-func (t *Signer) Sign(c Claims) string {
-	b, _ := json.Marshal(c) // plain strings and numbers: cannot fail
+func (t *Signer) Sign(c Claims) string { return t.seal(domain, c) }
+
+// seal returns v with a signature that holds for one purpose.
+func (t *Signer) seal(purpose string, v any) string {
+	b, _ := json.Marshal(v) // plain strings and numbers: cannot fail
 	body := base64.RawURLEncoding.EncodeToString(b)
-	return body + "." + base64.RawURLEncoding.EncodeToString(sign(t.Keys()[0], body))
+	return body + "." + base64.RawURLEncoding.EncodeToString(sign(t.Keys()[0], purpose, body))
 }
 
 // Parse checks form, signature and expiry.
 func (t *Signer) Parse(token string) (Claims, bool) {
-	body, sig, ok := strings.Cut(token, ".")
-	if !ok {
-		return Claims{}, false
-	}
-	given, err := base64.RawURLEncoding.DecodeString(sig)
-	if err != nil || !slices.ContainsFunc(t.Keys(), func(key []byte) bool { return hmac.Equal(given, sign(key, body)) }) {
-		return Claims{}, false
-	}
-	b, err := base64.RawURLEncoding.DecodeString(body)
-	if err != nil {
-		return Claims{}, false
-	}
 	var c Claims
-	if json.Unmarshal(b, &c) != nil || t.Now().Unix() >= c.Expires {
+	if !t.open(domain, token, &c) || t.Now().Unix() >= c.Expires {
 		return Claims{}, false
 	}
 	return c, true
 }
 
-func sign(key []byte, body string) []byte {
+// open decodes into v what seal has signed for the same purpose.
+func (t *Signer) open(purpose, sealed string, v any) bool {
+	body, sig, ok := strings.Cut(sealed, ".")
+	if !ok {
+		return false
+	}
+	given, err := base64.RawURLEncoding.DecodeString(sig)
+	if err != nil || !slices.ContainsFunc(t.Keys(), func(key []byte) bool { return hmac.Equal(given, sign(key, purpose, body)) }) {
+		return false
+	}
+	b, err := base64.RawURLEncoding.DecodeString(body)
+	return err == nil && json.Unmarshal(b, v) == nil
+}
+
+func sign(key []byte, purpose, body string) []byte {
 	m := hmac.New(sha256.New, key)
-	m.Write([]byte(domain + body))
+	m.Write([]byte(purpose + body))
 	return m.Sum(nil)
 }
 

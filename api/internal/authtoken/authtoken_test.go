@@ -16,7 +16,7 @@ func FuzzToken(f *testing.F) {
 	want := Claims{ID: "fixed", Kind: Bearer, Subject: "key:abc", Generation: 7, Expires: 1_800_000_001}
 	b, _ := json.Marshal(want)
 	body := base64.RawURLEncoding.EncodeToString(b)
-	good := body + "." + base64.RawURLEncoding.EncodeToString(sign(s.Keys()[0], body))
+	good := body + "." + base64.RawURLEncoding.EncodeToString(sign(s.Keys()[0], domain, body))
 	for _, seed := range []string{good, good + ".", "." + good, good[:len(good)-1], strings.ToUpper(good), "", ".", "a.b", "e30.", strings.Replace(good, ".", "..", 1), good + "\n"} {
 		f.Add(seed)
 	}

@@ -329,14 +329,18 @@ func (n *namingTrial) withoutAccount(s namedSample) {
 	}
 }
 
-// withCredentials tries a sample whose credentials are of acme.
+// withCredentials tries a sample whose credentials are of acme, or of the staff.
 func (n *namingTrial) withCredentials(s namedSample) {
 	for _, w := range waysOfNaming {
 		if w.header != "X-Account-Id" && (w.header != apitest.HeaderAccount || n.route.Changes()) {
 			n.refused(w.String(), n.send("", s.with(w, apitest.Other)), 400)
 		}
 	}
-	if got := n.send("", s.with(waysOfNaming[0], apitest.Acme).with(waysOfNaming[1], apitest.Acme)); got.Code != s.Status {
+	own := apitest.Acme
+	if s.Staff {
+		own = model.DefaultAccount
+	}
+	if got := n.send("", s.with(waysOfNaming[0], own).with(waysOfNaming[1], own)); got.Code != s.Status {
 		n.t.Errorf("the own account: %d\n%s", got.Code, got.Body)
 	}
 }

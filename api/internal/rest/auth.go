@@ -27,7 +27,9 @@ type Caller struct {
 	SwitchedFrom string
 	// KeyID or Username says which credentials were used.
 	KeyID, Username string
-	Rate            Allowance
+	// DisplayName is set for a user of the identity provider.
+	DisplayName string
+	Rate        Allowance
 	// passwordHash is set when a password was used: the stored one that it fits.
 	passwordHash string
 	// Claims is set when a session or bearer token was used.
@@ -74,9 +76,13 @@ type Authenticator struct {
 	// may be right ones, which must not be locked out once the node has caught up.
 	guesses *ratelimit.Logins
 	now     func() time.Time
+	// SignIns is told of every sign-in that is no request with Basic authentication.
+	SignIns      *SignIns
+	issuer       string
+	providerOnly bool
 }
 
-func newAuthenticator(o Options, t *authtoken.Signer, out *SignOuts) (*Authenticator, error) {
+func newAuthenticator(o Options, t *authtoken.Signer, out *SignOuts, in *SignIns) (*Authenticator, error) {
 	p, err := passhash.NewChecker(o.Limits.PasswordHashes, o.Now)
 	if err != nil {
 		return nil, err
@@ -85,6 +91,7 @@ func newAuthenticator(o Options, t *authtoken.Signer, out *SignOuts) (*Authentic
 	return &Authenticator{
 		reader: o.Reader, portal: o.PortalLinks, newcomers: n, tokens: t, Passwords: p, signOuts: out,
 		logins: newLoginGuard(o.Limits, o.Now), guesses: newLoginGuard(o.Limits, o.Now), now: o.Now,
+		SignIns: in, issuer: o.Issuer, providerOnly: o.ProviderOnly,
 	}, nil
 }
 
@@ -222,7 +229,7 @@ func keyCaller(k model.Key) Caller {
 // UserCaller is the caller who has the credentials of u.
 func UserCaller(u model.User) Caller {
 	name := "user:" + u.Username
-	return Caller{Account: u.Account, Actor: model.Actor{Name: name}, Scopes: u.Scopes, Username: u.Username, Rate: Allowance{u.Rate(), name}}
+	return Caller{Account: u.Account, Actor: model.Actor{Name: name}, Scopes: u.Scopes, Username: u.Username, DisplayName: u.DisplayName, Rate: Allowance{u.Rate(), name}}
 }
 
 func (a *Authenticator) byBasic(r *Request, cred string) (Caller, error) {
@@ -233,7 +240,9 @@ func (a *Authenticator) byBasic(r *Request, cred string) (Caller, error) {
 	var u model.User
 	var err error
 	if r.Caller.passwordHash == "" {
-		u, err = a.SignIn(r, name, password)
+		if u, err = a.SignIn(r, name, password); err == nil {
+			a.SignIns.record(r, UserCaller(u), a.SignIns.programs)
+		}
 	} else {
 		u, err = a.stillUser(name, r.Caller.passwordHash)
 	}
@@ -249,7 +258,7 @@ func (a *Authenticator) byBasic(r *Request, cred string) (Caller, error) {
 // computes no hash, and the wrong passwords of others do not hold it up.
 func (a *Authenticator) stillUser(name, passwordHash string) (model.User, error) {
 	u, err := a.reader.User(name)
-	if err != nil || u.Disabled || u.PasswordHash != passwordHash {
+	if err != nil || u.Disabled || u.PasswordHash != passwordHash || !a.TakesPassword(u) {
 		return model.User{}, UnauthorizedUnlessUnavailable(err)
 	}
 	return u, a.accountEnabled(u.Account)
@@ -272,7 +281,7 @@ func (a *Authenticator) checkPassword(ctx context.Context, remote netip.Addr, us
 
 func (a *Authenticator) localPassword(ctx context.Context, remote netip.Addr, username, password string) (model.User, error) {
 	u, err := a.reader.User(username)
-	known := err == nil
+	known := err == nil && a.TakesPassword(u)
 	stored := u.PasswordHash
 	if !known {
 		stored = ""
@@ -328,7 +337,7 @@ func (a *Authenticator) localToken(ctx context.Context, scheme, token string, re
 		if err == nil && cl.Generation > u.CreatedIndex {
 			return Caller{}, errNotKnown
 		}
-		if err != nil || u.Disabled || !cl.IssuedFor(u.CreatedIndex) || cl.EndedBy(u.Meta) {
+		if err != nil || u.Disabled || !a.admits(u) || !cl.IssuedFor(u.CreatedIndex) || cl.EndedBy(u.Meta) {
 			return Caller{}, UnauthorizedUnlessUnavailable(err)
 		}
 		c = UserCaller(u)
@@ -352,6 +361,7 @@ func (a *Authenticator) localToken(ctx context.Context, scheme, token string, re
 func (a *Authenticator) SignIn(r *Request, username, password string) (model.User, error) {
 	remote := r.Caller.Remote
 	if wait := a.logins.Allow(remote, username); wait > 0 {
+		a.passwordFailed(r, username, "too many failed sign-ins from this address")
 		return model.User{}, tooMany(wait, "too many failed sign-ins from this address: try again later")
 	}
 	u, err := a.checkPassword(r.Context(), remote, username, password)
@@ -360,6 +370,7 @@ func (a *Authenticator) SignIn(r *Request, username, password string) (model.Use
 		a.logins.Succeeded(remote, username)
 	case model.CodeOf(err) == model.CodeUnauthorized:
 		a.logins.Failed(remote, username)
+		a.passwordFailed(r, username, "the password is wrong")
 	}
 	return u, err
 }

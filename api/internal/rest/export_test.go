@@ -56,6 +56,8 @@ func (s *SignOuts) Waiting() int { return len(s.all()) }
 // Forget makes each caller's next look the first.
 func (vs *AccessAudit) Forget() { vs.recent = model.Seldom[viewer]{Pause: viewPause} }
 
-func (vs *AccessAudit) Queue(account string) { vs.push(view{account: account}) }
+func (vs *AccessAudit) Queue(account string) { vs.push(view{account: account, action: ActionView}) }
+
+func (vs *AccessAudit) QueueSignIn() { vs.push(view{action: "user.signin"}) }
 
 func (vs *AccessAudit) Finish(ctx context.Context) (left bool) { return vs.finish(ctx) }

@@ -66,6 +66,11 @@ func (ls *Lister) Listing(r *Request) (Listing, error) {
 	return l, v.Err()
 }
 
+// RespondPage answers with a page of a list that has no cursor.
+func RespondPage[T, W any](r *Request, p model.Page[T], toWire func(T) W) error {
+	return r.JSON(http.StatusOK, envelope(p, toWire))
+}
+
 // RespondList answers with the part of a list that was asked for.
 func RespondList[T, W any](r *Request, l Listing, toWire func(T) W, page func(page, size int) (model.Page[T], error), older func(o OlderLists, before uint64, size int) (model.Part[T], error)) error {
 	if !l.Cursor {

@@ -37,6 +37,10 @@ type Options struct {
 	Catalogue   func() *model.Catalogue
 	Registerer  prometheus.Registerer
 
+	// Issuer and ProviderOnly are Issuer and Only of api.SingleSignOn.
+	Issuer       string
+	ProviderOnly bool
+
 	TrustedProxies forwarded.Proxies
 	Origins        []string
 	TokenKeys      func() [][]byte
@@ -82,13 +86,13 @@ func NewRouter(o Options) (*Router, error) {
 	s := &Router{o: o, log: o.Logger, echo: echo.New(), byPath: map[string]*Route{}, refusals: model.Seldom[refusedFor]{Pause: RefusalPause}}
 	s.Tokens = &authtoken.Signer{Keys: o.TokenKeys, Now: o.Now}
 	s.SignOuts = newSignOuts(o, s.log)
+	s.Audit = newAccessAudit(o, s.log)
 	var err error
-	if s.Auth, err = newAuthenticator(o, s.Tokens, s.SignOuts); err != nil {
+	if s.Auth, err = newAuthenticator(o, s.Tokens, s.SignOuts, newSignIns(o, s.Audit)); err != nil {
 		return nil, err
 	}
 	s.Rates = newRateLimits(o.Limits, o.Now)
 	s.metrics = newMetrics(o.Registerer)
-	s.Audit = newAccessAudit(o, s.log)
 	s.Lists = &Lister{older: o.Older, health: o.EventHealth, activities: o.Activities, sorted: o.Sorted, tokens: s.Tokens, turns: model.NewTurns(maxSorting)}
 	s.Exports = &Exporter{
 		slots: fairshare.NewSlots("export", exportRemedy, o.Limits.Exports, exportAccounts*o.Limits.Exports),

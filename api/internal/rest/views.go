@@ -22,13 +22,16 @@ const (
 	viewPatience = 2 * time.Second
 	// maxWaitingViews is how many records may wait for a quorum on a node.
 	maxWaitingViews = 1000
+	// MaxWaitingSignIns is the same for sign-ins. They have a limit of their own, so that
+	// customers cannot take the room that support needs.
+	MaxWaitingSignIns = 1000
 )
 
-// view says that a caller opened an account that is not their own.
+// view says that a caller opened an account that is not their own, or signed in to their own.
 type view struct {
-	by      model.Actor
-	account string
-	at      time.Time
+	by                      model.Actor
+	account, action, object string
+	at                      time.Time
 }
 
 // viewer is a caller in an account. created tells it from a deleted one with the same id.
@@ -50,6 +53,7 @@ type AccessAudit struct {
 
 	mu      sync.Mutex
 	waiting []view // oldest first
+	signIns int    // how many of them are sign-ins
 }
 
 func newAccessAudit(o Options, log hclog.Logger) *AccessAudit {
@@ -66,20 +70,47 @@ func (vs *AccessAudit) next() (oldest view, waiting int) {
 	return vs.waiting[0], len(vs.waiting)
 }
 
-func (vs *AccessAudit) push(v view) {
+// full reports whether no more views of other accounts may wait.
+func (vs *AccessAudit) full() bool {
 	vs.mu.Lock()
 	defer vs.mu.Unlock()
+	return len(vs.waiting)-vs.signIns >= maxWaitingViews
+}
+
+// push queues v, unless it is a sign-in for which there is no room.
+func (vs *AccessAudit) push(v view) (queued bool) {
+	vs.mu.Lock()
+	defer vs.mu.Unlock()
+	if v.action != ActionView {
+		if vs.signIns == MaxWaitingSignIns {
+			return false
+		}
+		vs.signIns++
+	}
 	vs.waiting = append(vs.waiting, v)
 	select {
 	case vs.wake <- struct{}{}:
 	default:
 	}
+	return true
 }
 
 func (vs *AccessAudit) pop() {
 	vs.mu.Lock()
 	defer vs.mu.Unlock()
+	if vs.waiting[0].action != ActionView {
+		vs.signIns--
+	}
 	vs.waiting = vs.waiting[1:]
+}
+
+// recordSignIn writes the record of a sign-in, or else logs and queues it. A sign-in needs no quorum.
+func (vs *AccessAudit) recordSignIn(ctx context.Context, v view) {
+	if _, waiting := vs.next(); vs.audit != nil && waiting == 0 && vs.record(ctx, v) == nil {
+		return
+	}
+	queued := vs.audit != nil && vs.push(v)
+	vs.log.Warn("a sign-in cannot be written to the audit log now", "account", v.account, "actor", v.by.Name, "from", v.by.From, "requestId", v.by.RequestID, "queued", queued)
 }
 
 // RecordView records that the caller looks into an account, unless it is their own.
@@ -91,26 +122,26 @@ func (vs *AccessAudit) RecordView(r *Request, account string) error {
 	if account == r.Caller.OwnAccount() {
 		return nil
 	}
-	v := view{r.Caller.Actor, account, vs.now()}
+	v := view{by: r.Caller.Actor, account: account, action: ActionView, object: account, at: vs.now()}
 	_, waiting := vs.next()
-	if vs.audit == nil || waiting >= maxWaitingViews {
+	if vs.audit == nil || vs.full() {
 		return &model.Error{Code: model.CodeUnavailable, Message: "other accounts cannot be opened until this node can write the audit log: try again later", RetryAfter: 1}
 	}
 	a, _ := vs.reader.Account(account) // a search may find what this node does not know yet
 	if _, due := vs.recent.Turn(viewer{v.by.Name, account, a.CreatedIndex}, 1, v.at); !due {
 		return nil
 	}
-	if waiting > 0 || vs.record(r.Context(), v, account) != nil {
+	if waiting > 0 || vs.record(r.Context(), v) != nil {
 		vs.log.Warn("another account was opened; this will be recorded as soon as its audit log can be written", "account", account, "actor", v.by.Name, "requestId", r.ID)
 		vs.push(v)
 	}
 	return nil
 }
 
-func (vs *AccessAudit) record(ctx context.Context, v view, object string) error {
+func (vs *AccessAudit) record(ctx context.Context, v view) error {
 	ctx, cancel := context.WithTimeout(ctx, viewPatience)
 	defer cancel()
-	return vs.audit.AuditReplay(ctx, v.by, v.account, ActionView, object)
+	return vs.audit.AuditReplay(ctx, v.by, v.account, v.action, v.object)
 }
 
 // Run writes the queued records as soon as the audit log can be written. It returns when ctx ends.
@@ -133,7 +164,12 @@ func (vs *AccessAudit) Run(ctx context.Context) error {
 func (vs *AccessAudit) finish(ctx context.Context) (left bool) {
 	for v, n := vs.next(); n > 0; v, n = vs.next() {
 		// The record itself is dated when it is written.
-		err := vs.record(ctx, v, v.account+" at "+v.at.UTC().Format(time.RFC3339))
+		v.object += " at " + v.at.UTC().Format(time.RFC3339)
+		err := vs.record(ctx, v)
+		if model.CodeOf(err) == model.CodeUnauthorized { // nothing is written in the name of somebody who was removed meanwhile
+			v.object, v.by.Name = v.object+" by "+v.by.Name, model.SystemActor
+			err = vs.record(ctx, v)
+		}
 		if err != nil && model.CodeOf(err) != model.CodeNotFound { // else the account was deleted
 			return true
 		}

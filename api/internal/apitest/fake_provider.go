@@ -1,0 +1,88 @@
+package apitest
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"net/url"
+	"slices"
+	"time"
+
+	"example.com/belfry/api"
+	"example.com/belfry/api/internal/authtoken"
+	"example.com/belfry/fsm/model"
+)
+
+// Issuer is that of FakeProvider.
+const Issuer = "https://id.example.com"
+
+// SamplePerson is somebody whom a rule lets read events.
+func SamplePerson() model.Person {
+	return model.Person{Username: "oidc:0123", Issuer: Issuer, DisplayName: "ana@example.com", Scopes: []model.Scope{model.ScopeEventsRead}}
+}
+
+// FakeProvider is an api.IdentityProvider that signs the same person in for every code.
+type FakeProvider struct {
+	Person model.Person
+	// Err is returned beside Person.
+	Err error
+	// Down is the error of SignInURL.
+	Down error
+}
+
+// WithProvider sets up single sign-on, with sessions of eight hours.
+func WithProvider(p *FakeProvider) func(*api.Options) {
+	return func(o *api.Options) {
+		users, _ := o.Writer.(*FakeConfig)
+		o.SingleSignOn = api.SingleSignOn{Provider: p, Users: users, Issuer: Issuer, SessionLimit: 8 * time.Hour}
+	}
+}
+
+// SignInURL implements api.IdentityProvider.
+func (p *FakeProvider) SignInURL(_ context.Context, state, _, _ string) (string, error) {
+	return Issuer + "/auth?state=" + url.QueryEscape(state), p.Down
+}
+
+// Identify implements api.IdentityProvider.
+func (p *FakeProvider) Identify(context.Context, model.Secret, string, string) (model.Person, error) {
+	return p.Person, p.Err
+}
+
+// sampleCode is a request that finishes a sign-in on a harness with default options.
+func sampleCode() string {
+	signer := authtoken.Signer{
+		Keys: func() [][]byte { return [][]byte{bytes.Repeat([]byte("k"), ShortestTokenKey)} },
+		Now:  func() time.Time { return time.Date(2026, 11, 23, 10, 0, 0, 0, time.UTC) },
+	}
+	a, signed := signer.BeginAttempt("")
+	return string(Must(json.Marshal(map[string]string{"attempt": signed, "state": a.State, "code": Canary + "-code"})))
+}
+
+// SyncUser implements api.ProviderUsers.
+func (f *FakeConfig) SyncUser(_ context.Context, by model.Actor, p model.Person) (u model.User, err error) {
+	err = f.change(by, model.DefaultAccount, "user.sync", p.Username, func(m model.Meta) error {
+		u = f.Users[p.Username]
+		u.Account, u.Username, u.Issuer, u.DisplayName, u.Scopes = model.DefaultAccount, p.Username, p.Issuer, p.DisplayName, p.Scopes
+		u.CreatedAt, u.CreatedIndex = cmp.Or(u.CreatedAt, m.CreatedAt), cmp.Or(u.CreatedIndex, m.CreatedIndex)
+		u.UpdatedAt, u.UpdatedIndex = m.UpdatedAt, m.UpdatedIndex
+		f.Users[p.Username] = u
+		return nil
+	})
+	return u, err
+}
+
+// KeysCreatedBy implements api.KeyCreators.
+func (f *FakeConfig) KeysCreatedBy(username, account string, page, size int) (model.Page[model.Key], error) {
+	f.Mu.Lock()
+	defer f.Mu.Unlock()
+	var all []model.Key
+	for _, k := range f.Keys {
+		if k.CreatedBy == "user:"+username && (account == "" || k.Account == account) {
+			all = append(all, k)
+		}
+	}
+	slices.SortFunc(all, func(a, b model.Key) int { return cmp.Compare(b.CreatedIndex, a.CreatedIndex) })
+	from := min(page*size, len(all))
+	return model.Page[model.Key]{Items: all[from:min(from+size, len(all))], Page: page, Size: size, Total: len(all)}, nil
+}
