@@ -21,6 +21,17 @@ import (
 // Prefix is the path below which operators open the console.
 const Prefix = web.Prefix
 
+// SignInCallback is the path to which an identity provider sends the browser back.
+const SignInCallback = web.SignInCallback
+
+// SingleSignOn says how the sign-in page offers the API's identity provider. The zero value does not.
+type SingleSignOn struct {
+	// Origin is the console's public address, such as https://belfry.example.com.
+	Origin string
+	// Only reports whether the API refuses the passwords of staff.
+	Only bool
+}
+
 // Options configure a [Console]. Only API is required.
 type Options struct {
 	// API is the node's public API. Pages call it in process.
@@ -37,6 +48,8 @@ type Options struct {
 	Portal Portal
 	// Drill reports whether the cluster was restored for practice, which every page then says. It may be nil.
 	Drill func() bool
+	// SingleSignOn must fit the API's options.
+	SingleSignOn SingleSignOn
 }
 
 // Console serves the pages. It is safe for concurrent use and starts no goroutines of its own.
@@ -62,7 +75,8 @@ func New(o Options) (*Console, error) {
 	p := o.Portal
 	server, err := web.NewServer(web.Options{
 		Pages: pages, API: o.API, Logger: o.Logger.Named("console"), Now: o.Now, Version: o.Version, TrustedProxies: o.TrustedProxies, Drill: o.Drill,
-		Brand: web.Brand{Name: p.Name, Color: p.Color, Logo: p.Logo.data, LogoType: p.Logo.contentType, FrameOrigins: p.FrameOrigins},
+		SingleSignOn: web.SingleSignOn(o.SingleSignOn),
+		Brand:        web.Brand{Name: p.Name, Color: p.Color, Logo: p.Logo.data, LogoType: p.Logo.contentType, FrameOrigins: p.FrameOrigins},
 	})
 	return &Console{server}, err
 }

@@ -181,7 +181,7 @@ func TestAccess_delete(t *testing.T) {
 		api := fakeapi.New().Set(tt.route, nil)
 		fakeapi.AccessOf("ana", 1)(api)
 		api.Set(fakeapi.AccountsRoute+"/other", client.Account{AccountID: "other"}).Set(fakeapi.AccountsRoute+"/other/quotas", fakeapi.QuotasOf(0))
-		api.Set(fakeapi.AccountsRoute+"/other/users/ana", fakeapi.UserOf("ana"))
+		api.Set(fakeapi.AccountsRoute+"/other/users/ana", fakeapi.UserOf("ana")).Set(fakeapi.AccountsRoute+"/other/users/ana/keys", fakeapi.Paged([]client.Key{}))
 		c := consoletest.New(t, api)
 		if res := consoletest.Post(t, c, tt.page, url.Values{"confirm": {"anna"}}); res.Code != http.StatusUnprocessableEntity || len(api.Seen("DELETE ")) > 0 {
 			t.Errorf("%s: a wrong name is answered %d", tt.page, res.Code)

@@ -1,11 +1,13 @@
 package access
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"example.com/belfry/api/client"
@@ -62,6 +64,11 @@ func setScopes(f *web.Form, scopes []model.Scope) {
 type keyRow struct {
 	client.Key
 	State, Tone string
+}
+
+// Creator names who created the key, or is empty if that is not known.
+func (k keyRow) Creator() string {
+	return cmp.Or(k.CreatedByName, strings.TrimPrefix(k.CreatedBy, "user:"))
 }
 
 // soon is how long before its expiry a key is shown as about to expire.

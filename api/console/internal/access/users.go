@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -44,6 +45,8 @@ type userForm struct {
 	Scopes   []web.Option
 	Stronger bool
 	Current  bool // the caller is signed in as this user
+	// Person is the display name of a user of the identity provider, who has no password and gets their scopes from rules.
+	Person string
 }
 
 // Cancel returns the URL that the Cancel button leads to.
@@ -76,7 +79,12 @@ type userView struct {
 	owned
 	client.User
 	Current, Stronger bool
+	// Keys are the API keys that the user has created. Only the user's own page has them.
+	Keys []web.Link
 }
+
+// Title is the name that people know the user by.
+func (u userView) Title() string { return cmp.Or(u.DisplayName, u.Username) }
 
 // readUser returns the user in the URL path.
 func readUser(v *web.Visit) (userView, error) { return userAt(v.Ctx(), v) }
@@ -88,12 +96,12 @@ func userAt(ctx context.Context, v *web.Visit) (userView, error) {
 }
 
 func (u userView) form(v *web.Visit, f *web.Form) userForm {
-	return userForm{owned: u.owned, Form: f, Name: u.Username, Scopes: grantable(v), Stronger: u.Stronger, Current: u.Current}
+	return userForm{owned: u.owned, Form: f, Name: u.Username, Scopes: grantable(v), Stronger: u.Stronger, Current: u.Current, Person: u.DisplayName}
 }
 
 // under adds the breadcrumbs of a page below the user's page.
 func (u userView) under(a *web.Answer) *web.Answer {
-	return u.above(a, "Users", "/users").Under(u.Username, u.At("/users/{}", u.Username))
+	return u.above(a, "Users", "/users").Under(u.Title(), u.At("/users/{}", u.Username))
 }
 
 func showUser(v *web.Visit) (*web.Answer, error) {
@@ -101,7 +109,10 @@ func showUser(v *web.Visit) (*web.Answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return u.above(v.Show(u).Titled("%s", u.Username), "Users", "/users"), nil
+	if u.Keys, err = keysOf(v, u); err != nil {
+		return nil, err
+	}
+	return u.above(v.Show(u).Titled("%s", u.Title()), "Users", "/users"), nil
 }
 
 func fillUser(f *web.Form, u client.User) {
@@ -128,7 +139,7 @@ func updateUser(v *web.Visit) (*web.Answer, error) {
 	f := v.Form()
 	change := web.Edited(f, client.UserUpdate{}, func(f *web.Form) { fillUser(f, u.User) }, func(f *web.Form) client.UserUpdate {
 		change := client.UserUpdate{Disabled: model.Some(f.Has("disabled", "true"))}
-		if !u.Stronger {
+		if !u.Stronger && u.Issuer == "" {
 			change.Scopes = model.Some(scopesOf(f))
 		}
 		return change
@@ -144,7 +155,7 @@ func updateUser(v *web.Visit) (*web.Answer, error) {
 	if err != nil {
 		return v.Invalid(u.form(v, f), f, err, userFields...)
 	}
-	return v.Done(u.At("/users/{}", u.Username), "The user %s was saved.", u.Username), nil
+	return v.Done(u.At("/users/{}", u.Username), "The user %s was saved.", u.Title()), nil
 }
 
 func editPassword(v *web.Visit) (*web.Answer, error) {
@@ -180,13 +191,19 @@ func userRemoval(v *web.Visit) (web.Confirmation, userView, error) {
 		return web.Confirmation{}, u, err
 	}
 	k := web.Confirmation{
-		Question: "Delete user " + u.Username + "?", Name: u.Username, Verb: "Delete user", Cancel: u.At("/users/{}", u.Username),
+		Question: "Delete user " + u.Title() + "?", Name: u.Title(), Verb: "Delete user", Cancel: u.At("/users/{}", u.Username),
 		Effects: []string{"The user is signed out everywhere and cannot sign in again.", "Objects the user created and audit log entries are kept."},
+	}
+	if u.Issuer != "" {
+		k.Effects[0] = "The user is signed out everywhere, but can sign in again for as long as the identity provider and a rule admit them. To keep them out, disable the user instead."
 	}
 	if u.Current {
 		k.Effects = append(k.Effects, "You are signed in as this user and will be signed out.")
 	}
-	return k, u, nil
+	if k.Remain, err = keysOf(v, u); len(k.Remain) > 0 {
+		k.Effects = append(k.Effects, "The user created these API keys, which are not affected. Delete those that are not needed:")
+	}
+	return k, u, err
 }
 
 func askDeleteUser(v *web.Visit) (*web.Answer, error) {
@@ -208,5 +225,5 @@ func deleteUser(v *web.Visit) (*web.Answer, error) {
 	if err := v.API.DeleteUser(v.Ctx(), u.Account, u.Username); err != nil {
 		return v.Refused(k, err)
 	}
-	return v.Done(v.KeepQuery(web.At("/users")), "The user %s was deleted.", u.Username), nil
+	return v.Done(v.KeepQuery(web.At("/users")), "The user %s was deleted.", u.Title()), nil
 }

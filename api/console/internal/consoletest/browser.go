@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -91,8 +92,12 @@ func (b *Browser) showFixture(tb testing.TB, f Fixture) {
 		b.base = Portal
 		api.AsCustomer()
 	}
-	b.Show(New(tb, api))
-	b.SignedIn.Store(f.Screen != "/sign-in")
+	if strings.HasPrefix(f.Screen, "/sign-in/") {
+		b.Show(NewWithSignOn(tb, api))
+	} else {
+		b.Show(New(tb, api))
+	}
+	b.SignedIn.Store(!strings.HasPrefix(f.Screen, "/sign-in"))
 }
 
 // Quiet fails the test if the browser's console has messages or another host was contacted.

@@ -22,7 +22,21 @@ import (
 // New returns a console with all areas that calls api. Its clock is fixed at [fakeapi.Now].
 func New(tb testing.TB, api http.Handler) http.Handler {
 	tb.Helper()
-	c, err := console.New(console.Options{API: api, Now: func() time.Time { return fakeapi.Now }, Version: "test"})
+	return newConsole(tb, api, console.SingleSignOn{})
+}
+
+// SignOnOrigin is the public address of a console with single sign-on.
+const SignOnOrigin = "https://belfry.example.com"
+
+// NewWithSignOn is [New] for a node whose staff must sign in through an identity provider.
+func NewWithSignOn(tb testing.TB, api http.Handler) http.Handler {
+	tb.Helper()
+	return newConsole(tb, api, console.SingleSignOn{Origin: SignOnOrigin, Only: true})
+}
+
+func newConsole(tb testing.TB, api http.Handler, sso console.SingleSignOn) http.Handler {
+	tb.Helper()
+	c, err := console.New(console.Options{API: api, Now: func() time.Time { return fakeapi.Now }, Version: "test", SingleSignOn: sso})
 	if err != nil {
 		tb.Fatal(err)
 	}

@@ -62,6 +62,7 @@ func AccessOf(name string, n int) func(*API) {
 		f.Set(AccountsRoute+"/acme/quotas", QuotasOf(n))
 		f.Set(AccountsRoute+"/acme/keys/k1", KeyOf("k1", name, model.ScopeEventsWrite))
 		f.Set(AccountsRoute+"/acme/users/"+name, UserOf(name, model.ScopeEventsRead))
+		f.Set(AccountsRoute+"/acme/users/"+name+"/keys", Paged(keys))
 	}
 }
 

@@ -57,6 +57,8 @@ type selectionView struct {
 	Rows []selectedRow
 	// Kept are the selected rows that are left out because they are in use.
 	Kept []selectedRow
+	// OfUsers reports whether the rows are users, who are kept for the API keys that they have created.
+	OfUsers bool
 	// Count is the number of rows with its noun, such as "3 profiles".
 	Count, Cancel string
 }
@@ -113,7 +115,7 @@ func actOn(v *web.Visit, l selectable, a bulkAction) (*web.Answer, error) {
 		return nil, model.Errorf(model.CodeInvalid, "select between 1 and %d %s", web.PageSize, l.many)
 	}
 	ask := func(rows []selectedRow, status int, kept ...selectedRow) *web.Answer {
-		view := selectionView{bulkAction: a, Form: f, Rows: rows, Kept: kept, Count: format.Plural(len(rows), l.one, l.many), Cancel: back}
+		view := selectionView{bulkAction: a, Form: f, Rows: rows, Kept: kept, OfUsers: l.path == "/users", Count: format.Plural(len(rows), l.one, l.many), Cancel: back}
 		title := a.Verb + " " + view.Count + "?"
 		if len(rows) == 0 {
 			title = "No " + l.many + " can be " + a.done

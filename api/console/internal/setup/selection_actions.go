@@ -41,12 +41,12 @@ func selectables() []selectable {
 			}),
 		))},
 		{"/users", "user", "users", access, sparing(func(v *web.Visit) string { return v.Caller.Username }, append(
-			switching("These users are signed out and cannot sign in while they are disabled.", func(v *web.Visit, name string, on bool) (any, error) {
+			switching("These users are signed out and cannot sign in while they are disabled. API keys that they created keep working: each user's page lists them.", func(v *web.Visit, name string, on bool) (any, error) {
 				return v.API.UpdateUser(v.Ctx(), v.Caller.AccountID, name, client.UserUpdate{Disabled: model.Some(!on)})
 			}),
-			deleting("These users are signed out immediately.", "", func(v *web.Visit, _ *web.Form, name string) error {
+			deleting("These users are signed out immediately. Users of single sign-on can sign in again: disable those instead.", "", func(v *web.Visit, _ *web.Form, name string) error {
 				return v.API.DeleteUser(v.Ctx(), v.Caller.AccountID, name)
-			}),
+			}).unless(keysCreatedBy),
 		))},
 		{"/accounts", "account", "accounts", model.ScopeAdminAccounts, sparing((*web.Visit).OwnAccount,
 			switching("While these accounts are disabled, their API keys and users have no access and their deliveries are paused.", func(v *web.Visit, id string, on bool) (any, error) {
@@ -75,6 +75,12 @@ func (a bulkAction) unless(users func(*reading, string) (inUse, error)) bulkActi
 func subscriptionsThrough(r *reading, profileID string) (inUse, error) {
 	users, err := r.usersOf(profileID, 1)
 	return inUse{users.Total, "subscription", "subscriptions", web.ListAddress("/subscriptions", "profileId", profileID)}, err
+}
+
+// keysCreatedBy keeps a user whose keys would be forgotten. The user's own page lists them, and can delete the user.
+func keysCreatedBy(r *reading, name string) (inUse, error) {
+	keys, err := r.v.API.UserKeys(r.v.Ctx(), r.v.Caller.AccountID, name, client.Read{Size: 1})
+	return inUse{keys.Paging.TotalResults, "API key", "API keys", web.At("/users/{}", name)}, err
 }
 
 func profilesUsing(r *reading, f client.ProfileFilter, href string) (inUse, error) {

@@ -27,7 +27,7 @@ var templateFiles embed.FS
 // BaseArea returns the kit's own area: the layout, the form fields, and the screens that belong to the
 // session (sign-in, the portal's door, password, display settings and the status line).
 func BaseArea() Area {
-	return Area{Screens: slices.Concat(sessionScreens(), passwordScreens(), portalScreens(), stateScreens()), Templates: templateFiles}
+	return Area{Screens: slices.Concat(sessionScreens(), ssoScreens(), passwordScreens(), portalScreens(), stateScreens()), Templates: templateFiles}
 }
 
 // Pages are the screens, templates and static files of all areas. Servers can share them.

@@ -12,6 +12,8 @@ type Confirmation struct {
 	Name string
 	// Effects lists the consequences of the action.
 	Effects []string
+	// Remain lists the objects that the last of the Effects is about.
+	Remain []Link
 	// Refused, if set, explains why the action is not possible now, and replaces the form.
 	Refused string
 	// Referrers are the objects that block the action.

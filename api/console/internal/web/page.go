@@ -64,7 +64,7 @@ func (v *Visit) page(a *Answer) *Page {
 		p.Title = a.title
 	}
 	if v.Caller.AccountID != "" {
-		p.Account, p.Who = v.Caller.AccountID, v.Caller.Username
+		p.Account, p.Who = v.Caller.AccountID, cmp.Or(v.Caller.DisplayName, v.Caller.Username)
 		if v.InPortal() {
 			p.Who = cmp.Or(v.Caller.Portal.AccountName, p.Account)
 		} else if p.Who == "" {
@@ -88,6 +88,9 @@ func (v *Visit) page(a *Answer) *Page {
 
 // endsSoon is how long before the session expires pages begin to warn of it.
 const endsSoon = 5 * time.Minute
+
+// SignedOn reports whether the caller has signed in through the identity provider, and so has no password.
+func (p *Page) SignedOn() bool { return p.v.Caller.DisplayName != "" }
 
 // Can reports whether the caller has a scope. Templates use it to hide actions that are not allowed.
 func (p *Page) Can(scope string) bool { return model.Scope(scope).Allows(p.scopes) }

@@ -12,7 +12,7 @@ func pages() consoletest.Pages {
 	return consoletest.Pages{
 		Area:     web.BaseArea(),
 		Fixtures: sessionFixtures(),
-		Public:   []consoletest.Fixture{{Screen: "/sign-in", Path: "/sign-in", Kind: "one"}},
+		Public:   append(ssoFixtures(), consoletest.Fixture{Screen: "/sign-in", Path: "/sign-in", Kind: "one"}),
 		Statuses: []int{http.StatusForbidden, http.StatusNotFound},
 	}
 }

@@ -22,7 +22,7 @@ const MaxForm = 1 << 20
 // longest names, escaped.
 const MaxEventsForm = 4 << 20
 
-// Options configure a [Server]. All but TrustedProxies, Version, Brand and Drill are required.
+// Options configure a [Server]. All but TrustedProxies, Version, Brand, Drill and SingleSignOn are required.
 type Options struct {
 	// Pages are the screens to serve, and their templates.
 	Pages *Pages
@@ -38,6 +38,8 @@ type Options struct {
 	Brand Brand
 	// Drill reports whether the cluster was restored for practice.
 	Drill func() bool
+	// SingleSignOn is how the sign-in page offers the identity provider.
+	SingleSignOn SingleSignOn
 }
 
 // Server serves screens below [Prefix] and [PortalPrefix]. It is safe for concurrent use and
@@ -50,6 +52,7 @@ type Server struct {
 	proxies forwarded.Proxies
 	brand   Brand
 	drill   func() bool
+	sso     SingleSignOn
 	pages   *Pages
 	mux     *http.ServeMux
 	origin  *http.CrossOriginProtection
@@ -61,7 +64,7 @@ type Server struct {
 func NewServer(o Options) (*Server, error) {
 	c := &Server{
 		api: o.API, log: o.Logger, now: o.Now, version: o.Version, proxies: o.TrustedProxies, pages: o.Pages,
-		mux: http.NewServeMux(), origin: http.NewCrossOriginProtection(), brand: o.Brand, drill: o.Drill,
+		mux: http.NewServeMux(), origin: http.NewCrossOriginProtection(), brand: o.Brand, drill: o.Drill, sso: o.SingleSignOn,
 	}
 	return c, c.register()
 }

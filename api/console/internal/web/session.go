@@ -103,9 +103,11 @@ func (v *Visit) renew() {
 	v.cookie(cookieSession, v.session.value(), t.TokenExpiresAt.Sub(v.Now()))
 }
 
-func (v *Visit) cookie(name, value string, age time.Duration) {
+func (v *Visit) cookie(name, value string, age time.Duration) { v.cookieAt(Prefix, name, value, age) }
+
+func (v *Visit) cookieAt(path, name, value string, age time.Duration) {
 	c := &http.Cookie{ //nolint:gosec // Secure wherever the browser speaks TLS
-		Name: name, Value: value, Path: Prefix, MaxAge: int(age / time.Second), HttpOnly: true, Secure: v.from.HTTPS, SameSite: http.SameSiteLaxMode,
+		Name: name, Value: value, Path: path, MaxAge: int(age / time.Second), HttpOnly: true, Secure: v.from.HTTPS, SameSite: http.SameSiteLaxMode,
 	}
 	if age <= 0 {
 		c.MaxAge = -1
@@ -133,6 +135,14 @@ type signInView struct {
 	ByKey bool
 	// Unconfirmed reports whether the visitor has signed out without all nodes knowing it yet.
 	Unconfirmed bool
+	// SSO is the link to the identity provider, if there is one. SSOOnly reports whether staff must use it.
+	SSO     string
+	SSOOnly bool
+}
+
+func (v *Visit) signInView(f *Form, next string) signInView {
+	next = LocalPath(next)
+	return signInView{Form: f, Next: next, ByKey: f.Value("way") != "password", SSO: v.c.sso.link(next), SSOOnly: v.c.sso.Only}
 }
 
 func showSignIn(v *Visit) (*Answer, error) {
@@ -141,13 +151,15 @@ func showSignIn(v *Visit) (*Answer, error) {
 			return v.Redirect(LocalPath(v.Query("next"))), nil
 		}
 	}
-	return v.Show(signInView{Form: NewForm(), Next: LocalPath(v.Query("next")), ByKey: true, Unconfirmed: v.Query(unconfirmed) != ""}), nil
+	view := v.signInView(NewForm(), v.Query("next"))
+	view.Unconfirmed = v.Query(unconfirmed) != ""
+	return v.Show(view), nil
 }
 
 // signIn exchanges the submitted credentials for an API token.
 func signIn(v *Visit) (*Answer, error) {
 	f := v.Form()
-	view := signInView{Form: f, Next: LocalPath(f.Value("next")), ByKey: f.Value("way") != "password"}
+	view := v.signInView(f, f.Value("next"))
 	s, age, err := v.exchangeCredentials(f, view.ByKey)
 	f.Forget("key", "password")
 	if err != nil {
@@ -214,7 +226,7 @@ func signOut(v *Visit) (*Answer, error) {
 // LocalPath returns next if it is a safe redirect target within the console, and otherwise the
 // overview's address.
 //
-// INV console-no-redirect-out: no redirect leaves the console.
+// INV console-no-redirect-out: no redirect leaves the console, except to the identity provider.
 func LocalPath(next string) string {
 	if !strings.HasPrefix(next, Prefix+"/") || strings.HasPrefix(next, Prefix+"/sign-in") || strings.ContainsFunc(next, func(r rune) bool { return r < ' ' || r == '\\' || r == 0x7f }) {
 		return Prefix + "/"
