@@ -54,6 +54,16 @@ type Config struct {
 	APIIdleTimeout time.Duration `flag:"api-idle-timeout" default:"2m" min:"1s" max:"1h" help:"How long the API keeps an idle connection open. Set it higher than the idle timeout of your load balancer."`
 	Metrics        string        `flag:"metrics" shared:"true" default:"open" enum:"open,key,off" help:"Who may read /metrics at --api-addr: anyone (open), API keys with the scope admin:cluster (key), or no one (off). Metrics are always readable at --admin-addr."`
 
+	OIDCIssuer           string        `section:"Single sign-on" flag:"oidc-issuer" shared:"true" arg:"URL" help:"Issuer of the OpenID Connect provider at which your staff sign in to the console, exactly as its discovery document has it. Empty: off."`
+	OIDCClientID         string        `flag:"oidc-client-id" shared:"true" arg:"ID" help:"Client ID of belfry at the provider."`
+	OIDCClientSecretFile string        `flag:"oidc-client-secret-file" arg:"FILE" help:"File with the client secret. It is read again when it changes."`
+	OIDCConsoleURL       string        `flag:"oidc-console-url" shared:"true" arg:"ORIGIN" help:"Address at which staff reach the console, such as https://belfry.example.com. Register it with /console/sign-in/oidc/callback as the redirect URI."`
+	OIDCRules            string        `flag:"oidc-rules" shared:"true" arg:"FILE" help:"YAML rules that give scopes to claims. It is read again when it changes."`
+	OIDCScope            []string      `flag:"oidc-scope" shared:"true" arg:"SCOPE" help:"Scope of the provider to request besides openid, profile and email, such as groups. Can be repeated."`
+	OIDCCA               string        `flag:"oidc-ca" shared:"true" arg:"FILE" help:"PEM certificates of private certificate authorities to trust for the provider."`
+	OIDCSession          time.Duration `flag:"oidc-session" shared:"true" default:"8h" min:"5m" max:"12h" help:"Maximum length of a session, after which the provider is asked again."`
+	OIDCOnly             bool          `flag:"oidc-only" shared:"true" help:"Refuse the passwords of users who are in the account default or have an admin: scope. API keys keep working."`
+
 	PortalName        string   `section:"Customer portal" flag:"portal-name" shared:"true" arg:"NAME" help:"Name of your platform, which customers see in the portal."`
 	PortalColor       string   `flag:"portal-color" shared:"true" arg:"#RRGGBB" help:"Colour of the portal's links and buttons. It is darkened or lightened if needed to keep text readable."`
 	PortalLogo        string   `flag:"portal-logo" shared:"true" arg:"FILE" help:"Logo of the portal: an SVG, PNG, JPEG, GIF or WebP image of at most 256 KiB."`
@@ -112,6 +122,7 @@ type Config struct {
 	ShutdownDelay time.Duration `flag:"shutdown-delay" default:"5s" min:"0s" max:"5m" help:"How long a node keeps serving after a stop signal while /readyz returns 503, so that load balancers can stop sending to it. Counts towards --drain-timeout, of which it uses at most half. Default with --dev: 0."`
 	LogLevel      string        `flag:"log-level" reload:"taken" default:"info" enum:"trace,debug,info,warn,error" help:"Minimum severity of logged messages."`
 	LogFormat     string        `flag:"log-format" default:"auto" enum:"auto,text,json" help:"Format of the log on standard error. auto: text on a terminal, otherwise JSON."`
+	LogAudit      bool          `flag:"log-audit" shared:"true" help:"Also write every audit record to the log, for a collector. Needs --log-level info or lower."`
 }
 
 // Default returns a configuration in which every field has its default.

@@ -45,6 +45,8 @@ func (c Config) Validate() error {
 	v.egress()
 	v.egressProxy()
 	v.portal()
+	v.oidc()
+	v.logAudit()
 	v.backup()
 	v.archive()
 	v.proxies()

@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"errors"
 
 	"example.com/belfry/api"
 	"example.com/belfry/cmd/internal/node/internal/adminkey"
@@ -12,9 +13,12 @@ import (
 
 // This file has what the command line needs without a running node.
 
-// CheckMachine checks the data directory and the addresses of a configuration, see preflight.Check.
+// CheckMachine checks the data directory and the addresses of a configuration, see preflight.Check, and
+// the files of single sign-on.
 func CheckMachine(ctx context.Context, c config.Config) (warnings []string, err error) {
-	return preflight.Check(ctx, c)
+	warnings, err = preflight.Check(ctx, c)
+	_, unread := readSSO(c)
+	return warnings, errors.Join(err, unread)
 }
 
 // CheckCertificates checks the certificates of a configuration, see nodetls.Check.

@@ -20,6 +20,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
+	"example.com/belfry/api"
 	"example.com/belfry/cluster"
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/cmd/internal/node/internal/adminkey"
@@ -228,6 +229,9 @@ func (n *Node) start(ctx context.Context) (err error) {
 	// If the address is taken, openCluster tries again and reports it. By then an earlier process
 	// has ended, or its lock on the data directory has given the better reason.
 	_ = n.openAPI(ctx)
+	if _, err := readSSO(n.cfg); err != nil { // before a mistake there can use up a join token or hide the first key
+		return err
+	}
 	if !n.cfg.JoinToken.IsZero() {
 		n.startup.Step("waiting for the cluster to accept its join token", nil)
 	}
@@ -341,11 +345,16 @@ func (n *Node) openStores(keyFile keyring.File) error {
 		return observe.FailingSince(n.outboxes, n.resolver.Profile, account, id, n.time.Now())
 	}, Decided: func() bool { return observe.Decided(n.outboxes) }})
 	n.tail = tail.New(tail.Options{})
+	var audit observe.AuditFeed
+	if n.cfg.LogAudit {
+		log := n.log.Named("audit")
+		audit.Record = func(r model.AuditRecord) { api.LogAuditRecord(log, r) }
+	}
 	store, err := fsm.Open(fsm.Options{
 		Path:   filepath.Join(n.cfg.DataDir, "config.db"),
 		Logger: n.log.Named("fsm"),
 		// The order matters: see destination.Cache and observe.Waker.
-		Observers: []fsm.Observer{destinations, n.index, n.ownership, accounts, &observe.StatsReset{Stats: n.stats}, n.sweeper, n.waker},
+		Observers: []fsm.Observer{destinations, n.index, n.ownership, accounts, &observe.StatsReset{Stats: n.stats}, n.sweeper, n.waker, audit},
 	})
 	if err != nil {
 		return err

@@ -119,6 +119,10 @@ func (n *Node) serveHTTP() error {
 	}
 	backups := datadir.Backups{Store: n.store, Outbox: n.outboxes, Now: n.cluster.Now}
 	events := tenant.Events{Queries: queries, Publisher: n.publisher, MatchedAt: n.index.ConfigIndex}
+	signOn, err := n.openSSO()
+	if err != nil {
+		return err
+	}
 	srv, err := api.New(api.Options{
 		Sorted: n.store, Activities: queries,
 		Reader: fsm.Shared{Store: n.store}, Older: n.store, Writer: n.writer, ReplayAudit: n.writer, Opener: n.keys.Sealer(),
@@ -136,6 +140,7 @@ func (n *Node) serveHTTP() error {
 		TrustedProxies: proxies, Origins: n.cfg.CORSOrigin, Metrics: api.MetricsAccess(n.cfg.Metrics),
 		Finder: finder{n.store, queries}, AuditPeriods: n.store, Drops: tenant.Drops{Config: queries.Config, Outboxes: n.outboxes, Subscriptions: n.index, CatchUp: n.members.catchUpEvents}, Processors: n.processors, Memory: sizing.Memory(), FeatureLevel: n.levelInForce,
 		Catalogue: n.store.Catalogue, Channels: fsm.Channels{Writer: n.writer}, Defaults: fsm.Defaults{Writer: n.writer},
+		SingleSignOn: signOn, KeyCreators: n.store,
 		Erasures: n.erasures, DeletedAccounts: n.store, DeletedAuditAge: n.cfg.DeletedAuditAge,
 		Balancer:    []api.Check{{Name: "room for events", Run: all.CheckDiskSpace}},
 		PortalLinks: portalLinks{n.writer, n.store}, PortalOrigin: n.cfg.PortalURL, Drill: n.identity.Drill,
@@ -162,7 +167,10 @@ func (n *Node) serveHTTP() error {
 	if err != nil {
 		return err
 	}
-	pages, err := console.New(console.Options{API: srv, Now: n.cluster.Now, Logger: n.log, Version: n.version, TrustedProxies: proxies, Portal: portal, Drill: n.identity.Drill})
+	pages, err := console.New(console.Options{
+		API: srv, Now: n.cluster.Now, Logger: n.log, Version: n.version, TrustedProxies: proxies, Portal: portal, Drill: n.identity.Drill,
+		SingleSignOn: console.SingleSignOn{Origin: n.cfg.OIDCConsoleURL, Only: n.cfg.OIDCOnly},
+	})
 	if err != nil {
 		return err
 	}

@@ -13,7 +13,6 @@ import (
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/configfile"
-	"example.com/belfry/cmd/internal/apiobject"
 	"example.com/belfry/cmd/internal/cli/internal/cmdutil"
 	"example.com/belfry/dispatch/event"
 )
@@ -111,7 +110,7 @@ func (x *objects) showList(cmd *cobra.Command, limit int) error {
 		}
 		var cells []string
 		for _, c := range x.k.columns {
-			cells = append(cells, x.cell(c.at, apiobject.Get(object, c.at)))
+			cells = append(cells, x.cell(c.of(object)))
 		}
 		if object["erased"] == true {
 			cells[len(cells)-1] += " (erased)"

@@ -47,15 +47,25 @@ func (k *kind) many() string {
 	return strings.NewReplacer("-", " ", "security", "authentication").Replace(k.plural)
 }
 
-// column is a heading and the member below it.
+// column is a heading and the member below it. Of "a|b", it shows b if an object lacks a.
 type column struct{ heading, at string }
+
+// of returns the member that the column shows of an object, and its value.
+func (c column) of(object map[string]any) (at string, value any) {
+	for at = range strings.SplitSeq(c.at, "|") {
+		if value = apiobject.Get(object, at); value != nil {
+			break
+		}
+	}
+	return at, value
+}
 
 // kinds are all of them, in the order of the help.
 func kinds() []*kind {
 	search := Option{Flag: "search", Field: "search", Help: "`TEXT` to find in the ID or another column"}
 	disabled := Option{Flag: "disabled", Field: "disabled", Form: FormBool, Help: "reject its requests and, for an account, stop deliveries; undo with --disabled=false"}
 	scopes := Option{Flag: "scope", Field: "scopes", Form: FormTexts, Help: "`SCOPE` to grant; can be repeated", Values: scopeNames}
-	audit := []column{{"TIME", "at"}, {"ACTION", "action"}, {"OBJECT", "object"}, {"BY", "actor"}, {"FROM", "actorFrom"}, {"ACCOUNT DELETED", "accountDeletedAt"}}
+	audit := []column{{"TIME", "at"}, {"ACTION", "action"}, {"OBJECT", "object"}, {"BY", "actorName|actor"}, {"FROM", "actorFrom"}, {"ACCOUNT DELETED", "accountDeletedAt"}}
 	return []*kind{
 		{
 			name: "subscription", plural: "subscriptions", aliases: []string{"sub", "subs"},
@@ -157,7 +167,7 @@ func kinds() []*kind {
 		{
 			name: "key", plural: "keys", aliases: []string{"api-key", "api-keys"},
 			path: "/accounts/1/accounts/{account}/keys", id: "keyId", arg: "name", fixed: []string{"accountId", "keyId"},
-			columns: []column{{"KEY", "keyId"}, {"NAME", "name"}, {"SCOPES", "scopes"}, {"EXPIRES", "expiresAt"}, {"DISABLED", "disabled"}},
+			columns: []column{{"KEY", "keyId"}, {"NAME", "name"}, {"SCOPES", "scopes"}, {"EXPIRES", "expiresAt"}, {"DISABLED", "disabled"}, {"CREATED BY", "createdByName|createdBy"}},
 			members: []Option{
 				scopes,
 				{Flag: "expires", Field: "expiresAt", Form: FormTime, Help: "expiry `TIME`, such as 2026-12-31T00:00:00Z, or 720h from now"},
@@ -170,7 +180,7 @@ func kinds() []*kind {
 			name: "user", plural: "users",
 			path: "/accounts/1/accounts/{account}/users", id: "username", fixed: []string{"accountId"},
 			secret:  func(map[string]any) (string, bool) { return "password", true },
-			columns: []column{{"USER", "username"}, {"SCOPES", "scopes"}, {"DISABLED", "disabled"}, {"CREATED", "createdAt"}},
+			columns: []column{{"USER", "username"}, {"SCOPES", "scopes"}, {"DISABLED", "disabled"}, {"CREATED", "createdAt"}, {"NAME", "displayName"}},
 			members: []Option{scopes, disabled},
 		},
 		{
