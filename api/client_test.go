@@ -74,7 +74,8 @@ func clientSignOn(t *testing.T, c *client.Client, m tried) {
 	t.Helper()
 	a := answerOf[client.SignInAttempt](t, m, "BeginSignIn")(c.BeginSignIn(t.Context(), "/console/events"))
 	token, next, err := c.FinishSignIn(t.Context(), a.Attempt, a.State, "a-code")
-	if m.ok(t, "FinishSignIn", err); token.IsZero() || next != "/console/events" {
+	m.ok(t, "FinishSignIn", err)
+	if token.IsZero() || next != "/console/events" {
 		t.Errorf("FinishSignIn leads to %q", next)
 	}
 	if p := answerOf[client.Page[client.Key]](t, m, "UserKeys")(c.UserKeys(t.Context(), apitest.Acme, "ana", client.Read{})); len(p.Results) != 0 {

@@ -23,7 +23,4 @@ type (
 	RenewedOut    = renewedOut
 )
 
-const (
-	ProviderSteps = providerSteps
-	MaxWarnedKeys = maxWarnedKeys
-)
+const MaxWarnedKeys = maxWarnedKeys

@@ -4,26 +4,16 @@ import (
 	"context"
 	"crypto/subtle"
 	"errors"
-	"math"
 	"net/http"
 	"time"
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/authtoken"
-	"example.com/belfry/api/internal/ratelimit"
 	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/fsm/model"
 )
 
 const oidcPath = "/auth/1/oidc"
-
-const (
-	// providerSteps is how often a minute one network may begin or finish a sign-in on a node. Both
-	// need no credentials, and can cause requests to the provider.
-	providerSteps = 240
-	// providerNetworks is how many networks' counts are kept.
-	providerNetworks = 10_000
-)
 
 // oidcHandler signs the operator's staff in through an OpenID Connect provider.
 type oidcHandler struct {
@@ -32,14 +22,12 @@ type oidcHandler struct {
 	reader   ConfigReader
 	auth     *rest.Authenticator
 	tokens   *authtoken.Signer
-	steps    *ratelimit.Buckets
 	lifetime time.Duration // of a session's first token
 }
 
 func newOIDCHandler(o Options) *oidcHandler {
 	return &oidcHandler{
 		provider: o.Provider, users: o.ProviderUsers, reader: o.Reader, auth: o.Auth, tokens: o.Tokens, lifetime: min(o.SessionLifetime, o.ProviderSessionLimit),
-		steps: ratelimit.NewBuckets(ratelimit.Options{Quota: providerSteps, Seconds: 60, Size: providerNetworks, Now: o.Now}),
 	}
 }
 
@@ -75,8 +63,8 @@ func (h *oidcHandler) admit(r *rest.Request, in any) error {
 	if h.provider == nil {
 		return model.Errorf(model.CodeNotFound, "single sign-on is not set up on this node: start it with --oidc-issuer")
 	}
-	if wait := h.steps.Take(ratelimit.Network(r.Caller.Remote).String()); wait > 0 {
-		return &model.Error{Code: model.CodeLimit, Message: "too many sign-ins from this address: try again later", RetryAfter: int(math.Ceil(wait.Seconds()))}
+	if err := h.auth.AllowProviderStep(r); err != nil {
+		return err
 	}
 	if err := r.Decode(in); err != nil {
 		return err

@@ -11,9 +11,9 @@ import (
 
 	"example.com/belfry/api"
 	"example.com/belfry/api/client"
-	"example.com/belfry/api/internal/accounts"
 	"example.com/belfry/api/internal/apitest"
 	"example.com/belfry/api/internal/authtoken"
+	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/fsm/model"
 )
 
@@ -182,7 +182,7 @@ func TestOIDC_limits(t *testing.T) {
 	next := func(n int) string { return `{"next":"` + strings.Repeat("x", n) + `"}` }
 	h.Must(t, "POST", attemptPath, "", next(client.MaxSignInNext), 200)
 	h.Must(t, "POST", attemptPath, "", next(client.MaxSignInNext+1), 400)
-	for range accounts.ProviderSteps - 2 {
+	for range rest.ProviderSteps - 2 {
 		begin(t, h)
 	}
 	h.Must(t, "POST", attemptPath, "", `{}`, 429)

@@ -77,9 +77,10 @@ type Authenticator struct {
 	guesses *ratelimit.Logins
 	now     func() time.Time
 	// SignIns is told of every sign-in that is no request with Basic authentication.
-	SignIns      *SignIns
-	issuer       string
-	providerOnly bool
+	SignIns       *SignIns
+	issuer        string
+	providerOnly  bool
+	providerSteps *ratelimit.Buckets
 }
 
 func newAuthenticator(o Options, t *authtoken.Signer, out *SignOuts, in *SignIns) (*Authenticator, error) {
@@ -92,6 +93,7 @@ func newAuthenticator(o Options, t *authtoken.Signer, out *SignOuts, in *SignIns
 		reader: o.Reader, portal: o.PortalLinks, newcomers: n, tokens: t, Passwords: p, signOuts: out,
 		logins: newLoginGuard(o.Limits, o.Now), guesses: newLoginGuard(o.Limits, o.Now), now: o.Now,
 		SignIns: in, issuer: o.Issuer, providerOnly: o.ProviderOnly,
+		providerSteps: ratelimit.NewBuckets(ratelimit.Options{Quota: ProviderSteps, Seconds: 60, Size: o.Limits.RateBuckets, Now: o.Now}),
 	}, nil
 }
 

@@ -96,17 +96,3 @@ func (a *Authenticator) passwordFailed(r *Request, username, reason string) {
 	}
 	a.SignIns.Failed(r, u, reason)
 }
-
-// TakesPassword reports whether u may sign in with a password.
-//
-// INV api-oidc-only: with ProviderOnly, no password and no session of one opens the account default
-// or an admin: scope.
-func (a *Authenticator) TakesPassword(u model.User) bool {
-	staff := u.Account == model.DefaultAccount || u.Reach().Administers()
-	return u.Issuer == "" && (!staff || !a.providerOnly)
-}
-
-// admits reports whether the way in which u signs in is still open.
-func (a *Authenticator) admits(u model.User) bool {
-	return a.TakesPassword(u) || u.Issuer != "" && u.Issuer == a.issuer
-}

@@ -85,7 +85,8 @@ func TestSignIns_withoutQuorum(t *testing.T) {
 		h.Router.Audit.QueueSignIn()
 	}
 	for _, want := range []string{"queued=true", "queued=false"} {
-		if apitest.SignIn(t, h, "ana"); !strings.Contains(h.Log.String(), want) {
+		apitest.SignIn(t, h, "ana")
+		if !strings.Contains(h.Log.String(), want) {
 			t.Errorf("the log lacks %s:\n%s", want, h.Log)
 		}
 	}

@@ -113,7 +113,7 @@ func TestSource_noClockInFSM(t *testing.T) {
 // to the operator's bucket by the history archive.
 func TestSource_whoDials(t *testing.T) {
 	t.Parallel()
-	allowed := []string{"dispatch/webhook", "cluster/transport", "cluster/clustertest", "dispatch/dispatchtest/proxy.go", "api/client", "api/internal/apitest/client.go", "cmd/internal/bench", "cmd/internal/cli/internal/events/listen_forward.go", "cmd/internal/node/internal/nodetest", "cmd/internal/bucket", "chaos"}
+	allowed := []string{"dispatch/webhook", "cluster/transport", "cluster/clustertest", "dispatch/dispatchtest/proxy.go", "api/client", "api/internal/apitest/client.go", "cmd/internal/bench", "cmd/internal/cli/internal/events/listen_forward.go", "cmd/internal/node/internal/nodetest", "cmd/internal/bucket", "cmd/internal/node/internal/sso", "chaos"}
 	dialers := map[string][]string{
 		"net/http":   {"Client", "Transport", "DefaultClient", "DefaultTransport", "Get", "Post", "PostForm", "Head"},
 		"net":        {"Dialer", "Dial", "DialTimeout", "DialTCP", "DialUDP", "DialIP", "Resolver", "LookupHost", "LookupIP"},

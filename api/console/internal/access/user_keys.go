@@ -22,8 +22,8 @@ func keysOf(v *web.Visit, u userView) ([]web.Link, error) {
 		if k.AccountID != u.Account {
 			link.Label, link.Href = link.Label+" (account "+k.AccountID+")", web.InAccount(k.AccountID, web.At("/keys/{}", k.KeyID))
 		}
-		if state := keyRowOf(v, k); k.Disabled || !k.ExpiresAt.IsZero() {
-			link.Label += ", " + state.State
+		if k.Disabled || !k.ExpiresAt.IsZero() {
+			link.Label += ", " + keyRowOf(v, k).State
 		}
 		links = append(links, link)
 	}
