@@ -104,7 +104,7 @@ func (s *Sender) exchange(ctx context.Context, via route, o *outgoing) (answer, 
 				return answer{}, errProxyDown
 			}
 			if f != nil || a.status >= http.StatusMultipleChoices {
-				s.pool.Doubt(from.key)
+				s.pool.Doubt(from.key, from.owner)
 			}
 			if a.over {
 				w.reset()
@@ -118,7 +118,7 @@ func (s *Sender) exchange(ctx context.Context, via route, o *outgoing) (answer, 
 // roundTrip sends o once; alone: over a connection of its own.
 func (s *Sender) roundTrip(w *watch, from *source, o *outgoing, alone bool) (answer, *failure, ending) {
 	conn, reused, err := s.pool.Get(w.ctx, connpool.Request[transportKey, user]{
-		Key: from.key, User: from.user, Source: from, Alone: alone, LookUp: o.lookUp, Fresh: o.fresh, Retry: o.retry,
+		Key: from.key, Owner: from.owner, User: from.user, Source: from, Alone: alone, LookUp: o.lookUp, Fresh: o.fresh, Retry: o.retry,
 	})
 	if err != nil {
 		return answer{}, w.describe(err), endFinal

@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"crypto/tls"
@@ -62,6 +63,7 @@ type route struct {
 	certificate *tls.Certificate
 	authorities *Authorities
 	user        user
+	owner       string // of its HTTP/1 connections
 	// certRequests is set only for a connection test. That resumes no TLS session, because a resumed
 	// handshake would not send the client certificate again.
 	certRequests *certRequestRecorder
@@ -69,7 +71,7 @@ type route struct {
 
 func newRoute(key transportKey, cert *tls.Certificate, d *Destination) route {
 	key.authorities = d.Authorities.id()
-	return route{key: key, certificate: cert, authorities: d.Authorities, user: user{d.Account, model.EntityProfile, d.ProfileID}}
+	return route{key: key, certificate: cert, authorities: d.Authorities, owner: cmp.Or(d.Owner, d.Account), user: user{d.Account, model.EntityProfile, d.ProfileID}}
 }
 
 // source is a route to one receiver, from which the pool gets connections.

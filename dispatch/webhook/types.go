@@ -56,6 +56,9 @@ type Destination struct {
 
 	Account   string
 	ProfileID string
+	// Owner is the account's EventName, which differs from that of an earlier account with the same id. Only
+	// destinations with the same Owner share HTTP/1 connections. Empty: Account.
+	Owner string
 	// Version changes whenever anything here does; connections are kept by
 	// what of it concerns TLS.
 	Version uint64

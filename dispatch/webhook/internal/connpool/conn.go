@@ -156,7 +156,7 @@ func (c *Conn[K, U]) update(f func()) {
 // host, looked up each minute and after a failure, has lost its address.
 func (c *Conn[K, U]) stale(now time.Time) bool {
 	h := c.host
-	return c.gone || h.dropped || !now.Before(c.until) || c.number < h.renewal.outdated ||
+	return c.gone || h.dropped || c.misplaced() || !now.Before(c.until) || c.number < h.renewal.outdated ||
 		c.lookups < h.lookups && !slices.ContainsFunc(h.addrs, func(a netip.Addr) bool { return a.Unmap() == c.addr })
 }
 

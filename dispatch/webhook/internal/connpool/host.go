@@ -9,10 +9,10 @@ import (
 	"time"
 )
 
-// host is what the pool has for one key. Its methods need the pool's lock.
+// host is what the pool has for one place. Its methods need the pool's lock.
 type host[K comparable, U any] struct {
 	pool    *Pool[K, U]
-	key     K
+	at      place[K]
 	user    U
 	session session
 	dropped bool
@@ -158,6 +158,9 @@ func (h *host[K, U]) dial(ctx context.Context, w *waiter[K, U]) {
 				h.hangUp()
 			}
 		}
+		if err == nil {
+			h.learnProtocol(c.Shared)
+		}
 		if wanted && (err != nil || !c.Shared || h.dropped) {
 			h.streams = 0 // from now on each waiter dials, and none waits for the timeouts of all before it
 		}
@@ -198,11 +201,11 @@ func (h *host[K, U]) tidy() {
 	if h.dropped && h.dials > 0 {
 		h.hangUp()
 	}
-	if h.open+h.dials == 0 && p.active[h.key] == h {
-		delete(p.active, h.key)
+	if h.open+h.dials == 0 && p.active[h.at] == h {
+		delete(p.active, h.at)
 		h.free, h.waiters, h.addrs, h.dialing, h.hangUp = nil, nil, nil, nil, nil
 		if !h.dropped {
-			p.resting.Add(h.key, h)
+			p.resting.Add(h.at, h)
 		}
 	}
 }

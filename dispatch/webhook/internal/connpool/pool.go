@@ -72,9 +72,11 @@ type Dialed struct {
 	Quiet func() bool
 }
 
-// Request asks for a connection. Requests with the same Key share connections and sessions.
+// Request asks for a connection. Requests with the same Key and Owner share connections and sessions. Those of
+// different owners do so only with HTTP/2.
 type Request[K comparable, U any] struct {
 	Key    K
+	Owner  string
 	User   U // for Drop
 	Source Source
 	Alone  bool // it gets a new connection, which nobody else uses
@@ -93,8 +95,8 @@ type Pool[K comparable, U any] struct {
 	h1Clients h1Pool
 
 	mu       sync.Mutex
-	active   map[K]*host[K, U] // those with a connection, a dial or a request that waits
-	resting  cache.LRU[K, *host[K, U]]
+	active   map[place[K]]*host[K, U] // those with a connection, a dial or a request that waits
+	resting  cache.LRU[place[K], *host[K, U]]
 	idle     list.List // of *Conn, the oldest first
 	open     int       // connections and dials
 	evicted  uint64
@@ -111,7 +113,7 @@ func New[K comparable, U any](o Options) *Pool[K, U] {
 		return ctx.Value(dialedKey{}).(net.Conn), nil
 	}
 	return &Pool[K, U]{
-		max: o.MaxConnections, active: map[K]*host[K, U]{}, resting: cache.New[K, *host[K, U]](o.MaxResting, nil),
+		max: o.MaxConnections, active: map[place[K]]*host[K, U]{}, resting: cache.New[place[K], *host[K, U]](o.MaxResting, nil),
 		h1Clients: h1Pool{protocol: &http.Transport{
 			// INV webhook-no-redirect-no-proxy: no proxy of the environment; the guard would see the
 			// proxy's address instead of the receiver's. The operator's proxy is the dialer's business.
@@ -147,7 +149,7 @@ func (p *Pool[K, U]) ask(ctx context.Context, r Request[K, U], again bool) (gran
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := time.Now()
-	h := p.host(r.Key)
+	h := p.host(r.Key, r.Owner)
 	if h.open == 0 {
 		h.due = now.Add(LookUpAge)
 	} else if (r.LookUp || !now.Before(h.due)) && now.Sub(h.lookedUp) >= LookUpPause {
@@ -155,7 +157,7 @@ func (p *Pool[K, U]) ask(ctx context.Context, r Request[K, U], again bool) (gran
 		p.mu.Unlock()
 		addrs := r.Source.Resolve(ctx)
 		p.mu.Lock()
-		h, now = p.host(r.Key), time.Now()
+		h, now = p.host(r.Key, r.Owner), time.Now()
 		h.resolved(addrs, now)
 	}
 	if !again {
@@ -176,20 +178,9 @@ func (p *Pool[K, U]) ask(ctx context.Context, r Request[K, U], again bool) (gran
 		h.waiters = append(h.waiters, w)
 		h.supply()
 	}
-	p.active[r.Key] = h
-	p.resting.Remove(r.Key)
+	p.active[h.at] = h
+	p.resting.Remove(h.at)
 	return grant[K, U]{}, w
-}
-
-// host returns the host of key. A new one is not in the pool yet.
-func (p *Pool[K, U]) host(key K) *host[K, U] {
-	if h := p.active[key]; h != nil {
-		return h
-	}
-	if h, ok := p.resting.Peek(key); ok {
-		return h
-	}
-	return &host[K, U]{pool: p, key: key, dropped: p.closed}
 }
 
 // trim closes idle connections while there are too many. Accounts take turns, so the one that
@@ -264,13 +255,11 @@ func (p *Pool[K, U]) expire(now time.Time) (due []*Conn[K, U]) {
 	return due
 }
 
-// Doubt has the next request for key look its name up.
-func (p *Pool[K, U]) Doubt(key K) {
+// Doubt has an owner's next request for key look its name up.
+func (p *Pool[K, U]) Doubt(key K, owner string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if h := p.active[key]; h != nil {
-		h.due = time.Time{}
-	}
+	p.host(key, owner).due = time.Time{}
 }
 
 // Users returns the last user of each host for whose key which is true.
@@ -278,7 +267,7 @@ func (p *Pool[K, U]) Users(which func(K) bool) (users []U) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, h := range p.hosts() {
-		if which(h.key) {
+		if which(h.at.key) {
 			users = append(users, h.user)
 		}
 	}
@@ -299,12 +288,12 @@ func (p *Pool[K, U]) Drop(which func(key K, lastUser U, lastUsed time.Time) bool
 	var closing sync.WaitGroup
 	p.mu.Lock()
 	for _, h := range p.hosts() {
-		if !which(h.key, h.user, h.used) {
+		if !which(h.at.key, h.user, h.used) {
 			continue
 		}
 		h.dropped = true
-		delete(p.active, h.key)
-		p.resting.Remove(h.key)
+		delete(p.active, h.at)
+		p.resting.Remove(h.at)
 		for len(h.free) > 0 {
 			c := h.free[len(h.free)-1]
 			c.withdraw()

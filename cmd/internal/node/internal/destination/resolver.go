@@ -88,11 +88,12 @@ func (r *Resolver) resolve(account, profileID string) (*webhook.Destination, err
 	if err != nil {
 		return nil, err
 	}
-	return r.join(p)
+	return r.join(account, p)
 }
 
-// join adds to a profile, which need not be stored like this, what it refers to.
-func (r *Resolver) join(p model.Profile) (*webhook.Destination, error) {
+// join adds to a profile, which need not be stored like this, what it refers to. owner is the EventName of
+// its account.
+func (r *Resolver) join(owner string, p model.Profile) (*webhook.Destination, error) {
 	account, profileID := p.Account, p.ID
 	p, err := p.Opened(r.Secrets.Open)
 	if err != nil {
@@ -102,6 +103,7 @@ func (r *Resolver) join(p model.Profile) (*webhook.Destination, error) {
 	if err != nil {
 		return nil, err
 	}
+	d.Owner = owner
 	o := p.SigningOwner()
 	if d.Signing = r.signing(o); d.Signing == nil && o.OwnSigning() { // its receiver verifies: the attempt says why it would fail
 		return nil, fmt.Errorf("the signing secret of profile %s cannot be decrypted", profileID)

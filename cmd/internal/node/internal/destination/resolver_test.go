@@ -332,3 +332,14 @@ func TestResolver_renewedMeanwhile(t *testing.T) {
 		t.Errorf("got %+v, %v; want the new certificate", d, err)
 	}
 }
+
+// An account that was given the id of a deleted one must not get its connections.
+func TestResolver_owner(t *testing.T) {
+	t.Parallel()
+	a := model.Account{ID: "acme", Generation: 7}
+	cfg := &fakeConfig{accounts: map[string]model.Account{a.ID: a}, profiles: map[string]model.Profile{"p": {Account: a.ID, ID: "p"}}}
+	d, err := (&Resolver{Config: cfg, Secrets: openAsIs{}, Cache: NewCache()}).Resolve(a.EventName(), "p")
+	if err != nil || d.Owner != a.EventName() {
+		t.Errorf("%+v, %v; want the owner %s", d, err, a.EventName())
+	}
+}

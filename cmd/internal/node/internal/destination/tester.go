@@ -44,7 +44,11 @@ func (t Tester) TestConnectionAs(ctx context.Context, p model.Profile) (api.Conn
 
 // TestTokenAs asks for the access token of a delivery of p.
 func (t Tester) TestTokenAs(ctx context.Context, p model.Profile) (api.ConnectionTest, error) {
-	d, err := t.Resolver.join(p)
+	a, err := t.Resolver.Config.Account(p.Account)
+	if err != nil {
+		return api.ConnectionTest{}, err
+	}
+	d, err := t.Resolver.join(a.EventName(), p)
 	if err != nil {
 		return api.ConnectionTest{}, err
 	}
