@@ -21,6 +21,7 @@ import (
 	"example.com/belfry/cmd/internal/node/internal/bottleneck"
 	"example.com/belfry/cmd/internal/node/internal/consistency"
 	"example.com/belfry/cmd/internal/node/internal/destination"
+	"example.com/belfry/cmd/internal/node/internal/hsts"
 	"example.com/belfry/cmd/internal/node/internal/intake"
 	"example.com/belfry/cmd/internal/node/internal/keyring"
 	"example.com/belfry/cmd/internal/node/internal/lifecycle"
@@ -175,7 +176,7 @@ func (n *Node) serveHTTP() error {
 		return err
 	}
 	shutdown := &lifecycle.ShutdownDelay{Delay: n.cfg.ShutdownDelay, DrainTimeout: n.cfg.DrainTimeout}
-	handler := shutdown.Handler(withConsole(srv, pages))
+	handler := hsts.Handler(shutdown.Handler(withConsole(srv, pages)), n.cfg.HSTSMaxAge, proxies)
 	n.watchdog.Add("the API", func(ctx context.Context) { lifecycle.ProbeAPI(ctx, handler) })
 	n.watchdog.Add("the cluster", func(context.Context) { n.cluster.Health() })
 	n.watchdog.Add("the dispatcher", func(ctx context.Context) { _, _ = n.dispatcher.Busy(ctx) })
