@@ -19,6 +19,7 @@ const (
 	waitsAccount  = "its account is disabled"
 	waitsDisabled = "its endpoint is disabled"
 	waitsPaused   = "its endpoint is paused"
+	waitsHTTPS    = "its endpoint uses plain HTTP, which this service does not allow"
 )
 
 // readAccount reads an account as far as the Resolver can.
@@ -64,6 +65,8 @@ func (d *Dispatcher) waitReason(o *outbox.Delivery) string {
 		return waitsDisabled
 	case profilePaused:
 		return waitsPaused
+	case profilePlainHTTP:
+		return waitsHTTPS
 	case profileActive, profileDeleted:
 	}
 	return ""

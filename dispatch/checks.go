@@ -80,6 +80,8 @@ func checkProfile(t *turn) decision {
 		a.reason = event.BlockedDisabled
 	case profilePaused:
 		a.reason = event.BlockedPaused
+	case profilePlainHTTP:
+		a.reason, t.lane.receiver.untried = event.BlockedPlainHTTP, t.now
 	case profileActive, profileDeleted:
 		return ready
 	}

@@ -187,6 +187,9 @@ type DispatcherOptions struct {
 	OnAbandoned func(account string, p model.Abandoned)
 	// CheckProxy returns an error while the egress proxy is unavailable. It must not block. nil: there is none.
 	CheckProxy func(context.Context) error
+	// PlainHTTP reports whether a profile has an http URL that the Sender would refuse. Its deliveries then wait, and
+	// use no attempts. It must not block, and be at least as new as Subscriptions. nil: none has.
+	PlainHTTP func(account, profileID string) bool
 	// OnNotice receives notices for accounts. It must not block. nil: there are
 	// none. From feature level five on, notices of failing and recovered webhooks are queued in the outbox instead.
 	OnNotice func(n report.Notice)

@@ -17,8 +17,9 @@ type receiver struct {
 	breaker  breaker.Breaker
 	pause    pause
 	refusals refusals
-	// proxyDown is when a request last found the egress proxy unavailable.
-	proxyDown time.Time
+	// untried is when the webhook last could not be tried: the egress proxy was unavailable, or the profile used
+	// plain HTTP.
+	untried time.Time
 }
 
 // pause is a time during which a receiver wants no requests.
@@ -42,7 +43,7 @@ func (p *pause) extend(by pause) {
 // receiver may have it, so a delivery that went under its own id does so again
 // (dispatch-webhook-id-stable).
 func (l *lane) waitForProxy(a *attempt, now time.Time) {
-	l.receiver.proxyDown = now
+	l.receiver.untried = now
 	if d := &a.request.deliveries[0]; a.written && d.WebhookID == "" && a.request.webhookID == d.ID {
 		if l.written == nil {
 			l.written = map[string]bool{}
@@ -52,11 +53,12 @@ func (l *lane) waitForProxy(a *attempt, now time.Time) {
 }
 
 // downTooLong reports whether a delivery has waited for an open breaker for longer than its
-// policy would have kept trying. Nothing was tried while the egress proxy was unavailable.
+// policy would have kept trying. Nothing was tried while the egress proxy was unavailable,
+// or the profile used plain HTTP.
 func (l *lane) downTooLong(d *outbox.Delivery, now time.Time) bool {
 	retry := l.settings.profile.Retry
 	return l.receiver.breaker.Open && overdue(retry, d, now) && l.settings.triedLong(now) &&
-		overdue(retry, &outbox.Delivery{AcceptedAt: l.receiver.proxyDown}, now)
+		overdue(retry, &outbox.Delivery{AcceptedAt: l.receiver.untried}, now)
 }
 
 // paused reports until when nothing of l may start: its receiver asked for

@@ -60,6 +60,7 @@ const (
 	profileActive profileState = iota
 	profileDisabled
 	profilePaused
+	profilePlainHTTP
 	profileDeleted
 	accountDisabled // whatever its profile is, unless deleted
 )
@@ -169,6 +170,8 @@ func (d *Dispatcher) readSettings(l *lane) (moved bool) {
 			have.state = profileDisabled
 		case p.Paused:
 			have.state = profilePaused
+		case d.opts.PlainHTTP != nil && d.opts.PlainHTTP(l.key.Account, profileID):
+			have.state = profilePlainHTTP
 		}
 		if at := enabledAt(&account); at.After(p.ResumedAt) {
 			have.profile.ResumedAt = at
@@ -194,7 +197,7 @@ func (d *Dispatcher) readSettings(l *lane) (moved bool) {
 	return moved
 }
 
-// configChanged makes every lane with a disabled account, a disabled or paused profile, a paused receiver or only
+// configChanged makes every lane with a disabled account, a disabled, paused or plain HTTP profile, a paused receiver or only
 // scheduled retries check the config again. The latter two do so at most once per lookPause.
 func (s *scheduler) configChanged() {
 	s.sifter.changed = true
@@ -207,7 +210,7 @@ func (s *scheduler) configChanged() {
 		_, paused := l.paused(now)
 		paused = paused || l.settings.profile.Pulls() || l.blocked.reason == event.BlockedRetryLater // the URL or the delivery mode may have changed
 		switch {
-		case l.settings.state == profileDisabled, l.settings.state == profilePaused, l.settings.state == accountDisabled, l.receiver.pause.gone:
+		case l.settings.state == profileDisabled, l.settings.state == profilePaused, l.settings.state == profilePlainHTTP, l.settings.state == accountDisabled, l.receiver.pause.gone:
 			if l.receiver.pause.gone { // 410; a Retry-After remains
 				l.receiver.pause = pause{}
 			}

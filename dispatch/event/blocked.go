@@ -11,6 +11,7 @@ const (
 
 	BlockedDisabled     BlockReason = "disabled"        // the profile is
 	BlockedPaused       BlockReason = "paused"          // the profile is
+	BlockedPlainHTTP    BlockReason = "plain-http"      // the profile uses an http URL, and HTTPS is required
 	BlockedAwaitingPoll BlockReason = "awaiting-poll"   // the receiver has to poll and confirm
 	BlockedGone         BlockReason = "gone"            // the webhook answered 410
 	BlockedRetryAfter   BlockReason = "retry-after"     // the webhook asked for a pause
@@ -40,7 +41,7 @@ type Blocked struct {
 // BlockReasons lists them all.
 func BlockReasons() []BlockReason {
 	return []BlockReason{
-		BlockedAccountDisabled, BlockedDisabled, BlockedPaused, BlockedAwaitingPoll, BlockedGone, BlockedRetryAfter, BlockedUnauthorized, BlockedProxy, BlockedCircuitOpen, BlockedWindowFull, BlockedNoSlot,
+		BlockedAccountDisabled, BlockedDisabled, BlockedPaused, BlockedPlainHTTP, BlockedAwaitingPoll, BlockedGone, BlockedRetryAfter, BlockedUnauthorized, BlockedProxy, BlockedCircuitOpen, BlockedWindowFull, BlockedNoSlot,
 		BlockedRetryLater, BlockedOtherGroup, BlockedConfigOld, BlockedFirstTries, BlockedRateLimit, BlockedStorage,
 	}
 }

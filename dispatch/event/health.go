@@ -19,11 +19,12 @@ type Trouble string
 
 // The troubles, worst first. Profiles that a person disabled come last of all.
 const (
-	TroubleDisabled Trouble = "DISABLED" // the profile is, by belfry or by a person; listed for as long as that lasts
-	TroubleFailing  Trouble = "FAILING"  // its failures since the last success are more than a blip
-	TroubleDegraded Trouble = "DEGRADED" // it is not failing, but deliveries wait for a retry or were given up
-	TroubleBacklog  Trouble = "BACKLOG"  // nothing failed, but deliveries have waited for BacklogAge
-	TroublePaused   Trouble = "PAUSED"   // the profile is, or deliveries wait because the account is disabled; listed for as long as that lasts
+	TroubleDisabled  Trouble = "DISABLED"   // the profile is, by belfry or by a person; listed for as long as that lasts
+	TroubleFailing   Trouble = "FAILING"    // its failures since the last success are more than a blip
+	TroublePlainHTTP Trouble = "PLAIN_HTTP" // its webhook or token endpoint has an http URL, and HTTPS is required; listed for as long as that lasts
+	TroubleDegraded  Trouble = "DEGRADED"   // it is not failing, but deliveries wait for a retry or were given up
+	TroubleBacklog   Trouble = "BACKLOG"    // nothing failed, but deliveries have waited for BacklogAge
+	TroublePaused    Trouble = "PAUSED"     // the profile is, or deliveries wait because the account is disabled; listed for as long as that lasts
 )
 
 // Health is what needs attention in one account, or in all.
@@ -35,6 +36,8 @@ type Health struct {
 	Pending  int `json:"pending"`
 	// Disabled counts the profiles that belfry has disabled, listed or not.
 	Disabled int `json:"disabled,omitempty"`
+	// PlainHTTP counts the profiles with TroublePlainHTTP, listed or not.
+	PlainHTTP int `json:"plainHttp,omitempty"`
 	// Webhooks are sorted by their trouble, then by the deliveries that it affects.
 	Webhooks []WebhookHealth `json:"webhooks"`
 	// Refusals have one entry for an account, the most requests first.
@@ -71,6 +74,9 @@ type WebhookHealth struct {
 	DisabledBy     string    `json:"disabledBy,omitempty"`
 	DisabledAt     time.Time `json:"disabledAt,omitzero"`
 	DisabledReason string    `json:"disabledReason,omitempty"`
+	// Remedy says which http URL of the profile must be changed, because HTTPS is required. A profile that is also
+	// disabled or paused has it too.
+	Remedy string `json:"remedy,omitempty"`
 }
 
 // Unmatching is a kind of events of an account that used to match a subscription, and

@@ -39,7 +39,7 @@ func (s *Service) Health(account string) (event.Health, error) {
 	}
 	s.overall.mu.Lock()
 	defer s.overall.mu.Unlock()
-	if switches := s.switches(); switches != s.overall.switches || s.o.Now().Sub(s.overall.health.At).Abs() >= healthFor {
+	if switches := s.switches() + s.plainChanges(); switches != s.overall.switches || s.o.Now().Sub(s.overall.health.At).Abs() >= healthFor {
 		h, err := s.health("")
 		if err != nil {
 			return h, err
@@ -67,6 +67,8 @@ func (s *Service) health(account string) (event.Health, error) {
 		switch troubles[c.rank] {
 		case event.TroubleFailing:
 			h.Failing++
+		case event.TroublePlainHTTP:
+			h.PlainHTTP++
 		case event.TroubleDegraded:
 			h.Degraded++
 		case event.TroubleDisabled:
@@ -106,9 +108,9 @@ func (s *Service) overdue(w event.WebhookHealth, now time.Time) bool {
 }
 
 // troubles are in the order of the list. What belfry disabled comes first, what a person disabled last.
-var troubles = []event.Trouble{event.TroubleDisabled, event.TroubleFailing, event.TroubleDegraded, event.TroubleBacklog, event.TroublePaused, event.TroubleDisabled}
+var troubles = []event.Trouble{event.TroubleDisabled, event.TroubleFailing, event.TroublePlainHTTP, event.TroubleDegraded, event.TroubleBacklog, event.TroublePaused, event.TroubleDisabled}
 
-// suspect is a webhook that has pending deliveries, has failed lately, or is disabled or paused.
+// suspect is a webhook that has pending deliveries, has failed lately, uses plain HTTP, or is disabled or paused.
 type suspect struct {
 	stats.Webhook
 	latest  stats.Latest
@@ -119,6 +121,7 @@ type suspect struct {
 	rank    int               // in troubles
 	halt    halt
 	account standing
+	remedy  string // if it uses plain HTTP
 }
 
 // deadLetterCache reads the numbers of dead letters once for each account.
@@ -172,6 +175,9 @@ func (s *Service) suspects(account string) []*suspect {
 	for k, h := range s.halted(account) {
 		of(k).halt = h
 	}
+	for _, w := range s.plainProfiles(account) {
+		of(stats.Webhook{Account: w.Account, ProfileID: w.ProfileID}).remedy = w.Remedy
+	}
 	accounts := map[string]standing{}
 	for k, c := range found {
 		c.failing = c.failing || !decided && c.lastFailed()
@@ -215,6 +221,8 @@ func (c *suspect) trouble() event.Trouble {
 		return c.halt.trouble
 	case c.account.disabled:
 		return event.TroublePaused
+	case c.remedy != "":
+		return event.TroublePlainHTTP
 	case c.failing:
 		return event.TroubleFailing
 	case c.lane.Retrying, c.lost:
@@ -227,7 +235,7 @@ func (c *suspect) trouble() event.Trouble {
 func (c *suspect) describe() (event.WebhookHealth, error) {
 	w := event.WebhookHealth{
 		Account: c.Account, ProfileID: c.ProfileID, Trouble: troubles[c.rank], Pending: c.pending, Dead: max(c.latest.Dead, c.halt.missed), LastSuccessAt: c.latest.Success,
-		AccountDisabled: c.account.disabled, DisabledBy: c.halt.by, DisabledAt: c.halt.at, DisabledReason: c.halt.reason,
+		AccountDisabled: c.account.disabled, DisabledBy: c.halt.by, DisabledAt: c.halt.at, DisabledReason: c.halt.reason, Remedy: c.remedy,
 	}
 	if c.pending == 0 {
 		return w, nil

@@ -68,6 +68,8 @@ type Config interface {
 type Options struct {
 	// Processors are shared by the expressions of all accounts; nil: they take no turns.
 	Processors *expr.Processors
+	// PlainHTTP adds its profiles to the health; nil: there are none.
+	PlainHTTP PlainHTTP
 
 	// NodeID is this node's.
 	NodeID string

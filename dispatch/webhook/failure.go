@@ -14,6 +14,8 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+
+	"example.com/belfry/dispatch/event"
 )
 
 // failure is why an attempt came to nothing, in words for the owner of the
@@ -68,6 +70,7 @@ const textBlocked = "destination is not permitted by the egress policy of this s
 
 var (
 	errBlocked        = &failure{ClassBlocked, ErrorBlocked, textBlocked, hintGuard}
+	errPlainHTTP      = &failure{ClassBlocked, ErrorBlocked, event.ErrPlainHTTP.Error() + ": use an https URL", "Use https for the webhook and its token endpoint."}
 	errDrill          = &failure{ClassBlocked, ErrorBlocked, "this is a drill, restored from a backup for practice; nothing was sent", "Run the test in production."}
 	errConnectTimeout = temporary(ErrorConnect, "timeout while connecting", hintTimeout)
 	errNoAnswer       = temporary(ErrorTimeout, "timeout while waiting for a response", hintTimeout)

@@ -13,6 +13,7 @@ import (
 
 	"code.dny.dev/ssrf"
 
+	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
 
@@ -37,12 +38,15 @@ type GuardOptions struct {
 	// OwnName reports whether a node is advertised by this name and port, for names that a
 	// proxy resolves. nil: none is.
 	OwnName func(host string, port uint16) bool
+	// RequireHTTPS refuses every http URL, whatever its address.
+	RequireHTTPS bool
 }
 
 // Guard says which addresses may be connected to. It is safe for concurrent
 // use.
 type Guard struct {
 	allowPrivate bool
+	requireHTTPS bool
 	allow        []netip.Prefix
 	ports        []uint16
 	deny         []netip.AddrPort
@@ -58,6 +62,7 @@ type Guard struct {
 func NewGuard(o GuardOptions) (*Guard, error) {
 	g := &Guard{
 		allowPrivate: o.AllowPrivate,
+		requireHTTPS: o.RequireHTTPS,
 		ports:        slices.Clone(o.Ports),
 		ownName:      o.OwnName,
 		// Ports and networks are this guard's own business.
@@ -187,17 +192,23 @@ func (g *Guard) isLocal(a netip.Addr) bool {
 // it names an address, a permitted one in its usual spelling. Names are
 // resolved and judged at every connection, not here. The error is a
 // *model.Error with CodeInvalid and without Field; it never repeats the URL.
+// Its cause is event.ErrPlainHTTP if only RequireHTTPS refuses the URL.
 func (g *Guard) CheckURL(raw string) error {
-	if _, msg := g.parse(raw); msg != "" {
+	switch _, msg := g.parse(raw); msg {
+	case "":
+		return nil
+	case msgHTTPS:
+		return model.Errorf(model.CodeInvalid, "%s", msg).WithCause(event.ErrPlainHTTP)
+	default:
 		return model.Errorf(model.CodeInvalid, "%s", msg)
 	}
-	return nil
 }
 
 // Messages of CheckURL that the tests know.
 const (
 	msgAddress = "must be a public address: loopback, private, link-local and other special addresses are not permitted unless the operator allows their network"
 	msgPort    = "must use a port that the operator allows"
+	msgHTTPS   = "must be an https URL: this service does not allow plain HTTP"
 	msgIPv4    = "must write an IPv4 address as four decimal numbers"
 	msgASCII   = "must have a host name of ASCII letters, digits, hyphens and dots; write an international name in its xn-- form"
 )
@@ -229,6 +240,9 @@ func (g *Guard) parse(raw string) (*url.URL, string) {
 		if !g.permits(netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), port)) && !g.permits(netip.AddrPortFrom(netip.IPv6Loopback(), port)) {
 			return nil, msgAddress
 		}
+	}
+	if g.requireHTTPS && u.Scheme != "https" { // last, because a stored URL is excused from this check alone
+		return nil, msgHTTPS
 	}
 	return u, ""
 }

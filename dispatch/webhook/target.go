@@ -49,6 +49,9 @@ func (s *Sender) permitted(raw string) (*url.URL, *failure) {
 	case msgAddress, msgPort, msgIPv4:
 		s.metrics.blocked.Inc()
 		return nil, errBlocked
+	case msgHTTPS:
+		s.metrics.blocked.Inc()
+		return nil, errPlainHTTP
 	}
 	s.metrics.blocked.Inc()
 	return nil, &failure{ClassBlocked, ErrorBlocked, "destination is not permitted: its URL " + msg, hintURL}

@@ -51,7 +51,7 @@ func (h *certificateHandler) testConnection(r *rest.Request) error {
 		rest.CheckNewID(&v, "profileId", in.ProfileID)
 	}
 	in.WebhookURL = rest.Trimmed(in.WebhookURL)
-	if h.drafts.checkURL(in.WebhookURL, "webhookUrl", &v) {
+	if h.drafts.checkURL(in.WebhookURL, "", "webhookUrl", &v) {
 		if msg := model.CheckURL(in.WebhookURL, model.MaxURLLength); msg != "" {
 			v.Add("webhookUrl", "%s", msg)
 		}

@@ -102,7 +102,7 @@ func (d *declared) security(at string, in securityIn) {
 		if u := &creds.TokenURL; rest.Given(*u) && t == model.CredentialsOAuth && old.TokenURL != u.Value {
 			typedAddress(&u.Value, "credentials.tokenUrl", v)
 		}
-		p := d.h.drafts.securityPatch(t, creds, v)
+		p := d.h.drafts.securityPatch(t, creds, old.TokenURL, v)
 		checkNewCredentials(old, t, p, v)
 		p.Type, p.Hosts = model.Some(t), hostsOf(cleared(in.Hosts))
 		c.SecurityPatch, c.Seen = &p, old.Version()

@@ -1,9 +1,11 @@
 package subscriptions
 
 import (
+	"errors"
 	"time"
 
 	"example.com/belfry/api/internal/rest"
+	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/fsm/model"
 )
@@ -17,8 +19,9 @@ type drafter struct {
 	level      rest.FeatureLevel
 }
 
-// checkURL asks the policy about a URL and reports whether it may be saved.
-func (dr *drafter) checkURL(raw, at string, v *model.Violations) bool {
+// checkURL asks the policy about a URL and reports whether it may be saved. The URL that the object has stored may
+// stay even if it is plain HTTP, or its other fields could not be changed.
+func (dr *drafter) checkURL(raw, stored, at string, v *model.Violations) bool {
 	if raw == "" {
 		v.Add(at, "must not be empty")
 		return false
@@ -26,7 +29,7 @@ func (dr *drafter) checkURL(raw, at string, v *model.Violations) bool {
 	if dr.urls == nil {
 		return true
 	}
-	if err := dr.urls.CheckURL(raw); err != nil {
+	if err := dr.urls.CheckURL(raw); err != nil && (raw != stored || !errors.Is(err, event.ErrPlainHTTP)) {
 		e, _ := rest.AsError(err)
 		v.Add(at, "%s", e.Message)
 		return false

@@ -186,7 +186,7 @@ func (dr *drafter) profileDraft(r *rest.Request, in profileIn, prefix string, v 
 		in.Webhook.Value.NotifyURL = emptyIsNull(in.Webhook.Value.NotifyURL)
 	}
 	typedURL(&in, prefix, v)
-	d.Profile = dr.profileMembers(r, in, prefix, v).Apply(d.Profile)
+	d.Profile = dr.profileMembers(r, in, "", prefix, v).Apply(d.Profile)
 	if in.echoesDisabling() {
 		d.DisabledReason = model.CopiedReason(in.DisabledReason) // the copy keeps its events too
 	}
@@ -244,7 +244,7 @@ func (dr *drafter) profilePatch(r *rest.Request, in profileIn, old model.Profile
 	if pulls {
 		in.Webhook.Value.NotifyURL = emptyIsNull(in.Webhook.Value.NotifyURL)
 	}
-	p := dr.profileMembers(r, in, "", v)
+	p := dr.profileMembers(r, in, old.URL, "", v)
 	switch {
 	case in.echoesDisabling():
 		p.Enabled = model.Opt[bool]{}
@@ -276,7 +276,7 @@ func (dr *drafter) profilePatch(r *rest.Request, in profileIn, old model.Profile
 }
 
 // profileMembers maps the members that create and update share.
-func (dr *drafter) profileMembers(r *rest.Request, in profileIn, prefix string, v *model.Violations) model.ProfilePatch {
+func (dr *drafter) profileMembers(r *rest.Request, in profileIn, storedURL, prefix string, v *model.Violations) model.ProfilePatch {
 	p := model.ProfilePatch{
 		Delivery: in.Delivery, Temporary: in.Temporary, CertificateID: emptyIsNull(in.ClientCertificateID),
 		EnabledSSLProtocols: in.EnabledSSLProtocols, Headers: in.Headers, Enabled: in.Enabled, Paused: in.Paused,
@@ -290,7 +290,7 @@ func (dr *drafter) profileMembers(r *rest.Request, in profileIn, prefix string, 
 	if rest.Given(in.Webhook) {
 		w := in.Webhook.Value
 		p.URL, p.ContentType = w.NotifyURL, emptyIsNull(w.ContentType)
-		if rest.Given(w.NotifyURL) && !dr.checkURL(w.NotifyURL.Value, prefix+"webhook.notifyUrl", v) {
+		if rest.Given(w.NotifyURL) && !dr.checkURL(w.NotifyURL.Value, storedURL, prefix+"webhook.notifyUrl", v) {
 			p.URL = model.Some(placeholderURL)
 		}
 	}

@@ -147,10 +147,10 @@ func (h *securityHandler) updateSecurity(r *rest.Request) error {
 	if u := &in.Credentials.Value.TokenURL; rest.Given(*u) && t == model.CredentialsOAuth && (unread != nil || old.TokenURL != u.Value) {
 		typedAddress(&u.Value, "credentials.tokenUrl", &v) // one that the released build has stored comes back as it is
 	}
-	p := h.drafts.securityPatch(t, in.Credentials.Value, &v)
 	if unread != nil {
 		old = model.Security{} // the update says why
 	}
+	p := h.drafts.securityPatch(t, in.Credentials.Value, old.TokenURL, &v)
 	checkNewCredentials(old, t, p, &v)
 	p.Hosts = hostsOf(in.Hosts)
 	if rest.Given(in.Type) {
@@ -259,7 +259,7 @@ func (dr *drafter) securityDraft(r *rest.Request, in securityIn, prefix string, 
 	model.ValidateSecurity(d.Security, d.Clear, prefix, v)
 	model.CheckNewCredentials(d.Security, d.Clear, model.Security{}, prefix, v)
 	if d.TokenURL != "" && len(violations(*v)) == before {
-		dr.checkURL(d.TokenURL, prefix+"credentials.tokenUrl", v)
+		dr.checkURL(d.TokenURL, "", prefix+"credentials.tokenUrl", v)
 	}
 	return d
 }
@@ -273,7 +273,7 @@ func violations(v model.Violations) []model.FieldError {
 
 // securityPatch maps given credentials of type t to a patch. A mask leaves the
 // secret that is stored.
-func (dr *drafter) securityPatch(t model.CredentialsType, in credentialsIn, v *model.Violations) model.SecurityPatch {
+func (dr *drafter) securityPatch(t model.CredentialsType, in credentialsIn, storedURL string, v *model.Violations) model.SecurityPatch {
 	m := membersOf(t, in)
 	p := model.SecurityPatch{
 		Username: m.username, HeaderName: m.headerName, Encoding: m.encoding, TokenURL: m.tokenURL, GrantType: m.grantType,
@@ -301,7 +301,7 @@ func (dr *drafter) securityPatch(t model.CredentialsType, in credentialsIn, v *m
 		}
 	}
 	if rest.Given(m.tokenURL) {
-		dr.checkURL(m.tokenURL.Value, "credentials.tokenUrl", v)
+		dr.checkURL(m.tokenURL.Value, storedURL, "credentials.tokenUrl", v)
 	}
 	return p
 }

@@ -38,6 +38,7 @@ import (
 	"example.com/belfry/cmd/internal/node/internal/lifecycle"
 	"example.com/belfry/cmd/internal/node/internal/nodetls"
 	"example.com/belfry/cmd/internal/node/internal/observe"
+	"example.com/belfry/cmd/internal/node/internal/plainhttp"
 	"example.com/belfry/cmd/internal/node/internal/preflight"
 	"example.com/belfry/cmd/internal/node/internal/sizing"
 	"example.com/belfry/cmd/internal/node/internal/upkeep"
@@ -98,6 +99,7 @@ type Node struct {
 	archive      *archive.Archive     // nil: there is none
 	backups      *autobackup.Schedule // nil: there is none
 	sizes        sizing.Sizes
+	plainHTTP    *plainhttp.Set
 	descriptors  *diskguard.Descriptors
 	disk         *diskguard.Watch
 	cluster      *cluster.Node
@@ -334,6 +336,7 @@ func (n *Node) openStores(keyFile keyring.File) error {
 	looked := make(chan error, 1)
 	go func() { looked <- boltfile.Check(attempts) }()
 	n.index, n.processors = index.New(), expr.NewProcessors(0, n.reg)
+	n.plainHTTP = plainhttp.New(n.cfg.RequireHTTPS)
 	n.ownership = observe.NewOwnership()
 	n.waker, n.sweeper = &observe.Waker{}, upkeep.NewSweeper()
 	n.notices = upkeep.NewNotices(n.time.Now, n.log, n.reg)
@@ -353,8 +356,8 @@ func (n *Node) openStores(keyFile keyring.File) error {
 	store, err := fsm.Open(fsm.Options{
 		Path:   filepath.Join(n.cfg.DataDir, "config.db"),
 		Logger: n.log.Named("fsm"),
-		// The order matters: see destination.Cache and observe.Waker.
-		Observers: []fsm.Observer{destinations, n.index, n.ownership, accounts, &observe.StatsReset{Stats: n.stats}, n.sweeper, n.waker, audit},
+		// The order matters: see destination.Cache, plainhttp.Set and observe.Waker.
+		Observers: []fsm.Observer{destinations, n.plainHTTP, n.index, n.ownership, accounts, &observe.StatsReset{Stats: n.stats}, n.sweeper, n.waker, audit},
 	})
 	if err != nil {
 		return err

@@ -51,7 +51,7 @@ func (n *Node) openDelivery() (err error) {
 		}
 	}
 	names := webhook.NewOwnAddresses(n.members.advertised, n.log)
-	if n.guard, err = webhook.NewGuard(webhook.GuardOptions{AllowPrivate: n.cfg.Dev, Allow: allow, Ports: n.cfg.EgressPorts, Deny: own, Own: names.List, OwnName: names.HasName}); err != nil {
+	if n.guard, err = webhook.NewGuard(webhook.GuardOptions{AllowPrivate: n.cfg.Dev, Allow: allow, Ports: n.cfg.EgressPorts, Deny: own, Own: names.List, OwnName: names.HasName, RequireHTTPS: n.cfg.RequireHTTPS}); err != nil {
 		return err
 	}
 	n.run("names of the nodes", names.Run)
@@ -107,7 +107,7 @@ func (n *Node) openDelivery() (err error) {
 		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Groups: n.outboxes, Attempts: wiredAttempts(n.attempts), Sender: n.sender, Resolver: wiredResolver(n.resolver),
 		Subscriptions: wiredSubscriptions(n.index), Lease: n.drainer.Guard(keyring.Lease{Next: identity.Lease{Next: n.cluster, Cluster: n.identity}, Keys: n.keys}), Ownership: n.ownership, Slot: n.ownership.Slot, OnWebhookGone: updater.DisableGone,
 		OnNotice: n.notices.Notify, Figures: n.stats, Billed: n.stats.Billed(), Tail: n.tail, Tracer: n.tracer, Processors: n.processors, Catalogue: n.store.Catalogue, NoticeSample: n.platform.Sample,
-		OnAbandoned: updater.DisableAbandoned, CheckProxy: n.sender.CheckProxy,
+		OnAbandoned: updater.DisableAbandoned, CheckProxy: n.sender.CheckProxy, PlainHTTP: n.plainHTTP.Has,
 		BeforeClaim: drain.Unrevoked{TakenFrom: n.ownership.TakenFrom, Level: n.store.FeatureLevel, Members: n.cluster.Members, LeaseTTL: n.cfg.LeaseTTL}.Await,
 		MaxInFlight: n.sizes.Slots, MaxInFlightBytes: n.sizes.BodyBytes, MaxIdleBytes: n.sizes.IdleBytes,
 		SettleSpacing: dispatch.SettleSpacing, ReuseRequests: true, DrainTimeout: n.cfg.DrainTimeout / inFlightShare,
@@ -122,7 +122,7 @@ func (n *Node) openDelivery() (err error) {
 		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Caller: n.cluster.Caller(), Peers: n.members.others, Down: n.members.down, Whole: n.members.copies.Whole, CatchUp: n.members.catchUpEvents, Recall: n.repair.Repair, Recovered: n.repair.Recovered,
 		Deliveries: n.dispatcher, Attempts: wiredHistory(history), LookupHistory: history.Lookup, Outbox: n.outboxes, Serves: n.servesHistory,
 		Stats: n.stats, Tail: n.tail, Index: n.index, Config: n.store, Profile: n.resolver.Profile, Room: eventgroup.AdmitResend(n.outboxes, limits), EndIncident: n.dispatcher.EndIncident,
-		Attempted: history, Unmatched: wiredUnmatched(n.unmatched), Uncopied: n.repair.Gaps, Subscription: n.store.Subscription, ListProfiles: n.store.ListProfiles, Processors: n.processors, Account: n.store.Account,
+		Attempted: history, Unmatched: wiredUnmatched(n.unmatched), Uncopied: n.repair.Gaps, Subscription: n.store.Subscription, ListProfiles: n.store.ListProfiles, Processors: n.processors, Account: n.store.Account, PlainHTTP: n.plainHTTP,
 		IdempotencyWindow: n.cfg.IdempotencyWindow, HadNamesake: fsm.Shared{Store: n.store}.HadNamesake, HasErasures: fsm.Shared{Store: n.store}.HasErasures,
 	}
 	n.questions = query.New(querying)

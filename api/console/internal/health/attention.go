@@ -135,7 +135,7 @@ func webhookRow(v *web.Visit, w event.WebhookHealth) attentionRow {
 	}
 	if w.Trouble == event.TroubleDisabled {
 		row.Since, row.Reason = w.DisabledAt, t.why
-	} else if w.AccountDisabled {
+	} else if w.AccountDisabled || w.Trouble == event.TroublePlainHTTP {
 		row.Reason = t.why
 	}
 	if web.StoppedByPerson(w) && w.Pending == 0 {
@@ -149,7 +149,7 @@ func webhookRow(v *web.Visit, w event.WebhookHealth) attentionRow {
 func worstCards(v *web.Visit, webhooks []event.WebhookHealth) (all []IncidentCard) {
 	var reads []func() ([]IncidentCard, error)
 	for _, w := range webhooks {
-		if w.Trouble == event.TroubleBacklog || web.StoppedByPerson(w) || w.ProfileID == "" || len(reads) == attentionCards {
+		if w.Trouble == event.TroubleBacklog || w.Trouble == event.TroublePlainHTTP || web.StoppedByPerson(w) || w.ProfileID == "" || len(reads) == attentionCards {
 			continue
 		}
 		if w.Account == v.Caller.AccountID {

@@ -21,12 +21,15 @@ type destinationState struct {
 
 const waitsForAccount = "Deliveries stay pending until the account is enabled."
 
+const waitsForHTTPS = "This service requires HTTPS, so deliveries stay pending."
+
 // blockWords has the label, tone and explanation of each reason that blocks a destination.
 var blockWords = map[event.BlockReason]struct{ words, tone, why string }{
 	event.BlockedAccountDisabled: {"account disabled", "warn", waitsForAccount},
 
 	event.BlockedDisabled:     {"disabled", "warn", ""},
 	event.BlockedPaused:       {"paused", "warn", "Deliveries stay pending until it is resumed."},
+	event.BlockedPlainHTTP:    {"plain HTTP", "bad", waitsForHTTPS},
 	event.BlockedAwaitingPoll: {"awaiting poll", "info", "Events stay pending until the receiver polls and confirms them."},
 	event.BlockedGone:         {"gone", "bad", "The endpoint returned 410."},
 	event.BlockedRetryAfter:   {"throttled", "warn", "The endpoint requested a delay (Retry-After)."},

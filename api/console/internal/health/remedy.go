@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"strings"
 
 	"example.com/belfry/api/console/internal/format"
 	"example.com/belfry/api/console/internal/web"
@@ -61,6 +62,9 @@ func remedyFor(in event.Incident) Remedy {
 	case "connect":
 		return editURL("Could not connect to " + host + ". Check that the server is running and that its firewall allows the connection.")
 	case "blocked":
+		if strings.Contains(in.Error, event.ErrPlainHTTP.Error()) {
+			return editURL("Plain HTTP is not allowed. Use https for the endpoint and its token URL.")
+		}
 		return editURL("Requests to " + host + " are not allowed. Use a public address, or ask the operator to allow this one.")
 	case "protocol", "reset":
 		return editURL("No valid HTTP response from " + host + ". Check the port, the scheme and the server's logs.")

@@ -16,11 +16,12 @@ import (
 type troubleWord struct{ word, tone, what, why string }
 
 var troubleWords = map[event.Trouble]troubleWord{
-	event.TroubleFailing:  {"failing", "bad", "No successful deliveries", "Deliveries keep failing."},
-	event.TroubleDegraded: {"degraded", "warn", "Some deliveries have failed", "Some deliveries are pending a retry or became dead letters."},
-	event.TroubleBacklog:  {"backlog", "warn", "Deliveries delayed", "No failures, but deliveries have been pending longer than usual."},
-	event.TroublePaused:   {"paused", "warn", "Deliveries paused", "Deliveries stay pending until it is resumed."},
-	event.TroubleDisabled: {"disabled", "warn", "Disabled", advice.SkipsEvents},
+	event.TroubleFailing:   {"failing", "bad", "No successful deliveries", "Deliveries keep failing."},
+	event.TroublePlainHTTP: {"plain HTTP", "bad", "Deliveries blocked", waitsForHTTPS},
+	event.TroubleDegraded:  {"degraded", "warn", "Some deliveries have failed", "Some deliveries are pending a retry or became dead letters."},
+	event.TroubleBacklog:   {"backlog", "warn", "Deliveries delayed", "No failures, but deliveries have been pending longer than usual."},
+	event.TroublePaused:    {"paused", "warn", "Deliveries paused", "Deliveries stay pending until it is resumed."},
+	event.TroubleDisabled:  {"disabled", "warn", "Disabled", advice.SkipsEvents},
 }
 
 // wordsOf returns the texts for a webhook's trouble, including who disabled it and why.
@@ -31,6 +32,8 @@ func wordsOf(w event.WebhookHealth) troubleWord {
 		t.word, t.why = "account disabled", waitsForAccount
 	case w.Trouble == event.TroublePaused && w.Pending > 0: // the time that follows is not that of the pause
 		t.what = "Deliveries pending"
+	case w.Trouble == event.TroublePlainHTTP:
+		t.why += " " + w.Remedy
 	case w.DisabledReason != "":
 		t.tone, t.what, t.why = "bad", "Disabled automatically", format.Sentence(w.DisabledReason)+"."
 		if !w.DisabledAt.IsZero() { // zero if a version that keeps no events disabled it

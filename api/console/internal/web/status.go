@@ -171,6 +171,9 @@ func (s *StatusLine) addDeliveries() {
 	if h.Disabled > 0 {
 		s.add("bad", failing, format.Plural(h.Disabled, ProfileWord(v)+" was", ProfileWord(v)+"s were")+" disabled automatically.", "")
 	}
+	if h.PlainHTTP > 0 {
+		s.add("bad", failing, format.Plural(h.PlainHTTP, one+" uses", many+" use")+" plain HTTP, which is not allowed.", "")
+	}
 	switch {
 	case h.Failing > 0:
 		s.add("bad", failing, format.Plural(h.Failing, one+" is", many+" are")+" failing.", "")
@@ -178,7 +181,7 @@ func (s *StatusLine) addDeliveries() {
 		s.add("warn", failing, "Some deliveries to "+format.Plural(h.Degraded, one, many)+" have failed.", "")
 	case slices.ContainsFunc(h.Webhooks, func(w event.WebhookHealth) bool { return w.Pending > 0 }):
 		s.add("warn", failing, "Deliveries are delayed.", format.Number(h.Pending)+" pending")
-	case h.Disabled > 0:
+	case h.Disabled+h.PlainHTTP > 0:
 	case all:
 		s.add("ok", "", "No failing webhooks in any account.", "")
 	default:

@@ -58,6 +58,9 @@ func writeEventHealth(r *cmdutil.Remote, w *tabwriter.Writer, h client.EventHeal
 		fmt.Fprintln(w, "This cluster is a drill: it sends nothing, so deliveries stay pending.")
 	}
 	fmt.Fprintf(w, "Webhooks: %d failing, %d degraded. Pending deliveries: %d.\n", h.Failing, h.Degraded, h.Pending)
+	if h.PlainHTTP > 0 {
+		fmt.Fprintf(w, "Webhooks that use plain HTTP, which this service does not allow: %d. Their deliveries stay pending.\n", h.PlainHTTP)
+	}
 	if h.ExpiredCertificates+h.ExpiringCertificates > 0 {
 		fmt.Fprintf(w, "Client certificates in use: %d expired, %d expiring within 30 days. See \"belfry get certificates --in-use\".\n", h.ExpiredCertificates, h.ExpiringCertificates)
 	}
@@ -90,6 +93,9 @@ func writeEventHealth(r *cmdutil.Remote, w *tabwriter.Writer, h client.EventHeal
 		}
 		if x.Trouble == event.TroubleDisabled {
 			fmt.Fprintf(w, "\n%s\n", disabling(r, x))
+		}
+		if x.Remedy != "" {
+			fmt.Fprintf(w, "\nProfile %s of %s uses plain HTTP. %s\n", cmdutil.Escape(x.ProfileID), cmdutil.Escape(x.Account), cmdutil.Escape(x.Remedy))
 		}
 	}
 	if len(h.Unmatched) > 0 {

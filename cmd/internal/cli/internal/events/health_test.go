@@ -36,3 +36,17 @@ func TestHealth_allAccounts(t *testing.T) {
 	}
 	clitest.Run(t, "", env, "health", "--all-accounts", "--account", "acme").Expect(t, cli.ExitUsage, "cannot be combined")
 }
+
+func TestHealth_plainHTTP(t *testing.T) {
+	t.Parallel()
+	node := clitest.NodeServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = io.WriteString(w, `{"plainHttp":1,"webhooks":[{"accountId":"acme","profileId":"shop","trouble":"PLAIN_HTTP","pending":3,"remedy":"Change its URL to https."}]}`)
+	}))
+	defer node.Close()
+	got := strings.Join(strings.Fields(clitest.Run(t, "", []string{cmdutil.EnvURL + "=" + node.URL, cmdutil.EnvAPIKey + "=key-of-the-operator"}, "health").Out), " ")
+	for _, want := range []string{"does not allow: 1.", "acme shop PLAIN_HTTP 3", "Profile shop of acme uses plain HTTP. Change its URL to https."} {
+		if !strings.Contains(got, want) {
+			t.Errorf("%q lacks %q", got, want)
+		}
+	}
+}
