@@ -1,8 +1,10 @@
 package webhook
 
 import (
+	"context"
 	"crypto/tls"
 	"fmt"
+	"net"
 	"net/http"
 	"strconv"
 	"strings"
@@ -142,6 +144,74 @@ func TestAccounts_changingProtocol(t *testing.T) {
 		}
 		wantSeparate(t, r)
 	})
+}
+
+// seated is a connection that gives its place at the server back when it is closed.
+type seated struct {
+	net.Conn
+
+	leave func()
+}
+
+func (c seated) Close() error {
+	c.leave()
+	return c.Conn.Close()
+}
+
+// A server that takes few connections serves every account, although the first ones would keep theirs.
+func TestAccounts_fullServer(t *testing.T) {
+	t.Parallel()
+	for _, places := range []int{1, 10} {
+		synctest.Test(t, func(t *testing.T) {
+			ca, taken := dispatchtest.NewCA(t), make(chan struct{}, places)
+			r := secure(t, ca, true)
+			s := newSender(t, r, trust(ca), func(o *SenderOptions) {
+				o.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+					select {
+					case taken <- struct{}{}:
+					case <-ctx.Done():
+						return nil, ctx.Err()
+					}
+					c, err := r.Dial(ctx, network, address)
+					return seated{c, sync.OnceFunc(func() { <-taken })}, err
+				}
+			})
+			var all sync.WaitGroup
+			for i := range 4 * places {
+				all.Go(func() {
+					if res := send(t, s, of(r, strconv.Itoa(i))); res.Class != ClassOK {
+						t.Errorf("%d places: %+v", places, res)
+					}
+				})
+			}
+			all.Wait()
+			wantSeparate(t, r)
+		})
+	}
+}
+
+// Another account keeps its connection unless the server is silent for connpool.MakeWayAfter.
+func TestAccounts_slowServer(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		tls   bool
+		delay time.Duration
+		kept  bool
+	}{{false, connpool.MakeWayAfter - 1, true}, {false, connpool.MakeWayAfter + 1, false}, {true, 5 * connpool.MakeWayAfter, true}} {
+		synctest.Test(t, func(t *testing.T) {
+			ca, r := dispatchtest.NewCA(t), newMemory(t)
+			if c.tls {
+				r = secure(t, ca, true)
+			}
+			s := newSender(t, r, trust(ca))
+			r.Script(dispatchtest.Answer{}, dispatchtest.Answer{Delay: c.delay})
+			wantClass(t, send(t, s, of(r, "bank")), ClassOK)
+			wantClass(t, send(t, s, of(r, "shop")), ClassOK)
+			if res := send(t, s, of(r, "bank")); res.Class != ClassOK || res.Timing.Reused != c.kept {
+				t.Errorf("%+v: %+v", c, res.Timing)
+			}
+		})
+	}
 }
 
 // INV connpool-bounded: accounts on one host are limited like as many hosts. Those that fit keep their

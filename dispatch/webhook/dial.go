@@ -72,6 +72,7 @@ func (s *source) connect(ctx context.Context, wanted func() bool) (*meteredConn,
 	if err != nil {
 		return nil, err
 	}
+	s.began.Store(&resolved)
 	won := s.race(ctx, host, inTurns(permitted), wanted)
 	if err := won.err; err != nil {
 		s.refusal.Store(won.refusal)
@@ -85,6 +86,7 @@ func (s *source) connect(ctx context.Context, wanted func() bool) (*meteredConn,
 	m := newMeteredConn(won.conn, born)
 	m.resolving, m.connecting = resolved.Sub(began), born.Sub(resolved)
 	m.at, m.proxied = won.at, d.proxied(host, won.at)
+	s.conn.Store(m)
 	return m, nil
 }
 

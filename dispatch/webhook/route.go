@@ -82,6 +82,8 @@ type source struct {
 	to      *target
 	proxied atomic.Bool                         // a tunnel was asked for
 	refusal atomic.Pointer[egress.RefusalError] // why the dial has failed, if the proxy has said so
+	began   atomic.Pointer[time.Time]           // to connect
+	conn    atomic.Pointer[meteredConn]
 }
 
 // Dial implements connpool.Source.
@@ -107,6 +109,14 @@ func (s *source) Resolve(ctx context.Context) []netip.Addr {
 	defer cancel()
 	addrs, _ := s.dialer.resolve(ctx, s.to.Hostname())
 	return addrs
+}
+
+// SilentSince implements connpool.Source.
+func (s *source) SilentSince() time.Time {
+	if began, c := s.began.Load(), s.conn.Load(); began != nil && (c == nil || c.received.Load() == 0) {
+		return *began
+	}
+	return time.Time{}
 }
 
 // tlsConfig is the TLS set-up of deliveries, token requests and connection tests. It

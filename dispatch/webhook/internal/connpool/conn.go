@@ -189,6 +189,7 @@ func (c *Conn[K, U]) offer(keep time.Duration) {
 	if c.requests > 0 {
 		return
 	}
+	delete(h.pool.untried, c)
 	c.used = true // the receiver may close it meanwhile, like any that is kept
 	c.idle, c.idleSince, c.expires = h.pool.idle.PushBack(c), now, now.Add(keep)
 	c.checked = now
@@ -234,6 +235,7 @@ func (c *Conn[K, U]) forget() {
 		return
 	}
 	c.gone = true
+	delete(c.host.pool.untried, c)
 	c.wake()
 	c.withdraw()
 	c.host.open--

@@ -27,6 +27,8 @@ type server struct {
 
 func (s *server) Resolve(context.Context) []netip.Addr { return nil }
 
+func (s *server) SilentSince() time.Time { return time.Time{} }
+
 func (s *server) Dial(context.Context, tls.ClientSessionCache, func() bool) (Dialed, error) {
 	s.dials.Add(1)
 	near, far := net.Pipe()

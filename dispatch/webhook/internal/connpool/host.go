@@ -141,6 +141,7 @@ func (h *host[K, U]) dial(ctx context.Context, w *waiter[K, U]) {
 	p.trim()
 	h.dialed++
 	c, wanted := &Conn[K, U]{host: h, number: h.dialed, lookups: h.lookups, trial: w.trial, asked: w.asked}, true
+	p.untried[c] = w.source
 	go func() {
 		d, err := w.source.Dial(ctx, &h.session, func() bool {
 			p.mu.Lock()

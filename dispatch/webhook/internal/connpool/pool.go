@@ -57,6 +57,9 @@ type Source interface {
 	Dial(ctx context.Context, sessions tls.ClientSessionCache, wanted func() bool) (Dialed, error)
 	// Resolve returns the addresses of the host, or none if they are not known.
 	Resolve(ctx context.Context) []netip.Addr
+	// SilentSince returns when Dial began to connect, or zero before that and once the server has sent a byte. It is
+	// called with the pool's lock held.
+	SilentSince() time.Time
 }
 
 // Dialed is a connection that is ready for HTTP.
@@ -97,8 +100,9 @@ type Pool[K comparable, U any] struct {
 	mu       sync.Mutex
 	active   map[place[K]]*host[K, U] // those with a connection, a dial or a request that waits
 	resting  cache.LRU[place[K], *host[K, U]]
-	idle     list.List // of *Conn, the oldest first
-	open     int       // connections and dials
+	idle     list.List              // of *Conn, the oldest first
+	untried  map[*Conn[K, U]]Source // dials, and connections that have not been without a request yet
+	open     int                    // connections and dials
 	evicted  uint64
 	sweeping bool // a sweep is scheduled
 	closed   bool
@@ -114,6 +118,7 @@ func New[K comparable, U any](o Options) *Pool[K, U] {
 	}
 	return &Pool[K, U]{
 		max: o.MaxConnections, active: map[place[K]]*host[K, U]{}, resting: cache.New[place[K], *host[K, U]](o.MaxResting, nil),
+		untried: map[*Conn[K, U]]Source{},
 		h1Clients: h1Pool{protocol: &http.Transport{
 			// INV webhook-no-redirect-no-proxy: no proxy of the environment; the guard would see the
 			// proxy's address instead of the receiver's. The operator's proxy is the dialer's business.
@@ -236,7 +241,7 @@ func (p *Pool[K, U]) sweep() {
 	}
 }
 
-// expire closes the idle connections that have expired, and returns the parked ones that are due for a
+// expire closes the idle connections that have expired or must make way, and returns the parked ones that are due for a
 // check.
 func (p *Pool[K, U]) expire(now time.Time) (due []*Conn[K, U]) {
 	p.mu.Lock()
@@ -250,6 +255,7 @@ func (p *Pool[K, U]) expire(now time.Time) (due []*Conn[K, U]) {
 			c.checked, due = now, append(due, c)
 		}
 	}
+	p.makeWay(now)
 	p.sweeping = false
 	p.sweepLater()
 	return due
