@@ -171,6 +171,8 @@ type call struct {
 	repeatable bool
 	// anyStatus, when set, takes the status; no status is an error then.
 	anyStatus *int
+	// unknown, when set, takes the error of a try that may have been applied, which a later try's error hides.
+	unknown *error
 	// waits is how long the node may hold back its answer.
 	waits time.Duration
 }
@@ -236,6 +238,9 @@ func (c *Client) round(ctx context.Context, k call) (again bool, err error) {
 			return false, err
 		}
 		code := model.CodeOf(err)
+		if code == model.CodeUnknownOutcome && k.unknown != nil {
+			*k.unknown = err
+		}
 		switch {
 		// INV client-safe-repeat: what may have been applied is sent again only if that
 		// is safe.

@@ -75,6 +75,8 @@ type queued struct {
 	raw   []byte
 	until time.Time // when it is given up
 	done  func(Receipt, error)
+	// unknown is the error of a request with the event that may have been applied.
+	unknown error
 }
 
 // NewPublisher starts a Publisher that posts events through c. It retries for o.RetryFor, and
@@ -106,7 +108,7 @@ func NewPublisher(c *Client, o PublisherOptions) *Publisher {
 // Publish queues an event and waits for its receipt. Concurrent calls share requests. An EventID
 // that belongs to a different event fails with [model.CodeConflict]. If ctx ends after the event
 // was queued, the error has the code [model.CodeUnknownOutcome] and the event may still be
-// accepted.
+// accepted. So it has if the retries end after a request that may have been applied.
 func (p *Publisher) Publish(ctx context.Context, e Event) (Receipt, error) {
 	type answer struct {
 		receipt Receipt
@@ -149,7 +151,7 @@ func (p *Publisher) Queue(ctx context.Context, e Event, done func(Receipt, error
 		return noRoom(ctx)
 	}
 	select {
-	case p.queue <- queued{raw, time.Now().Add(p.o.RetryFor), done}:
+	case p.queue <- queued{raw: raw, until: time.Now().Add(p.o.RetryFor), done: done}:
 		return nil
 	case <-ctx.Done():
 		p.bytes.Release(weight(raw))
@@ -280,7 +282,13 @@ func (p *Publisher) send(batch []queued) ([]Receipt, error) {
 	if len(batch) > 1 {
 		query = leniently()
 	}
-	receipts, err := p.c.publish(p.ctx, call{raw: body, contentType: "application/json", named: true, repeatable: true}, query)
+	var unknown error
+	receipts, err := p.c.publish(p.ctx, call{raw: body, contentType: "application/json", named: true, repeatable: true, unknown: &unknown}, query)
+	if unknown != nil {
+		for i := range batch {
+			batch[i].unknown = unknown
+		}
+	}
 	if err == nil && len(receipts) != len(batch) {
 		err = model.Errorf(model.CodeInternal, "sent %d events, but the server returned %d receipts", len(batch), len(receipts))
 	}
@@ -300,7 +308,9 @@ func (p *Publisher) expire(batch []queued, err error) []queued {
 
 func (p *Publisher) settle(q queued, r Receipt, err error) {
 	p.bytes.Release(weight(q.raw))
-	switch {
+	switch code := model.CodeOf(err); {
+	case q.unknown != nil && (code == model.CodeUnavailable || code == model.CodeLimit):
+		err = q.unknown // these codes say that the event was not accepted
 	case r.Conflict:
 		r.Status, err = event.Duplicate, model.Errorf(model.CodeConflict, "the eventId %s belongs to another event", r.EventID)
 	case r.Status == event.Rejected:

@@ -282,3 +282,26 @@ func TestPublisher_givesUp(t *testing.T) {
 		}
 	})
 }
+
+// A refusal does not undo an earlier request that may have been applied, and says nothing about later events.
+func TestPublisher_givesUpAfterLostResponse(t *testing.T) {
+	t.Parallel()
+	for _, refusal := range []model.Code{model.CodeUnavailable, model.CodeLimit} {
+		synctest.Test(t, func(t *testing.T) {
+			p, _, _ := newPublisher(t, PublisherOptions{}, func(request int, _ string, _ []string) reply {
+				if request == 1 {
+					return cut
+				}
+				return refuse(http.StatusServiceUnavailable, refusal)
+			})
+			for _, want := range []model.Code{model.CodeUnknownOutcome, refusal} {
+				if _, err := p.Publish(t.Context(), Event{}); model.CodeOf(err) != want {
+					t.Errorf("got %v, want the code %s", err, want)
+				}
+			}
+			if err := p.Close(t.Context()); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+}
