@@ -35,7 +35,7 @@ NODES     = cmd/internal/node cmd/internal/node/e2e cmd/belfry
 TEST_JOBS = test-nodes test-go chaos-smoke
 TEST_LOGS := bin/.test-$(shell date +%Y%m%d-%H%M%S)
 
-.PHONY: help build install dist image binaries bin/share run cluster test test-vet test-nodes test-go test-long test-full test-more interop browser kube screenshots race sim sim-books sim-days chaos chaos-smoke drills mutants soak figures fuzz bench bench-check cover lint generate
+.PHONY: help build install dist clients image binaries bin/share run cluster test test-vet test-nodes test-go test-long test-full test-more interop browser kube screenshots race sim sim-books sim-days chaos chaos-smoke drills mutants soak figures fuzz bench bench-check cover lint generate
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  %-11s %s\n", $$1, $$2}' Makefile
 build: ## build bin/belfry
@@ -44,6 +44,8 @@ install: build bin/share ## install the binary, man pages, completions and a sys
 	deploy/package/install.sh bin/belfry bin/share "$(DESTDIR)" "$(PREFIX)"
 dist: binaries bin/share ## archives, .deb and .rpm for linux (ARCHS="amd64 arm64"), the Helm chart and their checksums, in DIST=dist
 	deploy/package/dist.sh $(VERSION) bin/share "$(DIST)" $(ARCHS)
+clients: ## the TypeScript and Python clients as an npm package and a wheel, in DIST=dist; needs Node.js 20 and Python 3.10
+	deploy/package/clients.sh $(VERSION) "$(DIST)"
 image: binaries ## an OCI image for the same platforms, DIST/belfry_VERSION_image.tar
 	go -C deploy/tools run ./image -version $(VERSION) -out "$(abspath $(DIST))/belfry_$(VERSION)_image.tar" $(foreach a,$(ARCHS),$(a)="$(abspath $(DIST))/bin/$(a)/belfry")
 binaries:
