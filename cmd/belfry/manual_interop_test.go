@@ -54,7 +54,8 @@ func newReader(t *testing.T) reader {
 	r := reader{t, t.TempDir(), strings.NewReplacer(pairs...)}
 	workshop{t, r.dir}.tool("python3")
 	examples := filepath.Join(r.dir, "docs/examples")
-	if err := errors.Join(os.CopyFS(examples, os.DirFS("../../docs/examples")), os.Mkdir(filepath.Join(r.dir, "bin"), 0o700), os.Symlink(binary, filepath.Join(r.dir, "bin/belfry"))); err != nil {
+	if err := errors.Join(os.CopyFS(examples, os.DirFS("../../docs/examples")), os.CopyFS(filepath.Join(r.dir, "api/client/python"), os.DirFS("../../api/client/python")),
+		os.Mkdir(filepath.Join(r.dir, "bin"), 0o700), os.Symlink(binary, filepath.Join(r.dir, "bin/belfry"))); err != nil {
 		t.Fatal(err)
 	}
 	for _, name := range []string{"northwind.yaml", "app.py", "receiver.py"} {

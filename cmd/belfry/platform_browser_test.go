@@ -137,7 +137,7 @@ func startPlatform(t *testing.T) platform {
 	if code != 0 || backend == "" {
 		t.Fatal(key.out)
 	}
-	p.app = startExample(t, "app.py", base+3, append(environ, "BELFRY_API_KEY=blf_"+strings.Fields(backend)[0])...)
+	p.app = startExample(t, "app.py", base+3, append(environ, "PYTHONPATH=../../../api/client/python", "BELFRY_API_KEY=blf_"+strings.Fields(backend)[0])...)
 	return p
 }
 

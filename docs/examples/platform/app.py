@@ -2,6 +2,7 @@
 
 BELFRY_API_KEY=... NOTICE_SECRET=whsec_... python3 app.py [PORT]
 
+It needs the package belfry-client, or PYTHONPATH=api/client/python. BELFRY_URL may list several nodes, with commas.
 It has no sign-in, so it listens on loopback only. See docs/start/guide.md.
 """
 
@@ -9,13 +10,12 @@ import html
 import json
 import os
 import sys
-import urllib.error
-import urllib.request
 import uuid
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from string import Template
 
+from belfry_client import BelfryError, Client
 from receiver import say, verified
 
 CUSTOMER = "acme"  # in your application: the ID of the customer who is signed in
@@ -28,26 +28,9 @@ EMAILS = {
 }
 
 
-class BelfryError(Exception):
-    """belfry rejected a request, or could not be reached."""
-
-
-def belfry(path: str, body: dict) -> dict:
-    """Post to belfry's API. The key stays on this server."""
-    url = os.environ.get("BELFRY_URL", "http://127.0.0.1:8600") + path
-    headers = {"Authorization": "App " + os.environ["BELFRY_API_KEY"], "Content-Type": "application/json"}
-    try:
-        with urllib.request.urlopen(urllib.request.Request(url, json.dumps(body).encode(), headers), timeout=15) as response:
-            return json.load(response)
-    except urllib.error.HTTPError as error:
-        raise BelfryError(f"POST {url}: {error.code} {error.read().decode()}") from error
-    except OSError as error:
-        raise BelfryError(f"POST {url}: {error}") from error
-
-
 def webhooks_page() -> str:
     """Show the portal. A link works once, so every view of the page gets a new one."""
-    link = belfry(f"/accounts/1/accounts/{CUSTOMER}/portal-links", {"createAccount": True, "embedded": True, "theme": "light"})
+    link = belfry.create_portal_link(CUSTOMER, {"createAccount": True, "embedded": True, "theme": "light"})
     return PAGE.substitute(customer=html.escape(CUSTOMER), portal=html.escape(link["url"]))
 
 
@@ -55,11 +38,11 @@ def pay_invoice() -> str:
     """Post an event. With its eventId, the post can be repeated safely after an error."""
     invoice = "in_" + uuid.uuid4().hex[:8]
     payload = {"type": "invoice.paid", "data": {"id": invoice, "amount": 4200}}
-    belfry("/events/1/events", {"accountId": CUSTOMER, "eventId": invoice + "-paid", "event": "invoice.paid", "payload": payload})
+    belfry.publish({"accountId": CUSTOMER, "eventId": invoice + "-paid", "event": "invoice.paid", "payload": payload})
     return f"Paid {invoice}"
 
 
-def email_customer(notice: dict) -> None:
+def email_customer(notice: dict[str, str]) -> None:
     """Pass a notice on to the customer. Your application would send an email here."""
     if text := EMAILS.get(notice.get("event", "")):
         say(f"Email to {notice['accountId']}: {text.format(host=notice.get('host', ''))}")
@@ -100,6 +83,8 @@ class App(BaseHTTPRequestHandler):
 if __name__ == "__main__":
     if missing := [name for name in ("BELFRY_API_KEY", "NOTICE_SECRET") if not os.environ.get(name)]:
         sys.exit(f"Set {' and '.join(missing)}, as docs/start/guide.md shows.")
+    # The key stays on this server. A customer waits for each call, so it gives up sooner than by default.
+    belfry = Client(os.environ.get("BELFRY_URL", "http://127.0.0.1:8600").split(","), os.environ["BELFRY_API_KEY"], retry_for=10, timeout=15)
     server = ThreadingHTTPServer(("127.0.0.1", int(sys.argv[1]) if sys.argv[1:] else 3000), App)
     say(f"Open http://127.0.0.1:{server.server_port}/")
     server.serve_forever()
