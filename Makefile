@@ -130,12 +130,13 @@ generate: ## write the generated files again
 	go generate ./...
 	sed -E "s/^(version|appVersion): .*/\1: $$(cat cmd/belfry/VERSION)/" $(CHART) > $(CHART).new && mv $(CHART).new $(CHART)
 # actionlint would also run shellcheck and pyflakes where they are installed, and so differ between machines.
-lint: $(TOOLS)/golangci-lint-$(GOLANGCI_LINT_VERSION) $(TOOLS)/govulncheck-$(GOVULNCHECK_VERSION) $(TOOLS)/actionlint-$(ACTIONLINT_VERSION) ## linters, vet for darwin, tidy go.mod, generated files, workflows, known vulnerabilities
+lint: $(TOOLS)/golangci-lint-$(GOLANGCI_LINT_VERSION) $(TOOLS)/govulncheck-$(GOVULNCHECK_VERSION) $(TOOLS)/actionlint-$(ACTIONLINT_VERSION) ## linters, vet for darwin, tidy go.mod, generated files, workflows, the TypeScript and Python clients, known vulnerabilities
 	go mod tidy -diff && go -C deploy/tools mod tidy -diff && go -C deploy/tools vet -tags kube ./...
 	sha256sum $(GENERATED) > $(TOOLS)/generated && $(MAKE) generate && sha256sum --check --quiet $(TOOLS)/generated
 	$(TOOLS)/golangci-lint-$(GOLANGCI_LINT_VERSION) run ./...
 	GOOS=darwin GOARCH=arm64 go vet ./...
 	$(TOOLS)/actionlint-$(ACTIONLINT_VERSION) -shellcheck= -pyflakes= .github/workflows/*.yml
+	.ci/lint-clients
 	.ci/vulncheck $(TOOLS)/govulncheck-$(GOVULNCHECK_VERSION)
 $(TOOLS)/golangci-lint-%:
 	GOBIN=$(TOOLS) go install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$* && mv $(TOOLS)/golangci-lint $@

@@ -32,7 +32,7 @@ jobs:
       - uses: actions/setup-go@v7
         with:
           go-version-file: go.mod
-      # The interop tests get MinIO, DuckDB and SeaweedFS from conda-forge.
-      - if: matrix.target == 'test-more'
+      # The interop tests get MinIO, DuckDB and SeaweedFS from conda-forge, and lint gets ruff and mypy.
+      - if: matrix.target != 'test'
         uses: mamba-org/setup-micromamba@v3
       - run: make ${{ matrix.target }}
