@@ -119,12 +119,32 @@ func TestInterop_generatedTypeScript(t *testing.T) {
 	t.Parallel()
 	w := newWorkshop(t)
 	bin := w.javaScript() + "/.bin/"
-	w.run(bin+"openapi-typescript", openAPIFile(t), "--output", "js/api.d.ts")
+	const flag = "--default-non-nullable=false"
+	pageSays(t, "reference/api.md", flag)
+	pageSays(t, "reference/api.md", found(t, `(createClient<.*>)\(`, readFile(t, "testdata/clients/js/client.ts")))
+	w.run(bin+"openapi-typescript", openAPIFile(t), flag, "--output", "js/api.d.ts")
 	w.run(bin+"tsc", "--project", "js")
 	const key = "typescript-test-key-0123"
 	node, hook := startOne(t, key)
-	if got, want := w.run("node", "js/client.js", node, key, hook.URL), "ts-1 ACCEPTED\nts-1 SMS\n"; got != want {
+	if got, want := w.run("node", "js/client.js", node, key, hook.URL), "ts-1 ACCEPTED\nts-1 SMS\ntrue invalid\n"; got != want {
 		t.Errorf("%q, want %q", got, want)
+	}
+}
+
+// TestInterop_generatedPython does the same with openapi-python-client and the manual's settings for it.
+func TestInterop_generatedPython(t *testing.T) {
+	t.Parallel()
+	w := newWorkshop(t)
+	bin := w.tool("pygenerator")
+	writeFile(t, filepath.Join(w.dir, "config.yaml"), found(t, "(?s)```yaml\n(.*?)```", readFile(t, "../../docs/reference/api.md")))
+	w.run("env", "PATH="+bin+":"+os.Getenv("PATH"), "openapi-python-client", "generate", "--path", openAPIFile(t), "--config", "config.yaml")
+	const key = "python-test-key-0123"
+	node, hook := startOne(t, key)
+	if got, want := w.run("env", "PYTHONPATH=belfry-api", bin+"/python", "python/client.py", node, key, hook.URL), "py-1 1\npy-2 1 py-3 1\nunauthorized\n"; got != want {
+		t.Errorf("%q, want %q", got, want)
+	}
+	if a := hook.Next(t); !strings.Contains(string(a.Body), "py-") {
+		t.Errorf("the webhook got %s", a.Body)
 	}
 }
 

@@ -3,7 +3,7 @@ import createClient from "openapi-fetch";
 import type { paths } from "./api.js";
 
 const [url, key, hook] = process.argv.slice(2) as [string, string, string];
-const node = createClient<paths, "application/json">({ baseUrl: url, headers: { Authorization: `App ${key}` } });
+const node = createClient<paths, "application/json" | "application/problem+json">({ baseUrl: url, headers: { Authorization: `App ${key}` } });
 
 function must<T>(answer: { data?: T; error?: unknown; response: Response }): T {
   if (answer.data === undefined) throw new Error(`${answer.response.status} ${JSON.stringify(answer.error)}`);
@@ -29,3 +29,13 @@ for (let i = 0; i < 100; i++) {
   }
   await new Promise((next) => setTimeout(next, 50)); // the search shows events a moment later
 }
+
+// Fields with defaults can be left out, and an error has its code.
+const link = must(
+  await node.POST("/accounts/1/accounts/{accountId}/portal-links", {
+    params: { path: { accountId: "acme" } },
+    body: { createAccount: true, embedded: true },
+  }),
+);
+const { error } = await node.POST("/events/1/events", { body: { channel: "SMS", event: "NO_SUCH_TYPE", payload: {} } });
+console.log(link.url.includes("/portal/"), error?.code);
