@@ -22,7 +22,7 @@ import (
 // The registration of the only client.
 const (
 	ClientID     = "belfry"
-	ClientSecret = "CANARY-client-secret"
+	ClientSecret = "CANARY-client-secret" //nolint:gosec // a made-up secret that tests look for in logs and files
 )
 
 // Claims are claims, or the fields of a discovery document. A nil value removes a default.
