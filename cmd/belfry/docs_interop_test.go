@@ -29,7 +29,7 @@ publishEvents getEvent searchEvents search matchEvent evaluateExpressions testPr
 listDeadLetters getDeadLetter getSentBody getMissedEvents replayDeadLetter countReplay startReplay getReplay listReplays cancelReplay countRecovery recoverEvents resendDelivery pollEvents confirmEvents
 startErasure getErasure listErasures
 createAccount getAccount listAccounts getClusterQuotas setClusterQuotas getAccountQuotas setAccountQuotas getAccountSigningSecret rotateAccountSigningSecret
-createUser getUser listUsers openSession renewSession endSession changePassword updateUser deleteUser
+createUser getUser listUsers listUserKeys openSession renewSession endSession beginSignIn finishSignIn changePassword updateUser deleteUser
 createPortalLink openPortalSession revokePortalLink
 createKey getKey listKeys issueToken showSession updateKey deleteKey listAudit updateAccount deleteAccount listDeletedAccounts listDeletedAudit
 listNodes listPartitions showClusterHealth listDigests listEventGroups setEventGroups backUp showMasterKeys rotateMasterKey
@@ -48,8 +48,9 @@ var (
 	docsMade = regexp.MustCompile(`"(keyId|deliveryId|replayId|erasureId|linkId|cursor|url|token|key)":"([^"]+)"`)
 )
 
-// docsRefused are answers of a cluster without an authority of its own, as --dev makes it.
-var docsRefused = map[string]string{"showAuthority": "404", "createJoinToken": "409", "revokeJoinToken": "404"}
+// docsRefused are answers of a cluster without an authority of its own, as --dev makes it,
+// and without an identity provider.
+var docsRefused = map[string]string{"showAuthority": "404", "createJoinToken": "409", "revokeJoinToken": "404", "beginSignIn": "404", "finishSignIn": "404"}
 
 // TestInterop_docsPage runs every command of /docs against a new cluster of three, and
 // expects the success that the page names, or the refusal in docsRefused.
