@@ -78,7 +78,7 @@ func RespondList[T, W any](r *Request, l Listing, toWire func(T) W, page func(pa
 		if err != nil {
 			return err
 		}
-		return r.JSON(http.StatusOK, envelope(p, toWire))
+		return RespondPage(r, p, toWire)
 	}
 	part, err := older(l.lists.older, l.at.before, l.size)
 	if err != nil {

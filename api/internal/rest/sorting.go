@@ -2,7 +2,6 @@ package rest
 
 import (
 	"context"
-	"net/http"
 	"time"
 
 	"example.com/belfry/dispatch/event"
@@ -23,7 +22,7 @@ func RespondSorted[T, W any](r *Request, l Listing, toWire func(T) W, page func(
 	if err != nil {
 		return err
 	}
-	return r.JSON(http.StatusOK, envelope(p, toWire))
+	return RespondPage(r, p, toWire)
 }
 
 // Sorting holds a whole list in memory: maxSorting lists are sorted at a time, and
