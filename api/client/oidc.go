@@ -3,12 +3,16 @@ package client
 import (
 	"context"
 	"net/http"
+	"time"
 
 	"example.com/belfry/fsm/model"
 )
 
 // MaxSignInNext is the maximum length of the destination that [Client.BeginSignIn] takes, in bytes.
 const MaxSignInNext = 1000
+
+// MaxSignInTime is how long a person may take to sign in at the identity provider.
+const MaxSignInTime = 10 * time.Minute
 
 // SignInAttempt is a sign-in at the operator's identity provider that has begun.
 type SignInAttempt struct {
@@ -17,7 +21,7 @@ type SignInAttempt struct {
 	// State is the value that the provider sends back together with its code.
 	State string
 	// Attempt is the value for [Client.FinishSignIn]. Only the browser that began the sign-in may
-	// hold it. It is valid on every node for ten minutes.
+	// hold it. It is valid on every node for [MaxSignInTime].
 	Attempt model.Secret
 }
 

@@ -12,7 +12,6 @@ import (
 	"example.com/belfry/api"
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/apitest"
-	"example.com/belfry/api/internal/authtoken"
 	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/fsm/model"
 )
@@ -89,7 +88,7 @@ func TestOIDC_needsItsOwnAttempt(t *testing.T) {
 		wrong.finish(t, h, 401)
 	}
 	whoIs(t, h, "IBSSO "+a.Attempt, 401)
-	h.Advance(authtoken.AttemptLifetime - time.Second)
+	h.Advance(client.MaxSignInTime - time.Second)
 	a.finish(t, h, 200)
 	h.Advance(time.Second)
 	other.finish(t, h, 401)

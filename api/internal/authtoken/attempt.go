@@ -2,11 +2,9 @@ package authtoken
 
 import (
 	"crypto/rand"
-	"time"
-)
 
-// AttemptLifetime is how long a person may take to sign in at the identity provider.
-const AttemptLifetime = 10 * time.Minute
+	"example.com/belfry/api/client"
+)
 
 // attemptDomain keeps an attempt from passing for a token, and the other way round.
 const attemptDomain = "belfry sign-in attempt v1\x00"
@@ -27,7 +25,7 @@ type Attempt struct {
 // BeginAttempt returns a new attempt and its signed form.
 func (t *Signer) BeginAttempt(next string) (a Attempt, signed string) {
 	// A verifier has at least 43 characters (RFC 7636, section 4.1).
-	a = Attempt{State: rand.Text(), Nonce: rand.Text(), Verifier: rand.Text() + rand.Text(), Next: next, Expires: t.Now().Add(AttemptLifetime).Unix()}
+	a = Attempt{State: rand.Text(), Nonce: rand.Text(), Verifier: rand.Text() + rand.Text(), Next: next, Expires: t.Now().Add(client.MaxSignInTime).Unix()}
 	return a, t.seal(attemptDomain, a)
 }
 

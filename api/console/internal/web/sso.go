@@ -5,7 +5,6 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"time"
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/console/internal/format"
@@ -19,8 +18,6 @@ const (
 
 	// cookieAttempt is followed by the state, so that tabs do not overwrite each other's sign-in.
 	cookieAttempt = "blf_oidc_"
-	// attemptAge is how long the API accepts an attempt.
-	attemptAge = 10 * time.Minute
 	// maxAttempts is how many unfinished sign-ins a browser keeps. Together they fit into the 8 KiB
 	// that nginx allows a header.
 	maxAttempts = 4
@@ -66,7 +63,7 @@ func beginSSO(v *Visit) (*Answer, error) {
 	for _, c := range open[:max(len(open)-maxAttempts+1, 0)] { // browsers send the oldest first
 		v.cookieAt(Prefix+ssoPath, c.Name, "", 0)
 	}
-	v.cookieAt(Prefix+ssoPath, cookieAttempt+a.State, a.Attempt.Reveal(), attemptAge)
+	v.cookieAt(Prefix+ssoPath, cookieAttempt+a.State, a.Attempt.Reveal(), client.MaxSignInTime)
 	return v.Redirect(a.URL), nil
 }
 
