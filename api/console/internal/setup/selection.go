@@ -29,6 +29,8 @@ type bulkAction struct {
 	Unused string
 	// ToProfile makes the confirmation ask for a target profile.
 	ToProfile bool
+	// WhyKept and KeptBecause replace "is in use" above the rows that are left out, and "is used by" in each.
+	WhyKept, KeptBecause string
 	// users counts the objects that use a row and so block the action. It is nil if nothing can block it.
 	users func(r *reading, key string) (inUse, error)
 	do    func(v *web.Visit, f *web.Form, key string) error
@@ -57,8 +59,6 @@ type selectionView struct {
 	Rows []selectedRow
 	// Kept are the selected rows that are left out because they are in use.
 	Kept []selectedRow
-	// OfUsers reports whether the rows are users, who are kept for the API keys that they have created.
-	OfUsers bool
 	// Count is the number of rows with its noun, such as "3 profiles".
 	Count, Cancel string
 }
@@ -115,7 +115,7 @@ func actOn(v *web.Visit, l selectable, a bulkAction) (*web.Answer, error) {
 		return nil, model.Errorf(model.CodeInvalid, "select between 1 and %d %s", web.PageSize, l.many)
 	}
 	ask := func(rows []selectedRow, status int, kept ...selectedRow) *web.Answer {
-		view := selectionView{bulkAction: a, Form: f, Rows: rows, Kept: kept, OfUsers: l.path == "/users", Count: format.Plural(len(rows), l.one, l.many), Cancel: back}
+		view := selectionView{bulkAction: a, Form: f, Rows: rows, Kept: kept, Count: format.Plural(len(rows), l.one, l.many), Cancel: back}
 		title := a.Verb + " " + view.Count + "?"
 		if len(rows) == 0 {
 			title = "No " + l.many + " can be " + a.done

@@ -44,9 +44,7 @@ func selectables() []selectable {
 			switching("These users are signed out and cannot sign in while they are disabled. API keys that they created keep working: each user's page lists them.", func(v *web.Visit, name string, on bool) (any, error) {
 				return v.API.UpdateUser(v.Ctx(), v.Caller.AccountID, name, client.UserUpdate{Disabled: model.Some(!on)})
 			}),
-			deleting("These users are signed out immediately. Users of single sign-on can sign in again: disable those instead.", "", func(v *web.Visit, _ *web.Form, name string) error {
-				return v.API.DeleteUser(v.Ctx(), v.Caller.AccountID, name)
-			}).unless(keysCreatedBy),
+			deletingUsers(),
 		))},
 		{"/accounts", "account", "accounts", model.ScopeAdminAccounts, sparing((*web.Visit).OwnAccount,
 			switching("While these accounts are disabled, their API keys and users have no access and their deliveries are paused.", func(v *web.Visit, id string, on bool) (any, error) {
@@ -77,7 +75,16 @@ func subscriptionsThrough(r *reading, profileID string) (inUse, error) {
 	return inUse{users.Total, "subscription", "subscriptions", web.ListAddress("/subscriptions", "profileId", profileID)}, err
 }
 
-// keysCreatedBy keeps a user whose keys would be forgotten. The user's own page lists them, and can delete the user.
+// deletingUsers keeps a user whose keys would be forgotten. The user's own page lists them, and can delete the user.
+func deletingUsers() bulkAction {
+	a := deleting("These users are signed out immediately. Users of single sign-on can sign in again: disable those instead.", "", func(v *web.Visit, _ *web.Form, name string) error {
+		return v.API.DeleteUser(v.Ctx(), v.Caller.AccountID, name)
+	}).unless(keysCreatedBy)
+	a.WhyKept = "Users who have created API keys are not deleted here, because the keys would keep working. Delete each on their own page, which lists the keys."
+	a.KeptBecause = "has created"
+	return a
+}
+
 func keysCreatedBy(r *reading, name string) (inUse, error) {
 	keys, err := r.v.API.UserKeys(r.v.Ctx(), r.v.Caller.AccountID, name, client.Read{Size: 1})
 	return inUse{keys.Paging.TotalResults, "API key", "API keys", web.At("/users/{}", name)}, err
