@@ -62,6 +62,7 @@ func remedyFor(in event.Incident) Remedy {
 	case "connect":
 		return editURL("Could not connect to " + host + ". Check that the server is running and that its firewall allows the connection.")
 	case "blocked":
+		// Every refusal to send has this class. A stored attempt tells them apart only by its text.
 		if strings.Contains(in.Error, event.ErrPlainHTTP.Error()) {
 			return editURL("Plain HTTP is not allowed. Use https for the endpoint and its token URL.")
 		}
