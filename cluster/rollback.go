@@ -74,6 +74,7 @@ type rollbackGuard struct {
 	rolledBack   bool                          // it has lost something that it had acknowledged
 	verified     bool                          // INV cluster-memory-level-first, for all groups
 	soleVoter    bool                          // it was the only voter at its start, or when it was verified
+	putBack      bool                          // it was rolled back as the only voter, and is ending
 	quorumSince  time.Time                     // since when those who replied could elect a leader
 	waitingSince time.Time                     // for the missing replies
 	waitLogged   bool
@@ -180,6 +181,7 @@ func (r *rollbackGuard) check(from raft.ServerID, s *logSummary) {
 			"told by", nodeOf(from))
 		r.rolledBack = true
 		if r.soleVoter {
+			r.putBack = true
 			r.tasks.fail(ErrPutBack)
 			return
 		}
@@ -204,6 +206,24 @@ func (r *rollbackGuard) heardFrom(id raft.ServerID) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.empty && !r.rolledBack || r.replied[id]
+}
+
+// mayDeny reports whether this node, as the only voter, may tell a server that it is not a member.
+// If not, it asks the server at addr.
+//
+// INV cluster-alone-asks-first: it may once that server has said what it knows of it. The only voter
+// needs no vote to lead, so its member list may be that of an old copy.
+func (r *rollbackGuard) mayDeny(id raft.ServerID, addr string) bool {
+	if !r.started.Load() {
+		return false
+	}
+	r.mu.Lock()
+	may := r.replied[id] && !r.putBack
+	r.mu.Unlock()
+	if !may {
+		r.ask(addr)
+	}
+	return may
 }
 
 // run asks the other voters until all have replied. Once the node is verified, it starts a new
