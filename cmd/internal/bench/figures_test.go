@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/chaos/drill"
 	"example.com/belfry/chaos/process"
 	"example.com/belfry/fsm/model"
 )
@@ -30,6 +31,9 @@ const (
 	// memoryTolerance is that of a fleet's memory, whose runs differ by a few percent.
 	memoryTolerance = 0.06
 	keptFile        = "testdata/figures.json"
+	// baseline is release 0.4, with which the check compares the cases of one fast host. Their ratio to
+	// the reference would follow the machine's speed and disk, whatever the build.
+	baseline = "e97434b5"
 	// fleetRuns is how often the check measures a fleet, each time with new processes. One slow second
 	// in one step can lower a search's result by a fifth, and a process's memory depends on its start.
 	fleetRuns = 3
@@ -134,8 +138,8 @@ var cases = []struct {
 	{"5 nodes, 64 connections", 5, Load{}},
 }
 
-// figures are kept in keptFile. All but Allocations, Bytes and Wait (see addedWait) are ratios to the
-// reference; 0: not kept.
+// figures are kept in keptFile. All but Allocations, Bytes and Wait (see addedWait) are ratios: to the
+// reference for a fleet, and otherwise to the baseline. 0: not kept.
 type figures struct {
 	Ratio, Allocations, Bytes     float64 `json:",omitempty"`
 	CPU, Memory, Handshakes, Wait float64 `json:",omitempty"`
@@ -167,16 +171,18 @@ func check(t *testing.T, name string, got figures, ratioTolerance float64) {
 // TestFigures_check is "make bench-check".
 func TestFigures_check(t *testing.T) {
 	if *rival != "" {
-		t.Fatal("the kept figures are ratios to the reference: omit -rival")
+		t.Fatal("the kept figures are ratios to release 0.4 and to the reference: omit -rival")
 	}
 	hundredths := func(ratio float64) float64 { return math.Round(100*ratio) / 100 }
 	figuresOf := func(r *Report) figures {
 		return figures{Ratio: hundredths(r.Ratio), Allocations: math.Round(r.Belfry.AllocationsPerEvent), Bytes: math.Round(r.Belfry.AllocatedBytesPerEvent)}
 	}
+	released := drill.Release(t, baseline)
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			_, o := open(t, c.nodes, c.load)
-			o.Reference = referenceOn(t, 0)
+			_, second := openBinary(t, released, c.nodes, o.Load)
+			o.Rival = &second
 			check(t, c.name, figuresOf(measure(t, o)), tolerance)
 		})
 	}
