@@ -18,6 +18,7 @@ const (
 	entersFile  = "enters"  // it must join a cluster, through the addresses in the file
 	calledFile  = "called"  // it stopped because a member of an earlier cluster called it
 	drainedFile = "drained" // an operator drained it
+	putBackFile = "putback" // it stopped with ErrPutBack
 	removedFile = "removed" // when it was removed; a second line names the recovery that replaced its cluster
 )
 
@@ -80,6 +81,18 @@ func (m markers) checkRemoved() error {
 		return fmt.Errorf("%s: %w", why, ErrSuperseded)
 	}
 	return ErrRemoved
+}
+
+// checkPutBack returns ErrPutBack if the node has stopped with it. The others can tell only at first:
+// each start raises its term and its generation, until they no longer look old.
+func (m markers) checkPutBack() error {
+	switch found, err := m.exists(putBackFile); {
+	case err != nil:
+		return fmt.Errorf("check whether the node was restored from a snapshot: %w", err)
+	case found:
+		return ErrPutBack
+	}
+	return nil
 }
 
 // RemovalMark returns the file that keeps a removed node from starting on a data

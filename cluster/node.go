@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -118,7 +119,7 @@ func Open(ctx context.Context, o Options) (n *Node, err error) {
 	}
 	incarnation := o.Incarnation
 	if o.DataDir != "" {
-		if err := markers(o.DataDir).checkRemoved(); err != nil {
+		if err := cmp.Or(markers(o.DataDir).checkRemoved(), markers(o.DataDir).checkPutBack()); err != nil {
 			return nil, err
 		}
 	}
@@ -230,6 +231,9 @@ func (n *Node) Run(ctx context.Context) error {
 	if errors.Is(cause, errDisabled) { // the process stays up and says why in readiness
 		<-whole.Done()
 		return nil
+	}
+	if errors.Is(cause, ErrPutBack) {
+		return errors.Join(cause, n.markers.write(putBackFile, timestamp()))
 	}
 	if !errors.Is(cause, context.Canceled) && !errors.Is(cause, context.DeadlineExceeded) {
 		return cause

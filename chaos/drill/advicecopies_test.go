@@ -52,8 +52,11 @@ func TestDrill_adviceRolledBack(t *testing.T) {
 	load := s.Load("reports", ns[1:]...)
 	s.Wait("events are accepted", func() bool { return load.Accepted() > 5 })
 	rollBack()
-	n.Start()
-	advice := lastWords(t, n, "is older than its cluster")
+	var advice string
+	for range 3 { // as a process manager would
+		n.Start()
+		advice = lastWords(t, n, "is older than its cluster")
+	}
 	s.Wait("the others have a leader", func() bool { _, err := s.Client(ns[1]).Nodes(t.Context()); return err == nil })
 	operator{t: t, running: ns[1]}.follow(n, advice)
 	s.Voters(ns...)

@@ -30,7 +30,7 @@ const (
 // is, how it came there, whether it is drained, the states with what lies beside them, and the raft
 // groups. The others, such as the log of attempts and the master key of --dev, stay
 // where they are.
-var exchanged = []string{incarnationName, "origin", "founded", "enters", "called", "drained", ConfigFile + "*", OutboxFiles + "*", "raft/*"}
+var exchanged = []string{incarnationName, "origin", "founded", "enters", "called", "drained", "putback", ConfigFile + "*", OutboxFiles + "*", "raft/*"}
 
 // exchange puts new files into the places of old ones, in the data directory dir
 // itself, for that may be the root of a file system.
