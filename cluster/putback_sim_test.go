@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"example.com/belfry/cluster"
+	"example.com/belfry/cluster/clustertest"
 	"example.com/belfry/cluster/transport"
 )
 
@@ -39,5 +40,55 @@ func TestPutBack_restarted(t *testing.T) {
 				t.Errorf("start %d ended with %v", i+1, err)
 			}
 		}
+	})
+}
+
+// INV cluster-asks-before-denial. Two machines are put back to when they were the whole cluster. They
+// elect a leader that does not know the third node, which alone has the later entries.
+func TestPutBack_formerMajority(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t, 2)
+		old := map[string]*clustertest.Disk{"n1": s.Disk("n1").Copy(), "n2": s.Disk("n2").Copy()}
+		s.Add("n3")
+		s.WaitVoters(3)
+		s.fill("n3", 0, 20)
+		time.Sleep(3 * time.Minute) // for later generations
+		s.Close()
+		for id, disk := range old {
+			s.Revert(id, disk)
+			s.Start(id)
+		}
+		s.WaitLeader("config")
+		s.Start("n3")
+		time.Sleep(3 * time.Minute) // the leader's generations pass those that n3 knows
+		if over, err := s.Over("n3"); over {
+			t.Errorf("n3 has ended: %v", err)
+		}
+		s.Close()
+	})
+}
+
+// INV cluster-removed-node-ends, although that node once told the leader of a rollback, which has healed.
+func TestPutBack_healedLeaderRemoves(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t, 3)
+		old := s.Disk("n1").Copy()
+		s.fill("n2", 0, 20)
+		time.Sleep(2 * time.Second)
+		s.Crash("n1")
+		s.Revert("n1", old)
+		s.Start("n1")
+		s.has(20)
+		s.leads("n1", "config")
+		if err := s.Node("n1").RemoveNode(t.Context(), "n3"); err != nil {
+			t.Fatal(err)
+		}
+		s.Wait("n3 ends", func() bool {
+			_, err := s.Over("n3")
+			return errors.Is(err, cluster.ErrRemoved)
+		})
+		s.Close()
 	})
 }

@@ -444,7 +444,7 @@ func (n *Node) receive(r nodeReport) reportReply {
 	if !isMember {
 		// INV cluster-removed-node-ends: a node is told only once its removal is committed.
 		removed := !leaves && g.barrier.Load() == term
-		return reportReply{Stranger: removed && (voters > 1 || n.rollback.mayDeny(raft.ServerID(r.ServerID), r.PeerAddress))}
+		return reportReply{Stranger: removed && n.rollback.mayDeny(raft.ServerID(r.ServerID), r.PeerAddress)}
 	}
 	a := reportReply{Members: n.leaderView(now), Slowest: n.slowestStored(r.NodeID)}
 	// INV cluster-lease-with-time: no node gets a lease without the agreed time. By a clock that is

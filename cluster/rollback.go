@@ -68,13 +68,13 @@ type rollbackGuard struct {
 	generation, lostGeneration watermark.Position
 
 	replied      map[raft.ServerID]bool
+	witnesses    map[raft.ServerID]bool        // know a later state of this node; voters are dropped
 	required     map[string]watermark.Position // how far its log was, by group, where it is shorter now
 	terms        map[string]uint64             // the highest that others have, by group
 	votedUpTo    map[string]uint64             // the last term in which it may have voted, by group
 	rolledBack   bool                          // it has lost something that it had acknowledged
 	verified     bool                          // INV cluster-memory-level-first, for all groups
 	soleVoter    bool                          // it was the only voter at its start, or when it was verified
-	putBack      bool                          // it was rolled back as the only voter, and is ending
 	quorumSince  time.Time                     // since when those who replied could elect a leader
 	waitingSince time.Time                     // for the missing replies
 	waitLogged   bool
@@ -96,6 +96,7 @@ func (r *rollbackGuard) start(empty bool) {
 	r.mu.Lock()
 	r.soleVoter = alone && !empty // a server may reply before run's first round
 	r.replied, r.required, r.terms, r.votedUpTo = map[raft.ServerID]bool{}, map[string]watermark.Position{}, map[string]uint64{}, map[string]uint64{}
+	r.witnesses = map[raft.ServerID]bool{}
 	r.wake = make(chan struct{}, 1)
 	r.empty, r.verified, r.generation = empty, empty, generation
 	r.mu.Unlock()
@@ -163,15 +164,19 @@ func (r *rollbackGuard) check(from raft.ServerID, s *logSummary) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	// Two generations with the same number belong to a node and to a restored copy of it.
-	lost := s.Generation.Term >= r.generation.Term && s.Generation != r.generation && r.lostGeneration.Before(s.Generation)
+	older := s.Generation.Term >= r.generation.Term && s.Generation != r.generation
+	lost := older && r.lostGeneration.Before(s.Generation)
 	if lost {
 		r.lostGeneration = s.Generation
 	}
 	for group, p := range s.Logs {
 		if have[group].Before(p) { // also in a group that was added after the time of the rollback
-			lost = lost || r.required[group].Before(p)
+			older, lost = true, lost || r.required[group].Before(p)
 			r.required[group] = watermark.Max(r.required[group], p)
 		}
+	}
+	if older {
+		r.witnesses[from] = true
 	}
 	for group, term := range s.Terms {
 		r.terms[group] = max(r.terms[group], term)
@@ -181,7 +186,6 @@ func (r *rollbackGuard) check(from raft.ServerID, s *logSummary) {
 			"told by", nodeOf(from))
 		r.rolledBack = true
 		if r.soleVoter {
-			r.putBack = true
 			r.tasks.fail(ErrPutBack)
 			return
 		}
@@ -208,22 +212,22 @@ func (r *rollbackGuard) heardFrom(id raft.ServerID) bool {
 	return r.empty && !r.rolledBack || r.replied[id]
 }
 
-// mayDeny reports whether this node, as the only voter, may tell a server that it is not a member.
-// If not, it asks the server at addr.
+// mayDeny reports whether this node, as the leader, may tell a server that it is not a member. It asks
+// the server at addr what it knows of this node, unless that has replied already.
 //
-// INV cluster-alone-asks-first: it may once that server has said what it knows of it. The only voter
-// needs no vote to lead, so its member list may be that of an old copy.
+// INV cluster-asks-before-denial: it may not if the server knows a later state of this node. Restored
+// machines that once were a quorum elect a leader whose member list lacks those who joined later.
 func (r *rollbackGuard) mayDeny(id raft.ServerID, addr string) bool {
 	if !r.started.Load() {
 		return false
 	}
 	r.mu.Lock()
-	may := r.replied[id] && !r.putBack
+	replied, witness := r.replied[id], r.witnesses[id]
 	r.mu.Unlock()
-	if !may {
+	if !replied {
 		r.ask(addr)
 	}
-	return may
+	return replied && !witness
 }
 
 // run asks the other voters until all have replied. Once the node is verified, it starts a new
@@ -234,6 +238,9 @@ func (r *rollbackGuard) run(ctx context.Context) {
 		others := r.otherVoters()
 		voters := len(others) + 1
 		r.mu.Lock()
+		for _, s := range others { // this node knows them, so it will know of their removal
+			delete(r.witnesses, s.ID)
+		}
 		missing := slices.DeleteFunc(others, func(s raft.Server) bool { return r.replied[s.ID] })
 		r.mu.Unlock()
 		for _, s := range missing {

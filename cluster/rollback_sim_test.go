@@ -154,7 +154,7 @@ func TestReverted_alone(t *testing.T) {
 	})
 }
 
-// TestReverted_aloneExpelsNobody: INV cluster-alone-asks-first. The others are missing from the
+// TestReverted_aloneExpelsNobody: INV cluster-asks-before-denial. The others are missing from the
 // member list of such a node, and their reports reach it before they call an election.
 func TestReverted_aloneExpelsNobody(t *testing.T) {
 	t.Parallel()
