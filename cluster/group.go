@@ -169,7 +169,7 @@ func (n *Node) openGroup(spec GroupSpec, founders []model.Founder) (g *Group, er
 		g.machine.flush = spec.FSM.(flusher).Flush //nolint:forcetypeassert // Options.validate has checked it
 		snapshots = &markStore{SnapshotStore: snapshots, whole: g.wholeSnapshot}
 	}
-	if g.raft, err = raft.NewRaft(conf, g.machine, g.stores.Log, g.stores.Stable, snapshots, trans); err != nil {
+	if g.raft, err = raft.NewRaft(conf, g.machine, g.stores.Log, remedyStable{g.stores.Stable, n.o.Remedy}, snapshots, trans); err != nil {
 		if why := g.machine.restoreErr; why != nil {
 			err = fmt.Errorf("%w: %w", err, why)
 		}

@@ -154,6 +154,9 @@ type Options struct {
 	// node retries.
 	BeforeJoin func(ctx context.Context, member string) error
 
+	// Remedy, when set, adds advice to a disk error that ends the process with a panic of raft.
+	Remedy func(error) error
+
 	// WallClock is the wall clock of the machine; nil: time.Now. Tests skew it.
 	WallClock func() time.Time
 

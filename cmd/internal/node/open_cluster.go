@@ -8,6 +8,7 @@ import (
 
 	"example.com/belfry/cluster"
 	"example.com/belfry/cluster/raftstore"
+	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/cmd/internal/node/internal/consistency"
 	"example.com/belfry/cmd/internal/node/internal/drain"
 	"example.com/belfry/cmd/internal/node/internal/eventgroup"
@@ -78,6 +79,7 @@ func (n *Node) openCluster(ctx context.Context) error {
 		BeforeJoin: func(ctx context.Context, member string) error {
 			return n.keys.BeforeJoin(ctx, member, n.cluster.AskAddress)
 		},
+		Remedy:  func(err error) error { return datadir.WithRemedy(err, n.cfg.DataDir) },
 		Quiesce: n.drainer.Quiesce, Logger: n.log, Registerer: n.reg,
 	}
 	o.TLS = nodetls.PeerTLS(n.cfg)
