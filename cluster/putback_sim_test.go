@@ -12,6 +12,43 @@ import (
 	"example.com/belfry/cluster/transport"
 )
 
+// growAndPutBack adds two nodes to a cluster of one and commits 20 commands. Then it restarts n1 with the
+// disk that it had when it was alone.
+func (s *sim) growAndPutBack() {
+	s.t.Helper()
+	old := s.Disk("n1").Copy()
+	s.Add("n2")
+	s.Add("n3")
+	s.WaitVoters(3)
+	s.fill("n2", 0, 20)
+	s.Crash("n1")
+	s.Revert("n1", old)
+	s.Start("n1")
+}
+
+// INV cluster-asks-before-denial. The others are missing from the member list of a node that was put
+// back, and their reports reach it before they call an election.
+func TestPutBack_expelsNobody(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t, 1, changed(func(o *cluster.Options) {
+			if o.NodeID != "n1" {
+				o.HeartbeatTimeout = cluster.DefaultLeaseTTL
+			}
+		}))
+		s.growAndPutBack()
+		time.Sleep(20 * time.Second)
+		for id, want := range map[string]error{"n1": cluster.ErrPutBack, "n2": nil, "n3": nil} {
+			if _, err := s.Over(id); !errors.Is(err, want) {
+				t.Fatalf("%s ended with %v, want %v", id, err, want)
+			}
+		}
+		s.Crash("n1")
+		s.has(20)
+		s.Close()
+	})
+}
+
 // A process manager restarts a node that has ended with ErrPutBack. With each start its term and its
 // generation rise, until they no longer look older than what the others know.
 func TestPutBack_restarted(t *testing.T) {

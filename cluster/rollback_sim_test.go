@@ -129,14 +129,7 @@ func TestReverted_alone(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 1)
-		old := s.Disk("n1").Copy()
-		s.Add("n2")
-		s.Add("n3")
-		s.WaitVoters(3)
-		s.fill("n2", 0, 20)
-		s.Crash("n1")
-		s.Revert("n1", old)
-		s.Start("n1")
+		s.growAndPutBack()
 		s.Wait("it ends", func() bool {
 			over, err := s.Over("n1")
 			if over && !errors.Is(err, cluster.ErrPutBack) {
@@ -149,36 +142,6 @@ func TestReverted_alone(t *testing.T) {
 		s.Wipe("n1")
 		s.Start("n1")
 		s.WaitVoters(3)
-		s.has(20)
-		s.Close()
-	})
-}
-
-// TestReverted_aloneExpelsNobody: INV cluster-asks-before-denial. The others are missing from the
-// member list of such a node, and their reports reach it before they call an election.
-func TestReverted_aloneExpelsNobody(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		s := newSim(t, 1, changed(func(o *cluster.Options) {
-			if o.NodeID != "n1" {
-				o.HeartbeatTimeout = cluster.DefaultLeaseTTL
-			}
-		}))
-		old := s.Disk("n1").Copy()
-		s.Add("n2")
-		s.Add("n3")
-		s.WaitVoters(3)
-		s.fill("n2", 0, 20)
-		s.Crash("n1")
-		s.Revert("n1", old)
-		s.Start("n1")
-		time.Sleep(20 * time.Second)
-		for id, want := range map[string]error{"n1": cluster.ErrPutBack, "n2": nil, "n3": nil} {
-			if _, err := s.Over(id); !errors.Is(err, want) {
-				t.Fatalf("%s ended with %v, want %v", id, err, want)
-			}
-		}
-		s.Crash("n1")
 		s.has(20)
 		s.Close()
 	})
