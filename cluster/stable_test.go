@@ -2,7 +2,9 @@ package cluster_test
 
 import (
 	"fmt"
-	"strings"
+	"os"
+	"os/exec"
+	"regexp"
 	"syscall"
 	"testing"
 
@@ -18,14 +20,20 @@ type fullStable struct{ raft.StableStore }
 
 func (fullStable) SetUint64([]byte, uint64) error { return syscall.ENOSPC }
 
-// Raft writes its term when it starts and in every election, and panics if it cannot.
+// Raft writes its term when it starts and in every election, and panics if it cannot. So the node is
+// opened in a child process.
 func TestOpen_termCannotBeWritten(t *testing.T) {
 	t.Parallel()
-	defer func() {
-		if said := fmt.Sprint(recover()); !strings.HasSuffix(said, "no space left on device; free some") {
-			t.Errorf("the last words are %q", said)
+	const isChild = "BELFRY_TEST_FULL_DISK"
+	if os.Getenv(isChild) == "" {
+		child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
+		child.Env = append(os.Environ(), isChild+"=1")
+		said, err := child.CombinedOutput()
+		if err == nil || !regexp.MustCompile(`(?m)^panic: .*no space left on device; free some`).Match(said) {
+			t.Errorf("the process ended with %v, and its last words are:\n%s", err, said)
 		}
-	}()
+		return
+	}
 	mem := raft.NewInmemStore()
 	_, err := cluster.Open(t.Context(), cluster.Options{
 		NodeID: "n1", Incarnation: "0000000000000001", PeerListen: "a:1", Network: transport.NewMem(1).Host("a"), Join: []string{"b:1"},
