@@ -177,15 +177,17 @@ func TestFigures_check(t *testing.T) {
 	figuresOf := func(r *Report) figures {
 		return figures{Ratio: hundredths(r.Ratio), Allocations: math.Round(r.Belfry.AllocationsPerEvent), Bytes: math.Round(r.Belfry.AllocatedBytesPerEvent)}
 	}
-	released := drill.Release(t, baseline)
-	for _, c := range cases {
-		t.Run(c.name, func(t *testing.T) {
-			_, o := open(t, c.nodes, c.load)
-			_, second := openBinary(t, released, c.nodes, o.Load)
-			o.Rival = &second
-			check(t, c.name, figuresOf(measure(t, o)), tolerance)
-		})
-	}
+	t.Run("one fast host", func(t *testing.T) {
+		released := drill.Release(t, baseline) // skips these cases where the repository has no history
+		for _, c := range cases {
+			t.Run(c.name, func(t *testing.T) {
+				_, o := open(t, c.nodes, c.load)
+				_, second := openBinary(t, released, c.nodes, o.Load)
+				o.Rival = &second
+				check(t, c.name, figuresOf(measure(t, o)), tolerance)
+			})
+		}
+	})
 	const steady, highest = "fleet, 1000 a second", "fleet, highest rate"
 	t.Run(steady, func(t *testing.T) {
 		check(t, steady, medianOfRuns(t, func(t *testing.T) figures {
