@@ -129,3 +129,45 @@ func TestPutBack_healedLeaderRemoves(t *testing.T) {
 		s.Close()
 	})
 }
+
+// INV cluster-removed-node-ends, although the leader cannot ask that node: its address belongs
+// to its replacement by now.
+func TestPutBack_replacedMachineReturns(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		net, dir1, dir2, old := transport.NewMem(1), t.TempDir(), t.TempDir(), t.TempDir()
+		_, _, stop1 := onDisk(t, net, "n1", "a", dir1)
+		_, _, stop2 := onDisk(t, net, "n2", "b", dir2, "a:1")
+		_, _, stop3 := onDisk(t, net, "n3", "c", old, "a:1")
+		stop3()
+		_, _, stop3 = onDisk(t, net, "n3", "c", t.TempDir(), "a:1")
+		defer stop3()
+		time.Sleep(20 * time.Second)
+		// After a restart, they no longer have the old node's reply.
+		stop1()
+		_, _, stop1 = onDisk(t, net, "n1", "a", dir1)
+		defer stop1()
+		stop2()
+		n2, _, stop2 := onDisk(t, net, "n2", "b", dir2, "a:1")
+		defer stop2()
+		for !n2.Group("config").IsLeader() { // the old node would not call a leader at its own address
+			if err := n2.TransferLeadership(t.Context(), "config"); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(time.Second)
+		}
+
+		n, err := cluster.Open(t.Context(), cluster.Options{
+			NodeID: "n3", DataDir: old, PeerListen: "old:1", PeerAdvertise: "c:1", Network: net.Host("old"),
+			Groups: []cluster.GroupSpec{{Name: "config", FSM: &ledger{}}},
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		if err := errors.Join(n.Run(ctx), n.Close()); !errors.Is(err, cluster.ErrRemoved) {
+			t.Errorf("the old node ended with %v", err)
+		}
+	})
+}

@@ -444,7 +444,9 @@ func (n *Node) receive(r nodeReport) reportReply {
 	if !isMember {
 		// INV cluster-removed-node-ends: a node is told only once its removal is committed.
 		removed := !leaves && g.barrier.Load() == term
-		return reportReply{Stranger: removed && n.rollback.mayDeny(raft.ServerID(r.ServerID), r.PeerAddress)}
+		// A node whose address a live member has taken over cannot be asked.
+		replaced := slices.ContainsFunc(n.leaderView(now), func(m Member) bool { return m.Live && m.PeerAddress == r.PeerAddress })
+		return reportReply{Stranger: removed && (replaced || n.rollback.mayDeny(raft.ServerID(r.ServerID), r.PeerAddress))}
 	}
 	a := reportReply{Members: n.leaderView(now), Slowest: n.slowestStored(r.NodeID)}
 	// INV cluster-lease-with-time: no node gets a lease without the agreed time. By a clock that is
