@@ -234,7 +234,8 @@ func (d *discovery) warnIfOverdue() {
 	slices.Sort(missing) // the members are in the order in which they joined
 	reachable, needed := len(voters)-len(missing), len(voters)/2+1
 	if reachable >= needed {
-		d.log.Error("the cluster has no leader although enough nodes are reachable: check their logs", "for", searchWarnAfter, "answer", reachable, "of", len(voters))
+		d.log.Error("the cluster has no leader although enough nodes are reachable: check their logs, and that they can reach this node at its peer address",
+			"for", searchWarnAfter, "answer", reachable, "of", len(voters), "address", d.peers.addr())
 		return
 	}
 	d.log.Error("the cluster has no leader because too few nodes are reachable: start the nodes that are down; "+

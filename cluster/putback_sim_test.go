@@ -3,9 +3,12 @@ package cluster_test
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/hashicorp/go-hclog"
 
 	"example.com/belfry/cluster"
 	"example.com/belfry/cluster/clustertest"
@@ -169,5 +172,46 @@ func TestPutBack_replacedMachineReturns(t *testing.T) {
 		if err := errors.Join(n.Run(ctx), n.Close()); !errors.Is(err, cluster.ErrRemoved) {
 			t.Errorf("the old node ended with %v", err)
 		}
+	})
+}
+
+// A removed node that the leader cannot ask gets no lease and says what to check. It ends once it can be
+// reached.
+func TestPutBack_removedNodeUnreachable(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var log sharedLog
+		advertise := ""
+		s := newSim(t, 3, changed(func(o *cluster.Options) {
+			if o.NodeID == "n3" {
+				o.PeerAdvertise, o.Logger = advertise, hclog.New(&hclog.LoggerOptions{Output: &log})
+			}
+		}))
+		s.leads("n1", "config")
+		s.leads("n1", "events")
+		s.Crash("n3")
+		if err := s.Node("n1").RemoveNode(t.Context(), "n3"); err != nil {
+			t.Fatal(err)
+		}
+		s.Add("n4") // which has no reply from n3
+		s.WaitVoters(3)
+		s.leads("n4", "config")
+
+		advertise = "nowhere:1"
+		s.Start("n3")
+		time.Sleep(time.Minute)
+		if valid, _ := s.Node("n3").Lease(); valid {
+			t.Error("it has a lease")
+		}
+		if said := log.String(); !strings.Contains(said, "can reach this node at its peer address") || !strings.Contains(said, " address=nowhere:1") {
+			t.Errorf("it has logged:\n%s", said)
+		}
+		s.Crash("n3")
+		advertise = ""
+		s.Start("n3")
+		if err := s.Ended("n3"); !errors.Is(err, cluster.ErrRemoved) {
+			t.Errorf("it ended with %v", err)
+		}
+		s.Close()
 	})
 }
