@@ -29,7 +29,7 @@ func TestOpen_termCannotBeWritten(t *testing.T) {
 		child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
 		child.Env = append(os.Environ(), isChild+"=1")
 		said, err := child.CombinedOutput()
-		if err == nil || !regexp.MustCompile(`(?m)^panic: .*no space left on device; free some`).Match(said) {
+		if err == nil || !regexp.MustCompile(`(?m)^panic: .*no space left on device; free some( \[recovered.*\])?$`).Match(said) {
 			t.Errorf("the process ended with %v, and its last words are:\n%s", err, said)
 		}
 		return
