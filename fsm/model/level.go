@@ -9,7 +9,7 @@ import "time"
 //
 // What each level allows is listed in docs/reference/formats.md. A level is never taken
 // back: raise the number, and keep what it was.
-const FeatureLevel = 5
+const FeatureLevel = 6
 
 // NeedsUpgrade is the error text for a request that requires a higher feature level than the cluster
 // has.
@@ -31,6 +31,10 @@ const LevelFour uint64 = 4
 // LevelFive allows the commands and fields that release 0.4 (build e97434b5) cannot apply, or would
 // apply differently.
 const LevelFive uint64 = 5
+
+// LevelSix allows the commands and fields that release 0.5 (build 2dd4715c) cannot apply, or would
+// apply differently.
+const LevelSix uint64 = 6
 
 // MaxClockLead is how far a stored time can be ahead of the cluster's time, unless the cluster's time
 // has gone back: two clocks may each be a minute off. The rules of LevelFive depend on it, so it
