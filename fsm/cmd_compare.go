@@ -34,7 +34,7 @@ type CompareSecrets struct {
 // comparedProfile stands before the id of a profile in a Comparison. No id has a space.
 const comparedProfile = "profile "
 
-// Comparison is the result for one security setting, or for the signing secret of a profile.
+// Comparison is the result for one security setting, or for the secrets of a profile.
 type Comparison struct {
 	ID      string `json:"id"`
 	Differs bool   `json:"differs,omitempty"`

@@ -164,3 +164,38 @@ func TestLastAsked_bounded(t *testing.T) {
 		t.Errorf("%d are remembered", n)
 	}
 }
+
+// INV fsm-guesses-bounded, for the secret headers of a profile.
+func TestWriter_guessesOfHeaders(t *testing.T) {
+	t.Parallel()
+	type headers = map[string]string
+	for kind, patch := range map[string]func(value string) model.ProfilePatch{
+		"fixed": func(value string) model.ProfilePatch {
+			return model.ProfilePatch{Headers: model.Some(headers{"X-Key": value, "X-Shop": "south"})}
+		},
+		"computed": func(value string) model.ProfilePatch {
+			return model.ProfilePatch{ComputedHeaders: model.Some(headers{"X-Token": value})}
+		},
+	} {
+		g, p := newGuessing(t, model.LevelThree, 0), testProfile("default", "p")
+		p.Headers, p.ComputedHeaders = headers{"X-Key": "'right'", "X-Shop": "north"}, headers{"X-Token": "'right'"}
+		if _, err := g.CreateProfile(t.Context(), actor, model.ProfileDraft{Profile: p}); err != nil {
+			t.Fatal(err)
+		}
+		plan := func(keyID, value string, want model.Code) {
+			t.Helper()
+			c := model.ObjectChange{Entity: model.EntityProfile, Account: "default", ID: "p", ProfilePatch: new(patch(value))}
+			if _, err := g.Together(t.Context(), model.Actor{Name: actorKey + keyID}, []model.ObjectChange{c}, nil, true); model.CodeOf(err) != want {
+				t.Errorf("%s: %s plans %s: %v, want %q", kind, keyID, value, err, want)
+			}
+		}
+		plan("dev", "'right'", "")
+		for i := range MaxMismatches {
+			plan("dev", fmt.Sprintf("'guess-%d'", i), "")
+		}
+		plan("dev", "'another'", model.CodeLimit)
+		plan("dev", "'right'", model.CodeLimit)
+		plan("dev", model.SecretMask, "")
+		plan("trusted", "'another'", "")
+	}
+}

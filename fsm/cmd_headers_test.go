@@ -141,6 +141,9 @@ func TestWriter_changesSealedHeaders(t *testing.T) {
 			t.Errorf("a value of %d bytes: %v", len(value), err)
 		}
 	}
+	if _, err := w.UpdateProfile(t.Context(), actor, "default", "p", set(headers{"X-New-Key": model.SecretMask})); model.CodeOf(err) != model.CodeInvalid {
+		t.Errorf("the mask for a header that is not stored: %v", err)
+	}
 	if _, err := w.UpdateProfile(t.Context(), actor, "default", "none", set(first)); model.CodeOf(err) != model.CodeNotFound {
 		t.Errorf("no profile: %v", err)
 	}

@@ -32,8 +32,8 @@ func (w *Writer) mayCompare(ctx context.Context, by model.Actor, changes []model
 	for _, change := range changes {
 		compare, id := w.compare, change.ID
 		switch {
-		case change.ProfilePatch != nil && change.ProfilePatch.SigningSecret.Set:
-			compare, id = w.compareSigning, comparedProfile+id
+		case change.ProfilePatch != nil:
+			compare, id = w.compareProfile, comparedProfile+id
 		case change.SecurityPatch == nil:
 			continue
 		}
@@ -87,11 +87,30 @@ func (w *Writer) compare(c model.ObjectChange) (given fingerprint, differs bool,
 	return fingerprint(h.Sum(nil)), len(same) < len(secrets), err
 }
 
-// compareSigning is compare for the signing secret of a profile.
-func (w *Writer) compareSigning(c model.ObjectChange) (given fingerprint, differs bool, _ error) {
+// compareProfile is compare for the signing secret and the secret headers of a profile.
+func (w *Writer) compareProfile(c model.ObjectChange) (given fingerprint, differs bool, _ error) {
 	old, err := w.o.Store.Profile(c.Account, c.ID)
-	secret := c.ProfilePatch.SigningSecret.Value.Plain
-	return sha256.Sum256([]byte(secret.Reveal())), err == nil && !signsWith(w.o.Sealer, old, secret), err
+	if err != nil {
+		return given, false, err
+	}
+	var asked []string
+	if signing := c.ProfilePatch.SigningSecret; signing.Set {
+		asked, differs = append(asked, signing.Value.Plain.Reveal()), !signsWith(w.o.Sealer, old, signing.Value.Plain)
+	}
+	headers := func(now, had, shown map[string]string) {
+		for _, name := range slices.Sorted(maps.Keys(now)) {
+			if shown[name] == model.SecretMask && now[name] != model.SecretMask {
+				asked, differs = append(asked, name, now[name]), differs || now[name] != had[name]
+			}
+		}
+	}
+	masked := old.Masked()
+	headers(c.ProfilePatch.Headers.Value, w.opened(old).Headers, masked.Headers)
+	headers(c.ProfilePatch.ComputedHeaders.Value, old.ComputedHeaders, masked.ComputedHeaders)
+	if len(asked) == 0 {
+		return given, false, nil
+	}
+	return sha256.Sum256(fmt.Appendf(nil, "%q", asked)), differs, nil
 }
 
 // limitsComparisons is false for actors that may see the secrets anyway, and below feature level three.

@@ -79,7 +79,11 @@ func (w *Writer) sealHeaders(p, old model.Profile, path string) (model.Profile, 
 	p.Headers, p.SealedHeaders = maps.Clone(p.Headers), make(map[string]model.Sealed, len(names))
 	for _, name := range names {
 		value := p.Headers[name]
-		if stored, ok := had[name]; ok && value == model.SecretMask {
+		if value == model.SecretMask {
+			stored, ok := had[name]
+			if !ok {
+				return p, model.Invalid(at(path, "headers."+name), model.MsgMaskedHeader)
+			}
 			value = stored
 		}
 		sealed, ok := old.SealedHeaders[name]

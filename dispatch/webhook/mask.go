@@ -56,6 +56,16 @@ func secretsOf(a *Auth, bearer model.Secret, sent http.Header) (out []string) {
 	return out
 }
 
+// withSecretHeaders adds the values of a profile's secret headers, which a webhook may echo.
+func withSecretHeaders(secrets []string, headers map[string]string) []string {
+	for name, value := range headers {
+		if model.SecretHeader(name) {
+			secrets = append(secrets, model.HeaderValue(value))
+		}
+	}
+	return secrets
+}
+
 // masker takes the secrets of one attempt out of what its result shows.
 //
 // INV webhook-secrets-masked: no result holds a secret of its attempt that is minSecret or

@@ -99,6 +99,7 @@ func TestSend_masksSecrets(t *testing.T) {
 			name: "header of the profile", headers: map[string]string{"Authorization": "Basic YW5hOm9wZW4gc2VzYW1l"},
 			secrets: []string{"YW5hOm9wZW4gc2VzYW1l", "open sesame"},
 		},
+		{name: "secret header of the profile", headers: map[string]string{"x-api-key": "k/1&2 <three>"}, secrets: []string{"k/1&2 <three>"}},
 	} {
 		for _, as := range []string{"", "json", "slashes", "ascii", "form", "lower", "html", "base64", "base64url", "decoded"} {
 			t.Run(tt.name+"/"+as, func(t *testing.T) {

@@ -10,7 +10,7 @@ func (s Scope) Text() string {
 var scopeTexts = map[Scope]string{
 	ScopeSubscriptionsManage: "View and change subscriptions, profiles, authentication settings and certificates, rotate profile signing secrets, and confirm polled events. A holder can learn stored credentials that are not restricted to hosts by sending them to their own webhook.",
 	ScopeSubscriptionsRead:   "View subscriptions, profiles, authentication settings and certificates, with secrets masked.",
-	ScopeSecurityReveal:      "Reveal signing secrets and, together with subscriptions:read, the secrets of authentication settings.",
+	ScopeSecurityReveal:      "Reveal signing secrets and, together with subscriptions:read, the secrets of authentication settings and the secret headers of profiles.",
 	ScopeSigningReveal:       "Reveal profile and account signing secrets, but not the secrets of authentication settings.",
 	ScopeEventsWrite:         "Post events and test events, confirm polled events, resend deliveries and dead letters, start and cancel replays.",
 	ScopeEventsRead:          "View events with their payloads, including the live tail and polls. View deliveries, webhook responses, dead letters, replays, statistics and the health of destinations, and preview matches.",

@@ -2,6 +2,7 @@ package model
 
 import (
 	"encoding/json"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -19,6 +20,29 @@ func SecretHeader(name string) bool {
 	}
 	lower := strings.ToLower(name)
 	return lower != "www-authenticate" && slices.ContainsFunc(secretWords, func(w string) bool { return strings.Contains(lower, w) })
+}
+
+// MsgMaskedHeader refuses SecretMask for a header that is not stored.
+const MsgMaskedHeader = "is a masked value: a new header needs the real value, which is shown only with the scope " + string(ScopeSecurityReveal)
+
+// SecretExpression reports whether the expression of a computed header may hold a secret: the
+// header has a secret name, and the expression a quoted text.
+func SecretExpression(name, source string) bool {
+	return SecretHeader(name) && strings.ContainsAny(source, `'"`)
+}
+
+// Masked returns the profile with SecretMask for the values of its secret headers.
+func (p Profile) Masked() Profile {
+	p.Headers, p.ComputedHeaders = maps.Clone(p.Headers), maps.Clone(p.ComputedHeaders) // other readers may share them
+	for _, name := range p.UnsealedHeaders() {
+		p.Headers[name] = SecretMask
+	}
+	for name, source := range p.ComputedHeaders {
+		if SecretExpression(name, source) {
+			p.ComputedHeaders[name] = SecretMask
+		}
+	}
+	return p
 }
 
 // MaskHeaders replaces by AuditMask the values of secret headers in the JSON object

@@ -10,7 +10,6 @@ import (
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/certparse"
 	"example.com/belfry/api/internal/rest"
-	"example.com/belfry/api/internal/strictjson"
 	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
 )
@@ -173,18 +172,6 @@ func (d *declared) profile(at string, in profileIn) {
 		return
 	}
 	d.auth[in.ProfileID] = in.Security.Value.AuthID
-	// A mask stands for the value that is stored, as it does for the secrets of settings.
-	in.Headers.Value = maps.Clone(in.Headers.Value)
-	for name, value := range in.Headers.Value {
-		if value != model.SecretMask {
-			continue
-		}
-		stored, ok := old.Headers[name]
-		if !ok {
-			d.v.Add(strictjson.Join(at+".headers", name), "is a masked value: a new header needs the real value")
-		}
-		in.Headers.Value[name] = stored
-	}
 	c := model.ObjectChange{At: at, Entity: model.EntityProfile, ID: in.ProfileID}
 	if !exists {
 		x := d.h.drafts.profileDraft(d.r, in, at+".", &d.v).Profile

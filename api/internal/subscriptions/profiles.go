@@ -54,12 +54,13 @@ func (h *profileHandler) listProfiles(r *rest.Request) error {
 	if err := v.Err(); err != nil {
 		return err
 	}
+	shown := func(p model.Profile) profileOut { return h.profileWire(r, p) }
 	if r.Sorts() {
-		return rest.RespondSorted(r, l, h.profileWire, func(lists rest.SortedLists, o model.Order) (model.Page[model.Profile], error) {
+		return rest.RespondSorted(r, l, shown, func(lists rest.SortedLists, o model.Order) (model.Page[model.Profile], error) {
 			return lists.SortedProfiles(r.Caller.Account, f, o)
 		}, model.SortURL, model.SortHealth, model.SortLastDelivery)
 	}
-	return rest.RespondList(r, l, h.profileWire, func(page, size int) (model.Page[model.Profile], error) {
+	return rest.RespondList(r, l, shown, func(page, size int) (model.Page[model.Profile], error) {
 		return h.reader.ListProfiles(r.Caller.Account, f, page, size)
 	}, func(o rest.OlderLists, before uint64, size int) (model.Part[model.Profile], error) {
 		return o.ProfilesBefore(r.Caller.Account, f, before, size)
@@ -72,7 +73,7 @@ func (h *profileHandler) getProfile(r *rest.Request) error {
 		return err
 	}
 	h.warnings.Review(r, model.EntityProfile, "", p.ID)
-	return r.Object(p, h.profileWire(p))
+	return r.Object(p, h.profileWire(r, p))
 }
 
 func (h *profileHandler) createProfile(r *rest.Request) error {
@@ -101,9 +102,17 @@ func (h *profileHandler) updateProfile(r *rest.Request) error {
 	if err := r.Decode(&in); err != nil {
 		return err
 	}
+	if in.hasMasks() { // they must not bring back a value that was replaced on another node
+		if err := r.CatchUp(); err != nil {
+			return err
+		}
+	}
 	var v model.Violations
 	old, err := h.reader.Profile(r.Caller.Account, r.Param("profileId"))
 	if err != nil {
+		if in.hasMasks() {
+			return err
+		}
 		old = model.Profile{} // the update says why
 	}
 	patch := h.drafts.profileUpdate(r, in, old, &v)
@@ -186,7 +195,7 @@ func (dr *drafter) profileDraft(r *rest.Request, in profileIn, prefix string, v 
 		in.Webhook.Value.NotifyURL = emptyIsNull(in.Webhook.Value.NotifyURL)
 	}
 	typedURL(&in, prefix, v)
-	d.Profile = dr.profileMembers(r, in, "", prefix, v).Apply(d.Profile)
+	d.Profile = dr.profileMembers(r, in, model.Profile{}, prefix, v).Apply(d.Profile)
 	if in.echoesDisabling() {
 		d.DisabledReason = model.CopiedReason(in.DisabledReason) // the copy keeps its events too
 	}
@@ -244,7 +253,7 @@ func (dr *drafter) profilePatch(r *rest.Request, in profileIn, old model.Profile
 	if pulls {
 		in.Webhook.Value.NotifyURL = emptyIsNull(in.Webhook.Value.NotifyURL)
 	}
-	p := dr.profileMembers(r, in, old.URL, "", v)
+	p := dr.profileMembers(r, in, old, "", v)
 	switch {
 	case in.echoesDisabling():
 		p.Enabled = model.Opt[bool]{}
@@ -276,7 +285,9 @@ func (dr *drafter) profilePatch(r *rest.Request, in profileIn, old model.Profile
 }
 
 // profileMembers maps the members that create and update share.
-func (dr *drafter) profileMembers(r *rest.Request, in profileIn, storedURL, prefix string, v *model.Violations) model.ProfilePatch {
+func (dr *drafter) profileMembers(r *rest.Request, in profileIn, old model.Profile, prefix string, v *model.Violations) model.ProfilePatch {
+	in.Headers = unmasked(in.Headers, old.Headers, prefix+"headers", v)
+	in.ComputedHeaders = unmasked(in.ComputedHeaders, old.ComputedHeaders, prefix+"computedHeaders", v)
 	p := model.ProfilePatch{
 		Delivery: in.Delivery, Temporary: in.Temporary, CertificateID: emptyIsNull(in.ClientCertificateID),
 		EnabledSSLProtocols: in.EnabledSSLProtocols, Headers: in.Headers, Enabled: in.Enabled, Paused: in.Paused,
@@ -290,7 +301,7 @@ func (dr *drafter) profileMembers(r *rest.Request, in profileIn, storedURL, pref
 	if rest.Given(in.Webhook) {
 		w := in.Webhook.Value
 		p.URL, p.ContentType = w.NotifyURL, emptyIsNull(w.ContentType)
-		if rest.Given(w.NotifyURL) && !dr.checkURL(w.NotifyURL.Value, storedURL, prefix+"webhook.notifyUrl", v) {
+		if rest.Given(w.NotifyURL) && !dr.checkURL(w.NotifyURL.Value, old.URL, prefix+"webhook.notifyUrl", v) {
 			p.URL = model.Some(placeholderURL)
 		}
 	}
@@ -306,7 +317,7 @@ func (dr *drafter) profileMembers(r *rest.Request, in profileIn, storedURL, pref
 	p.ComputedHeaders = in.ComputedHeaders
 	if len(in.ComputedHeaders.Value) <= model.MaxHeaders { // more are rejected with the profile
 		for _, name := range slices.Sorted(maps.Keys(in.ComputedHeaders.Value)) {
-			if source := in.ComputedHeaders.Value[name]; len(source) <= model.MaxExpressionLength { // and so is a longer one
+			if source := in.ComputedHeaders.Value[name]; len(source) <= model.MaxExpressionLength && source != model.SecretMask { // and so are these
 				rest.CheckedExpression(dr.processors, r, source, expr.NewHeader, strictjson.Join(prefix+"computedHeaders", name), v)
 			}
 		}
@@ -364,8 +375,12 @@ func emptyIsNull(o model.Opt[string]) model.Opt[string] {
 // profileWire leaves out when belfry disabled a profile while its events are not kept, as health
 // does. That tells pages not to promise them. A header that cannot be decrypted is shown as the mask,
 // so that its profile can still be read and mended; its attempts say why they fail.
-func (h *profileHandler) profileWire(p model.Profile) profileOut {
-	if h.opener != nil {
+//
+// INV api-headers-masked: secret headers are shown only to those who may reveal secrets.
+func (h *profileHandler) profileWire(r *rest.Request, p model.Profile) profileOut {
+	if !model.ScopeSecurityReveal.Allows(r.Caller.Scopes) {
+		p = p.Masked()
+	} else if h.opener != nil {
 		p, _ = p.Opened(h.opener.Open)
 	}
 	out := profileWire(p)
