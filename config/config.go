@@ -9,6 +9,8 @@ package config
 //go:generate go run ../cmd/internal/gendocs ../docs/reference/configuration.md
 
 import (
+	"fmt"
+	"net/netip"
 	"time"
 
 	"example.com/belfry/fsm/model"
@@ -93,9 +95,9 @@ type Config struct {
 	MaxDeadLetters    int           `flag:"max-dead-letters" shared:"true" default:"100000" min:"1" max:"10000000" help:"Maximum number of dead letters. When there are more, the account that has the most loses its oldest one."`
 	DeliverySlots     int           `section:"Delivery" flag:"delivery-slots" default:"0" min:"0" max:"65536" help:"Maximum number of concurrent webhook requests on this node. With 0, memory and the open file limit decide, up to 12288."`
 	MemoryBudget      Bytes         `flag:"memory-budget" default:"32MiB" min:"1MiB" max:"64GiB" help:"Memory for the events of pending deliveries. The rest stays on disk."`
-	EgressAllow       []string      `flag:"egress-allow" shared:"true" arg:"CIDR" help:"Private or special-purpose network that webhooks may use. Can be repeated. The node's own addresses are always blocked."`
+	EgressAllow       []string      `flag:"egress-allow" shared:"true" arg:"CIDR" help:"Private or special-purpose network that webhooks may use, also with plain HTTP. Can be repeated. The node's own addresses are always blocked."`
 	EgressPorts       []uint16      `flag:"egress-ports" shared:"true" arg:"PORT" help:"Ports that webhooks may use. Empty: all ports."`
-	RequireHTTPS      bool          `flag:"require-https" shared:"true" help:"Refuse http:// URLs of webhooks, token endpoints and events, also on loopback. Deliveries to stored webhooks that use one stay pending until it is changed."`
+	RequireHTTPS      bool          `flag:"require-https" shared:"true" default:"true" help:"Refuse http:// URLs of webhooks, token endpoints and events, except for addresses in --egress-allow. Deliveries to stored webhooks that use one stay pending until it is changed. Default with --dev: false."`
 	WebhookCA         string        `flag:"webhook-ca" shared:"true" arg:"FILE" help:"PEM certificates of private certificate authorities to trust for webhooks and token endpoints, in addition to those of the system."`
 	HMACHeader        string        `flag:"hmac-header" shared:"true" arg:"NAME" help:"Header of the HMAC signature, for authentication settings that do not set their own. Without it, both X-Ib-Hmac-Signature and X-Hub-Signature are sent."`
 	HMACEncoding      string        `flag:"hmac-encoding" shared:"true" default:"hex" enum:"hex,base64" help:"Encoding of the HMAC signature, for authentication settings that do not set their own."`
@@ -137,4 +139,15 @@ func Default() Config {
 		}
 	}
 	return c
+}
+
+// AllowedNetworks returns the networks of EgressAllow.
+func (c Config) AllowedNetworks() (networks []netip.Prefix, err error) {
+	networks = make([]netip.Prefix, len(c.EgressAllow))
+	for i, s := range c.EgressAllow {
+		if networks[i], err = netip.ParsePrefix(s); err != nil {
+			return nil, fmt.Errorf("--egress-allow: %w", err)
+		}
+	}
+	return networks, nil
 }

@@ -93,7 +93,7 @@ func sample(f *field) string {
 	case f.typ == typeBytes:
 		return "3MiB"
 	case f.typ.Kind() == reflect.Bool:
-		return "true"
+		return map[string]string{"": "true", "true": "false"}[f.def]
 	case f.typ.Kind() == reflect.Int:
 		return "77"
 	case f.typ == reflect.TypeFor[[]uint16]():
@@ -133,7 +133,7 @@ func TestLoad_everyFieldFromEverySource(t *testing.T) {
 				t.Fatal("the sample is the default")
 			}
 			if want.Dev {
-				want.ShutdownDelay = 0
+				want.ShutdownDelay, want.RequireHTTPS = 0, false
 			}
 			want.AutoTLS = want.AutoTLS || !want.JoinToken.IsZero()
 			sources := map[Source][2][]string{

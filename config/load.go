@@ -150,6 +150,9 @@ func (l *Loader) Load(environ []string) (Loaded, error) {
 	if _, given := out.sources["shutdown-delay"]; out.Config.Dev && !given {
 		out.Config.ShutdownDelay = 0 // nothing is in front of it
 	}
+	if _, given := out.sources["require-https"]; out.Config.Dev && !given {
+		out.Config.RequireHTTPS = false
+	}
 	out.Warnings = unknownVariables(env)
 	if err := out.readProxy(environ); err != nil { // first: other errors repeat the value
 		return Loaded{}, err

@@ -30,6 +30,9 @@ func TestConfig_Shared(t *testing.T) {
 		{"--egress-proxy http://proxy:3128", "", false},
 		{"--backup-to s3://backups/belfry?sse=AES256", "--backup-to s3://backups/belfry", false},
 		{"--hmac-encoding base64", "", false},
+		{"--require-https", "", true},
+		{"--dev", "--dev --require-https=false", true},
+		{"--dev", "--dev --require-https", false},
 	} {
 		if same := slices.Equal(shared(c.a), shared(c.b)); same != c.same {
 			t.Errorf("%q and %q agree: %t", c.a, c.b, same)

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"net"
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -67,7 +68,7 @@ func (s *source) connect(ctx context.Context, wanted func() bool) (*meteredConn,
 	defer cancel()
 	d, host := s.dialer, s.to.Hostname()
 	began := time.Now()
-	permitted, err := d.permitted(ctx, host, portOf(s.to.URL))
+	permitted, err := d.permitted(ctx, s.to)
 	resolved := time.Now()
 	if err != nil {
 		return nil, err
@@ -90,9 +91,25 @@ func (s *source) connect(ctx context.Context, wanted func() bool) (*meteredConn,
 	return m, nil
 }
 
-// permitted returns the addresses of host that the guard permits, at least one. A name
+// permitted returns the addresses to which a request for the target may go, at least one.
+//
+// INV webhook-plain-stays-listed: where HTTPS is required, plain HTTP goes only to addresses in the allow-list.
+func (d *dialer) permitted(ctx context.Context, to *target) ([]netip.AddrPort, error) {
+	addrs, err := d.guarded(ctx, to.Hostname(), portOf(to.URL))
+	if err != nil || to.Scheme == "https" {
+		return addrs, err
+	}
+	addrs = slices.DeleteFunc(addrs, func(a netip.AddrPort) bool { return !d.guard.plain.permits(a.Addr()) })
+	if len(addrs) == 0 {
+		d.blocked.Inc()
+		return nil, errPlainHTTP
+	}
+	return addrs, nil
+}
+
+// guarded returns the addresses of host that the guard permits, at least one. A name
 // that the proxy resolves has one, with the zero Addr.
-func (d *dialer) permitted(ctx context.Context, host string, port uint16) (permitted []netip.AddrPort, _ error) {
+func (d *dialer) guarded(ctx context.Context, host string, port uint16) (permitted []netip.AddrPort, _ error) {
 	if d.drill() { // INV webhook-drill-dials-nothing: every connection and tunnel needs an address from here.
 		return nil, errDrill
 	}

@@ -38,7 +38,7 @@ type GuardOptions struct {
 	// OwnName reports whether a node is advertised by this name and port, for names that a
 	// proxy resolves. nil: none is.
 	OwnName func(host string, port uint16) bool
-	// RequireHTTPS refuses every http URL, whatever its address.
+	// RequireHTTPS refuses plain HTTP to every address outside Allow, also with AllowPrivate.
 	RequireHTTPS bool
 }
 
@@ -46,7 +46,7 @@ type GuardOptions struct {
 // use.
 type Guard struct {
 	allowPrivate bool
-	requireHTTPS bool
+	plain        PlainRule
 	allow        []netip.Prefix
 	ports        []uint16
 	deny         []netip.AddrPort
@@ -62,7 +62,6 @@ type Guard struct {
 func NewGuard(o GuardOptions) (*Guard, error) {
 	g := &Guard{
 		allowPrivate: o.AllowPrivate,
-		requireHTTPS: o.RequireHTTPS,
 		ports:        slices.Clone(o.Ports),
 		ownName:      o.OwnName,
 		// Ports and networks are this guard's own business.
@@ -83,6 +82,7 @@ func NewGuard(o GuardOptions) (*Guard, error) {
 		}
 		g.allow = append(g.allow, p.Masked())
 	}
+	g.plain = PlainRule{RequireHTTPS: o.RequireHTTPS, Allow: g.allow}
 	if slices.Contains(g.ports, 0) {
 		return nil, errors.New("egress ports: 0 is not a port")
 	}
@@ -198,17 +198,21 @@ func (g *Guard) CheckURL(raw string) error {
 	case "":
 		return nil
 	case msgHTTPS:
-		return model.Errorf(model.CodeInvalid, "%s", msg).WithCause(event.ErrPlainHTTP)
+		return plainRefusal()
 	default:
 		return model.Errorf(model.CodeInvalid, "%s", msg)
 	}
+}
+
+func plainRefusal() error {
+	return model.Errorf(model.CodeInvalid, "%s", msgHTTPS).WithCause(event.ErrPlainHTTP)
 }
 
 // Messages of CheckURL that the tests know.
 const (
 	msgAddress = "must be a public address: loopback, private, link-local and other special addresses are not permitted unless the operator allows their network"
 	msgPort    = "must use a port that the operator allows"
-	msgHTTPS   = "must be an https URL: this service does not allow plain HTTP"
+	msgHTTPS   = "must be an https URL: this service does not allow plain HTTP, unless its operator lists the address in --egress-allow or sets --require-https=false"
 	msgIPv4    = "must write an IPv4 address as four decimal numbers"
 	msgASCII   = "must have a host name of ASCII letters, digits, hyphens and dots; write an international name in its xn-- form"
 )
@@ -241,7 +245,7 @@ func (g *Guard) parse(raw string) (*url.URL, string) {
 			return nil, msgAddress
 		}
 	}
-	if g.requireHTTPS && u.Scheme != "https" { // last, because a stored URL is excused from this check alone
+	if refused, _ := g.plain.Judge(raw); refused { // last, because a stored URL is excused from this check alone
 		return nil, msgHTTPS
 	}
 	return u, ""

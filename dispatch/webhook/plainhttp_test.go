@@ -1,7 +1,11 @@
 package webhook
 
 import (
+	"context"
 	"errors"
+	"net"
+	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 
@@ -47,5 +51,78 @@ func TestSend_requireHTTPS(t *testing.T) {
 	}
 	if len(plain.Arrivals())+len(proxy.Targets()) > 0 {
 		t.Errorf("requests %+v, tunnels %v", plain.Arrivals(), proxy.Targets())
+	}
+}
+
+func TestPlainRule_Judge(t *testing.T) {
+	t.Parallel()
+	rule := PlainRule{RequireHTTPS: true, Allow: []netip.Prefix{netip.MustParsePrefix("10.1.0.0/16"), netip.MustParsePrefix("127.0.0.1/32"), netip.MustParsePrefix("64:ff9b::/96")}}
+	for url, want := range map[string]struct {
+		refused bool
+		name    string
+	}{
+		"https://hook.example/": {}, "http://10.1.255.255/": {}, "http://localhost:9000/": {}, "http://[64:ff9b::10.1.0.1]/": {},
+		"http://10.2.0.0/": {refused: true}, "HTTP://192.0.2.1/": {refused: true}, "http://[64:ff9b::192.0.2.1]/": {refused: true},
+		"http://hooks.internal:8080/in": {name: "hooks.internal"},
+	} {
+		if refused, name := rule.Judge(url); refused != want.refused || name != want.name {
+			t.Errorf("%s: %t, %q, want %+v", url, refused, name, want)
+		}
+		if refused, name := (PlainRule{}).Judge(url); refused || name != "" {
+			t.Errorf("%s without the requirement: %t, %q", url, refused, name)
+		}
+	}
+}
+
+// INV webhook-plain-stays-listed: a name is judged by its addresses, when it is saved and when it is dialled.
+func TestSend_plainHTTPToNames(t *testing.T) {
+	t.Parallel()
+	const listed, outside = "10.1.0.1", dispatchtest.MemoryAddress
+	for name, c := range map[string]struct {
+		addrs         []string
+		proxyResolves bool
+	}{
+		"listed": {addrs: []string{listed}}, "outside": {addrs: []string{outside}}, "both": {addrs: []string{outside, listed}},
+		"left to the proxy": {addrs: []string{listed}, proxyResolves: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r, proxy := dispatchtest.New(t, dispatchtest.Options{}), dispatchtest.NewProxy(t, nil)
+			s := newSender(t, r, func(o *SenderOptions) {
+				o.Guard = newGuard(t, GuardOptions{RequireHTTPS: true, Allow: []netip.Prefix{netip.MustParsePrefix(listed + "/32")}})
+				o.LookupNetIP = func(context.Context, string, string) (addrs []netip.Addr, _ error) {
+					for _, a := range c.addrs {
+						addrs = append(addrs, netip.MustParseAddr(a))
+					}
+					return addrs, nil
+				}
+				o.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+					if address != listed+":80" {
+						t.Errorf("%s is dialled", address)
+					}
+					return new(net.Dialer).DialContext(ctx, network, strings.TrimPrefix(r.URL, "http://"))
+				}
+				if c.proxyResolves {
+					o.Proxy = ProxyOptions{URL: proxy.URL, Resolves: true}
+				}
+			})
+			d := destination(r)
+			d.URL = "http://hooks.internal/"
+			saved, got := s.CheckURL(d.URL), send(t, s, d)
+			if slices.Contains(c.addrs, listed) && !c.proxyResolves {
+				if saved != nil || len(r.Arrivals()) != 1 {
+					t.Errorf("saving gives %v, and sending %+v", saved, got)
+				}
+				return
+			}
+			wantError(t, got, ClassBlocked, errPlainHTTP.text)
+			test := s.TestConnection(t.Context(), d)
+			d.URL = "https://hooks.internal/"
+			d.Auth = &Auth{Type: model.CredentialsOAuth, TokenURL: "http://id.internal/", GrantType: "client_credentials", ClientID: "c", ClientSecret: model.NewSecret("s")}
+			wantError(t, send(t, s, d), ClassAuth, "token request: "+errPlainHTTP.text)
+			if !errors.Is(saved, event.ErrPlainHTTP) || test.Success || len(r.Arrivals())+len(proxy.Targets()) > 0 {
+				t.Errorf("saving gives %v, and a test %+v; requests %+v, tunnels %v", saved, test, r.Arrivals(), proxy.Targets())
+			}
+		})
 	}
 }

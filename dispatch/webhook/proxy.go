@@ -238,7 +238,7 @@ func (s *Sender) waitsForProxy(ctx context.Context, url string) bool {
 	if f != nil {
 		return false
 	}
-	addrs, err := d.permitted(ctx, to.Hostname(), portOf(to.URL))
+	addrs, err := d.permitted(ctx, to)
 	for _, a := range addrs {
 		if !d.proxied(to.Hostname(), a.Addr()) || !d.proxy.Closed(tunnelTo(user{}, to.Hostname(), a)) {
 			return false

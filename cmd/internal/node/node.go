@@ -331,12 +331,16 @@ func (n *Node) openStores(keyFile keyring.File) error {
 	if err := errors.Join(n.dataDir().DropUnfinished(), n.dataDir().ReleaseFreePages()); err != nil {
 		return err
 	}
+	allow, err := n.cfg.AllowedNetworks()
+	if err != nil {
+		return err
+	}
 	// The attempt log may be large, and is looked at while the others are read.
 	attempts := filepath.Join(n.cfg.DataDir, diskguard.AttemptsFile)
 	looked := make(chan error, 1)
 	go func() { looked <- boltfile.Check(attempts) }()
 	n.index, n.processors = index.New(), expr.NewProcessors(0, n.reg)
-	n.plainHTTP = plainhttp.New(n.cfg.RequireHTTPS)
+	n.plainHTTP = plainhttp.New(webhook.PlainRule{RequireHTTPS: n.cfg.RequireHTTPS, Allow: allow})
 	n.ownership = observe.NewOwnership()
 	n.waker, n.sweeper = &observe.Waker{}, upkeep.NewSweeper()
 	n.notices = upkeep.NewNotices(n.time.Now, n.log, n.reg)

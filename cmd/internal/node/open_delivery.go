@@ -26,6 +26,7 @@ import (
 	"example.com/belfry/dispatch/query"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm"
+	"example.com/belfry/fsm/model"
 )
 
 const (
@@ -38,11 +39,9 @@ const (
 
 // openDelivery starts what takes events in and what delivers them.
 func (n *Node) openDelivery() (err error) {
-	allow := make([]netip.Prefix, len(n.cfg.EgressAllow))
-	for i, s := range n.cfg.EgressAllow {
-		if allow[i], err = netip.ParsePrefix(s); err != nil {
-			return fmt.Errorf("--egress-allow: %w", err)
-		}
+	allow, err := n.cfg.AllowedNetworks()
+	if err != nil {
+		return err
 	}
 	var own []netip.AddrPort
 	for _, a := range []string{n.apiAddr, n.cluster.PeerAddr(), n.adminAddr} {
@@ -116,6 +115,9 @@ func (n *Node) openDelivery() (err error) {
 		return err
 	}
 	n.waker.Attach(n.dispatcher)
+	n.run("names in http URLs", func(ctx context.Context) error {
+		return n.plainHTTP.Run(ctx, n.sender.AllowsPlain, func() { n.dispatcher.Committed(model.ChangeSet{}) })
+	})
 	limits := publish.Admission{AccountRate: n.cfg.AccountEventRate, MaxAccountBacklog: n.cfg.MaxAccountBacklog, MaxBacklog: n.cfg.MaxBacklog, Disk: n.disk.Admit}
 	history := settledHistory{n.attempts, n.dispatcher}
 	querying := query.Options{

@@ -115,6 +115,7 @@ func TestReleased_node(t *testing.T) {
 	t.Parallel()
 	dir := releasedNode(t, releasedFolder)
 	cfg := config.Default()
+	cfg.RequireHTTPS = false // as --dev has it
 	cfg.NodeID, cfg.DataDir, cfg.Dev, cfg.Bootstrap = "n1", dir, true, true
 	cfg.APIAddr, cfg.PeerAddr = dispatchtest.ReserveAddress(t), dispatchtest.ReserveAddress(t)
 	c := &nodetest.Cluster{TB: t, Log: &nodetest.SyncBuffer{}}

@@ -80,6 +80,7 @@ func releasedState(t *testing.T, dir, configDigest, outboxDigest string) (*fsm.S
 func releasedSettings(t *testing.T, folder string) config.Config {
 	t.Helper()
 	cfg := config.Default()
+	cfg.RequireHTTPS = false // as --dev has it
 	cfg.NodeID, cfg.DataDir, cfg.Bootstrap, cfg.Dev, cfg.ShutdownDelay = "n1", releasedNode(t, folder), true, true, 0
 	cfg.APIAddr, cfg.PeerAddr = dispatchtest.ReserveAddress(t), dispatchtest.ReserveAddress(t)
 	return cfg

@@ -99,6 +99,7 @@ func (w *simWhole) config(id string, bootstrap bool) config.Config {
 	cfg, k := config.Default(), w.s.knobs
 	cfg.NodeID, cfg.APIAddr, cfg.PeerAddr = id, simAddr(id, "8600"), simAddr(id, "8700")
 	cfg.DataDir, cfg.HistoryArchive = filepath.Join(w.dir(id), "data"), filepath.Join(w.dir(id), "archive")
+	cfg.RequireHTTPS = false // as --dev has it
 	cfg.Dev, cfg.MasterKeyFile, cfg.AdminKey, cfg.Bootstrap = true, w.keyFile, model.NewSecret(testKey), bootstrap
 	cfg.HeartbeatTimeout, cfg.ElectionTimeout, cfg.LeaseTTL, cfg.SnapshotThreshold = k.heartbeat, k.heartbeat, k.lease, int(k.threshold)
 	cfg.ShutdownDelay, cfg.MinFreeDisk, cfg.DeliverySlots = 0, 0, 64

@@ -48,6 +48,23 @@ func TestNode_requireHTTPS(t *testing.T) {
 	}
 }
 
+// Plain HTTP to an address in --egress-allow needs no other setting.
+func TestNode_plainHTTPToAllowedAddress(t *testing.T) {
+	t.Parallel()
+	hook := nodetest.NewHook(t)
+	c := nodetest.NewCluster(t, 1, func(cfg *config.Config) { cfg.RequireHTTPS, cfg.EgressAllow = true, []string{"127.0.0.1/32"} })
+	n := c.Nodes[0]
+	c.Subscribe(n, "SMS", "dlr", hook.URL, "DELIVERY")
+	c.Must(n, http.MethodPost, "/events/1/events", nodetest.SMSReport("m-1"))
+	if got := hook.Next(t); !strings.Contains(string(got.Body), "m-1") {
+		t.Errorf("%s arrived", got.Body)
+	}
+	outside := map[string]any{"webhook": map[string]any{"notifyUrl": "http://127.0.0.2/"}}
+	if a := c.Do(n, http.MethodPut, "/subscriptions/1/profiles/dlr-hook", outside); a.Status != http.StatusBadRequest || !strings.Contains(a.String(), "--require-https=false") {
+		t.Errorf("an address outside the list: %s", a)
+	}
+}
+
 // The header is on the API's responses and on the console's.
 func TestNode_hsts(t *testing.T) {
 	t.Parallel()

@@ -63,7 +63,7 @@ func NewCluster(tb testing.TB, n int, change ...func(*config.Config)) *Cluster {
 		cfg.NodeID = fmt.Sprintf("n%d", i+1)
 		cfg.DataDir = filepath.Join(c.Root, cfg.NodeID)
 		cfg.APIAddr, cfg.PeerAddr = dispatchtest.ReserveAddress(tb), dispatchtest.ReserveAddress(tb)
-		cfg.Dev = true
+		cfg.Dev, cfg.RequireHTTPS = true, false // as --dev has it
 		cfg.AdminKey = model.NewSecret(AdminKey)
 		if i == 0 {
 			cfg.Bootstrap = true

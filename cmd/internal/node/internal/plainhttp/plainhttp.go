@@ -3,46 +3,68 @@
 package plainhttp
 
 import (
+	"slices"
 	"sync"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
 )
 
-// Set has the profiles whose webhook or token endpoint has an http URL. It observes the configuration, and must come
-// before the index, so that it is at least as new as the config index that the dispatcher sees.
+// Set has the profiles whose webhook or token endpoint has an http URL that the rule refuses. It observes the
+// configuration, and must come before the index, so that it is at least as new as the config index that the dispatcher
+// sees.
 type Set struct {
-	required bool
+	rule  webhook.PlainRule
+	added chan struct{} // has a value when there may be a name that Run has not looked up
 
 	mu       sync.RWMutex
-	profiles map[string]map[string]event.WebhookHealth // by the ids of account and profile
+	profiles map[string]map[string]entry // by the ids of account and profile
+	allowed  map[string]bool             // by host name; a name is refused until it has been looked up
 	changes  uint64
 }
 
+// entry is a profile that is held, or may be, depending on the addresses of a name.
+type entry struct {
+	account, securityID string // the account's EventName
+	webhook, token      verdict
+}
+
+// verdict is the result of [webhook.PlainRule.Judge].
+type verdict struct {
+	refused bool
+	name    string
+}
+
 // New returns an empty Set, which stays empty unless HTTPS is required.
-func New(required bool) *Set {
-	return &Set{required: required, profiles: map[string]map[string]event.WebhookHealth{}}
+func New(rule webhook.PlainRule) *Set {
+	return &Set{rule: rule, added: make(chan struct{}, 1), profiles: map[string]map[string]entry{}, allowed: map[string]bool{}}
 }
 
 // Has reports whether a profile is in the set. The account may be given by its EventName.
 func (s *Set) Has(account, profileID string) bool {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	return s.profiles[model.AccountOf(account)][profileID].Remedy != ""
+	return s.remedy(s.profiles[model.AccountOf(account)][profileID]) != ""
 }
 
 // Profiles returns those of the account with an EventName, or of all for "", in no particular order. Each has its
 // Account, ProfileID and Remedy.
-func (s *Set) Profiles(account string) (found []event.WebhookHealth) {
+func (s *Set) Profiles(account string) []event.WebhookHealth {
+	return slices.DeleteFunc(s.listed(account), func(w event.WebhookHealth) bool { return w.Remedy == "" })
+}
+
+// listed is Profiles with those whose names are allowed, which have no Remedy.
+func (s *Set) listed(account string) (found []event.WebhookHealth) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	all := s.profiles
 	if id := model.AccountOf(account); id != "" {
-		all = map[string]map[string]event.WebhookHealth{id: all[id]}
+		all = map[string]map[string]entry{id: all[id]}
 	}
 	for _, profiles := range all {
-		for _, w := range profiles {
-			found = append(found, w)
+		for id, e := range profiles {
+			found = append(found, event.WebhookHealth{Account: e.account, ProfileID: id, Remedy: s.remedy(e)})
 		}
 	}
 	return found
@@ -57,7 +79,7 @@ func (s *Set) Changes() uint64 {
 
 // Committed checks the profiles that a commit may have affected.
 func (s *Set) Committed(v model.View, ch model.ChangeSet) {
-	if !s.required {
+	if !s.rule.RequireHTTPS {
 		return
 	}
 	for _, c := range ch.Changes {
@@ -69,7 +91,7 @@ func (s *Set) Committed(v model.View, ch model.ChangeSet) {
 		case model.EntitySecurity:
 			s.checkListed(v, c.Account)
 			// Refresh tokens change settings often, so not every change reads all profiles of the account.
-			if plainTokenURL(v, c.Account, c.ID) {
+			if s.judge(tokenURL(v, c.Account, c.ID)) != (verdict{}) {
 				for p := range v.Profiles(c.Account) {
 					s.put(v, &p)
 				}
@@ -80,7 +102,7 @@ func (s *Set) Committed(v model.View, ch model.ChangeSet) {
 
 // Restored checks all profiles.
 func (s *Set) Restored(v model.View) {
-	if !s.required {
+	if !s.rule.RequireHTTPS {
 		return
 	}
 	s.checkListed(v, "")
@@ -90,7 +112,7 @@ func (s *Set) Restored(v model.View) {
 }
 
 func (s *Set) checkListed(v model.View, account string) {
-	for _, w := range s.Profiles(account) {
+	for _, w := range s.listed(account) {
 		s.check(v, model.AccountOf(w.Account), w.ProfileID)
 	}
 }
@@ -105,47 +127,72 @@ func (s *Set) check(v model.View, account, id string) {
 
 // put adds, replaces or removes the entry of a profile.
 func (s *Set) put(v model.View, p *model.Profile) {
-	var w event.WebhookHealth
-	if remedy := remedyFor(v, p); remedy != "" {
-		a, _ := v.Account(p.Account)
-		w = event.WebhookHealth{Account: a.EventName(), ProfileID: p.ID, Remedy: remedy}
-	}
+	e := s.entryOf(v, p)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	profiles := s.profiles[p.Account]
 	switch {
-	case profiles[p.ID] == w:
+	case profiles[p.ID] == e:
 		return
-	case w.Remedy == "":
+	case e == entry{}:
 		delete(profiles, p.ID)
 		if len(profiles) == 0 {
 			delete(s.profiles, p.Account)
 		}
 	case profiles == nil:
-		s.profiles[p.Account] = map[string]event.WebhookHealth{p.ID: w}
+		s.profiles[p.Account] = map[string]entry{p.ID: e}
 	default:
-		profiles[p.ID] = w
+		profiles[p.ID] = e
 	}
 	s.changes++
+	if e.webhook.name == "" && e.token.name == "" {
+		return
+	}
+	select {
+	case s.added <- struct{}{}:
+	default:
+	}
 }
 
-func remedyFor(v model.View, p *model.Profile) string {
+// entryOf returns the zero entry for a profile that the rule certainly allows.
+func (s *Set) entryOf(v model.View, p *model.Profile) entry {
 	if p.Pulls() {
-		return ""
+		return entry{}
 	}
-	webhook, token := event.PlainHTTP(p.URL), p.SecurityID != "" && plainTokenURL(v, p.Account, p.SecurityID)
+	e := entry{webhook: s.judge(p.URL)}
+	if p.SecurityID != "" {
+		e.token = s.judge(tokenURL(v, p.Account, p.SecurityID))
+	}
+	if e != (entry{}) {
+		a, _ := v.Account(p.Account)
+		e.account, e.securityID = a.EventName(), p.SecurityID
+	}
+	return e
+}
+
+func (s *Set) judge(url string) verdict {
+	refused, name := s.rule.Judge(url)
+	return verdict{refused, name}
+}
+
+// remedy is empty for a profile that is not held. The caller holds the lock.
+func (s *Set) remedy(e entry) string {
+	held := func(v verdict) bool { return v.refused || v.name != "" && !s.allowed[v.name] }
 	switch {
-	case webhook && token:
-		return "Change its URL, and the token URL of the authentication settings " + p.SecurityID + ", to https."
-	case webhook:
+	case held(e.webhook) && held(e.token):
+		return "Change its URL, and the token URL of the authentication settings " + e.securityID + ", to https."
+	case held(e.webhook):
 		return "Change its URL to https."
-	case token:
-		return "Change the token URL of the authentication settings " + p.SecurityID + " to https."
+	case held(e.token):
+		return "Change the token URL of the authentication settings " + e.securityID + " to https."
 	}
 	return ""
 }
 
-func plainTokenURL(v model.View, account, id string) bool {
-	s, _ := v.Security(account, id)
-	return s.Type == model.CredentialsOAuth && event.PlainHTTP(s.TokenURL)
+// tokenURL is empty for authentication settings without a token endpoint.
+func tokenURL(v model.View, account, id string) string {
+	if s, _ := v.Security(account, id); s.Type == model.CredentialsOAuth {
+		return s.TokenURL
+	}
+	return ""
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
 )
 
@@ -38,7 +39,7 @@ func TestSet(t *testing.T) {
 		token = "Change the token URL of the authentication settings s to https."
 		both  = "Change its URL, and the token URL of the authentication settings s, to https."
 	)
-	v, s := &shop{profiles: map[string]model.Profile{}, tokenURL: "http://id.example/"}, New(true)
+	v, s := &shop{profiles: map[string]model.Profile{}, tokenURL: "http://id.example/"}, New(webhook.PlainRule{RequireHTTPS: true})
 	for id, p := range map[string]model.Profile{
 		"a": {URL: "HTTP://a.example/"}, "b": {URL: "https://b.example/", SecurityID: "s"}, "c": {URL: "http://c.example/", SecurityID: "s"},
 		"secure": {URL: "https://d.example/?from=http://x"}, "polled": {URL: "http://e.example/", SecurityID: "s", Delivery: model.DeliveryPull},
@@ -73,7 +74,7 @@ func TestSet(t *testing.T) {
 	s.Restored(v)
 	want("a: "+url, "b: "+token, "c: "+both)
 
-	off := New(false)
+	off := New(webhook.PlainRule{})
 	off.Restored(v)
 	off.Committed(v, model.ChangeSet{Changes: []model.Change{{Entity: model.EntityProfile, Account: account.ID, ID: "a"}}})
 	if got := off.Profiles(""); len(got) > 0 {
