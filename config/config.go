@@ -46,8 +46,8 @@ type Config struct {
 	PeerTLSCert   string       `flag:"peer-tls-cert" arg:"FILE" help:"PEM certificate chain of this node for peer traffic. Required unless --dev or --auto-tls is set, or the node runs alone with a loopback peer address."`
 	PeerTLSKey    string       `flag:"peer-tls-key" arg:"FILE" help:"PEM private key of --peer-tls-cert."`
 	PeerTLSCA     string       `flag:"peer-tls-ca" arg:"FILE" help:"PEM certificates of the authority that signed the nodes' certificates. Other peers are rejected."`
-	APITLS        string       `flag:"api-tls" default:"cert" enum:"cert,auto" help:"Source of the API's certificate. cert: --api-tls-cert, if it is set. auto: the cluster's certificate authority, which clients trust with --ca; needs --auto-tls."`
-	APITLSCert    string       `flag:"api-tls-cert" arg:"FILE" help:"PEM certificate chain of the API. Empty: plain HTTP, for use behind a proxy that terminates TLS."`
+	APITLS        string       `flag:"api-tls" default:"cert" enum:"cert,auto,off" help:"Source of the API's certificate. cert: --api-tls-cert, which is required unless --api-addr is a loopback address or --trusted-proxy is set. auto: the cluster's certificate authority, which clients trust with --ca; needs --auto-tls. off: plain HTTP on any address."`
+	APITLSCert    string       `flag:"api-tls-cert" arg:"FILE" help:"PEM certificate chain of the API."`
 	APITLSKey     string       `flag:"api-tls-key" arg:"FILE" help:"PEM private key of --api-tls-cert."`
 
 	TrustedProxy   []string      `section:"Proxies and metrics" flag:"trusted-proxy" shared:"true" arg:"CIDR" help:"Network of proxies in front of the API. Only their Forwarded and X-Forwarded-For, -Proto and -Host headers are trusted. Can be repeated."`

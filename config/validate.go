@@ -193,6 +193,7 @@ func (v *validator) keysAndTLS() {
 		}
 	}
 	v.ownTLS()
+	v.plainAPI()
 	if c.Dev || c.AutoTLS || !c.JoinToken.IsZero() {
 		return
 	}
@@ -201,6 +202,22 @@ func (v *validator) keysAndTLS() {
 	}
 	if c.PeerTLSCert+c.PeerTLSKey+c.PeerTLSCA == "" && v.hasPeers() {
 		v.add("--peer-tls-cert, --peer-tls-key and --peer-tls-ca", "are required unless --dev or --auto-tls is set, or the node runs alone with a loopback --peer-addr")
+	}
+}
+
+// plainAPI keeps API keys and join tokens off the network, unless the operator has chosen otherwise.
+//
+// INV config-api-tls: plain HTTP beyond loopback needs --trusted-proxy or --api-tls off.
+func (v *validator) plainAPI() {
+	c := v.c
+	host, _, msg := splitAddr(c.APIAddr)
+	exposed := msg == "" && !loopback(host) && !c.Dev // --dev refuses the address anyway
+	switch certified := c.APITLSCert+c.APITLSKey != ""; {
+	case c.APITLS == "off" && certified:
+		v.add("--api-tls off", "cannot be used with --api-tls-cert: keep one of them")
+	case c.APITLS == "cert" && exposed && !certified && len(c.TrustedProxy) == 0:
+		v.add("--api-addr", "%s is not a loopback address, so the API needs TLS: set --api-tls auto (with --auto-tls) or --api-tls-cert and --api-tls-key, "+
+			"or list the proxy that terminates TLS in --trusted-proxy. To send API keys over this network in clear text, set --api-tls off", clip(c.APIAddr))
 	}
 }
 

@@ -74,7 +74,15 @@ func TestConfig_Validate(t *testing.T) {
 		{"same address for admin", dev, func(c *Config) { c.AdminAddr = c.PeerAddr }, "--admin-addr and --peer-addr are both"},
 		{"join at port 0", dev, func(c *Config) { c.Join = []string{"127.0.0.1:0"} }, "--join must be an address that other nodes can dial"},
 		{"wildcard api", member, func(c *Config) { c.APIAddr = "0.0.0.0:8600" }, "--api-advertise is required"},
-		{"wildcard api, advertised", member, func(c *Config) { c.APIAddr, c.APIAdvertise = "0.0.0.0:8600", "n1:8600" }, ""},
+		{"wildcard api, advertised", member, func(c *Config) { c.APIAddr, c.APIAdvertise, c.APITLS = "0.0.0.0:8600", "n1:8600", "off" }, ""},
+		// INV config-api-tls
+		{"plain api on the wildcard", member, func(c *Config) { c.APIAddr, c.APIAdvertise = ":8600", "127.0.0.1:8600" }, "so the API needs TLS"},
+		{"plain api on a name", single, func(c *Config) { c.APIAddr = "n1.internal:8600" }, "set --api-tls off"},
+		{"plain api on loopback", single, func(c *Config) { c.APIAddr = "[::1]:8600" }, ""},
+		{"api behind a proxy", single, func(c *Config) { c.APIAddr, c.TrustedProxy = "10.0.0.1:8600", []string{"10.0.5.0/24"} }, ""},
+		{"api with a certificate", single, func(c *Config) { c.APIAddr, c.APITLSCert, c.APITLSKey = "10.0.0.1:8600", "c", "k" }, ""},
+		{"api with the cluster's certificate", single, func(c *Config) { c.APIAddr, c.APITLS, c.AutoTLS = "10.0.0.1:8600", "auto", true }, ""},
+		{"api tls off with a certificate", single, func(c *Config) { c.APITLS, c.APITLSCert, c.APITLSKey = "off", "c", "k" }, "--api-tls off cannot be used"},
 		{"wildcard peer", member, func(c *Config) { c.PeerAddr = "[::]:8700" }, "--peer-advertise is required"},
 		{"wildcard peer, advertised as wildcard", member, func(c *Config) { c.PeerAddr, c.PeerAdvertise = ":8700", ":8700" }, "--peer-advertise must be an address"},
 

@@ -130,7 +130,7 @@ func (n *Node) args() []string {
 	} else {
 		args = append(args, n.c.ids.flags(n.id)...)
 		if n.c.o.Namespaces {
-			args = append(args, "--egress-allow", spaceNetwork)
+			args = append(args, "--egress-allow", spaceNetwork, "--api-tls", "off")
 		} else { // no load balancer has to notice a shutdown
 			args = append(args, "--egress-allow", loopback.String()+"/32", "--shutdown-delay", "0s")
 		}

@@ -5,6 +5,7 @@ join:
   - n3.belfry.internal:8700
 apiAddr: 0.0.0.0:8600
 apiAdvertise: n2.belfry.internal:8600
+apiTls: off
 peerAddr: "[::]:8700"
 peerAdvertise: n2.belfry.internal:8700
 masterKeyFile: /etc/belfry/master.keys

@@ -75,6 +75,8 @@ spec:
             - --data-dir=/var/lib/belfry/node
             - --api-addr=0.0.0.0:8600
             - --api-advertise=$(BELFRY_NODE_ID).{{ $name }}-peers:8600
+            # The probes and the service speak plain HTTP; an ingress or a service mesh adds TLS.
+            - --api-tls=off
             - --peer-addr=0.0.0.0:8700
             - --peer-advertise=$(BELFRY_NODE_ID).{{ $name }}-peers:8700
             - --bootstrap
