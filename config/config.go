@@ -11,6 +11,7 @@ package config
 import (
 	"fmt"
 	"net/netip"
+	"path/filepath"
 	"time"
 
 	"example.com/belfry/fsm/model"
@@ -41,7 +42,7 @@ type Config struct {
 	AdminAddr     string `flag:"admin-addr" arg:"HOST:PORT" help:"Listen address for pprof and metrics without authentication. Empty: off. Use a loopback address."`
 
 	MasterKeyFile string       `section:"Keys and TLS" flag:"master-key-file" arg:"FILE" help:"Master key ring that protects stored secrets, the same on every node. Create it with \"belfry cluster master-keys create\". Required unless --dev or --auto-tls is set; these create master.keys in the data directory by default."`
-	AdminKey      model.Secret `flag:"admin-key" reload:"first" secret:"true" help:"First admin API key of account \"default\", at least 16 characters. Only used at bootstrap; without it, a key is generated and printed once."`
+	AdminKey      model.Secret `flag:"admin-key" reload:"first" secret:"true" help:"First admin API key of account \"default\", at least 16 characters. Only used at bootstrap; without it, a key is generated and written to admin.key in the data directory."`
 	AdminKeyFile  string       `flag:"admin-key-file" reload:"first" arg:"FILE" help:"File with the first admin API key, instead of BELFRY_ADMIN_KEY."`
 	PeerTLSCert   string       `flag:"peer-tls-cert" arg:"FILE" help:"PEM certificate chain of this node for peer traffic. Required unless --dev or --auto-tls is set, or the node runs alone with a loopback peer address."`
 	PeerTLSKey    string       `flag:"peer-tls-key" arg:"FILE" help:"PEM private key of --peer-tls-cert."`
@@ -140,6 +141,9 @@ func Default() Config {
 	}
 	return c
 }
+
+// FirstKeyFile is where the node that creates a cluster writes the admin key that it generates.
+func (c Config) FirstKeyFile() string { return filepath.Join(c.DataDir, "admin.key") }
 
 // AllowedNetworks returns the networks of EgressAllow.
 func (c Config) AllowedNetworks() (networks []netip.Prefix, err error) {

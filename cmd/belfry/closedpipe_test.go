@@ -22,7 +22,7 @@ func TestServe_closedLog(t *testing.T) {
 		"--api-addr", fmt.Sprintf("127.0.0.1:%d", base), "--peer-addr", fmt.Sprintf("127.0.0.1:%d", base+100))
 	cmd.Stderr = w
 	p := begin(t, cmd)
-	p.waitFor(t, "First admin key")
+	p.waitFor(t, "The first admin key")
 	p.Signal(syscall.SIGTERM)
 	if code := p.exit(t); code != 0 {
 		t.Errorf("exit %d", code)

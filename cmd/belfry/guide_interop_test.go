@@ -26,11 +26,10 @@ func followGuide(t *testing.T, r reader) {
 	site := r.ports.Replace("http://127.0.0.1:3000/")
 
 	node := r.terminal(strings.TrimPrefix(serve, "make build\n"))
-	node.waitFor(t, "blf_")
 	node.waitFor(t, "is serving")
 	// The second terminal waits at "read" while the customer works.
 	resume := filepath.Join(r.dir, "resume")
-	second := r.terminal("mkfifo resume\n"+apply+key+link+"echo waiting; read < resume\n"+post+app, found(t, `(blf_\S+)`, node.out.String()))
+	second := r.terminal("mkfifo resume\n" + apply + key + link + "echo waiting; read < resume\n" + post + app)
 	second.waitFor(t, "waiting\n")
 
 	jar, err := cookiejar.New(nil)

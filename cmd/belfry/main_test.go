@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -175,28 +176,34 @@ func TestServe_contract(t *testing.T) {
 	}
 }
 
-// Without BELFRY_ADMIN_KEY a key is made, shown once, and works.
+// Without BELFRY_ADMIN_KEY a key is made, goes to a file and not to the log, and works.
 func TestServe_bootstrapKey(t *testing.T) {
 	t.Parallel()
 	dir, base := t.TempDir(), freeBase(t, 1)
 	api := fmt.Sprintf("127.0.0.1:%d", base)
 	args := []string{"serve", "--node-id", "n1", "--data-dir", "n1", "--api-addr", api, "--peer-addr", fmt.Sprintf("127.0.0.1:%d", base+100), "--bootstrap", "--dev"}
 	p := start(t, dir, []string{"BELFRY_ADMIN_KEY="}, args...)
-	p.waitFor(t, "will not be shown again")
-	p.waitFor(t, "blf_")
-	_, rest, _ := strings.Cut(p.out.String(), "blf_")
-	key := "blf_" + strings.Fields(rest)[0]
+	p.waitFor(t, "is in n1/admin.key")
+	file := filepath.Join(dir, "n1", "admin.key")
+	text, err := os.ReadFile(file)
+	if st, statErr := os.Stat(file); err != nil || statErr != nil || st.Mode().Perm() != 0o600 {
+		t.Fatalf("%s: %v, %v, %v", file, st, err, statErr)
+	}
+	key := strings.TrimSpace(string(text))
 	if code, body := get(t, "http://"+api+"/subscriptions/1/profiles", key); code != http.StatusOK {
-		t.Errorf("with the key that was shown: %d %s", code, body)
+		t.Errorf("with the key of the file: %d %s", code, body)
 	}
 	p.Signal(syscall.SIGINT)
 	if code := p.exit(t); code != 0 {
 		t.Fatalf("exit %d after SIGINT:\n%s", code, p.out)
 	}
 	again := start(t, dir, []string{"BELFRY_ADMIN_KEY="}, args...)
-	again.waitFor(t, "is serving")
-	if strings.Contains(again.out.String(), "will not be shown again") {
-		t.Error("the second start made another key")
+	again.waitFor(t, "is in n1/admin.key")
+	if now, err := os.ReadFile(file); err != nil || string(now) != string(text) {
+		t.Errorf("the second start changed the file: %v", err)
+	}
+	if strings.Contains(p.out.String()+again.out.String(), "blf_") {
+		t.Error("the output has a key")
 	}
 	if code, body := get(t, "http://"+api+"/subscriptions/1/profiles", key); code != http.StatusOK {
 		t.Errorf("after the restart: %d %s", code, body)

@@ -49,6 +49,6 @@ func followQuickstart(t *testing.T, r reader) []running {
 		node.waitFor(t, "is serving")
 		left = append(left, node)
 	}
-	left[1].waitFor(t, "blf_")
+	left[1].waitFor(t, "is in data/n1/admin.key")
 	return left
 }

@@ -8,6 +8,7 @@ import (
 	"example.com/belfry/api"
 	"example.com/belfry/cmd/internal/node/internal/consistency"
 	"example.com/belfry/cmd/internal/node/internal/job"
+	"example.com/belfry/fsm/datafile"
 	"example.com/belfry/fsm/model"
 )
 
@@ -64,6 +65,11 @@ func (n *Node) bootstrap(ctx context.Context) error {
 	var hash []byte
 	if n.cfg.AdminKey.IsZero() {
 		made, id, hash = api.NewKey()
+		// INV node-first-key-is-kept: the file is on disk before the key can be valid. One from an
+		// earlier start has a key that was never committed, or the account would exist by now.
+		if err := datafile.Write(n.cfg.FirstKeyFile(), []byte(made+"\n")); err != nil {
+			return fmt.Errorf("write the first admin key: %w", err)
+		}
 	} else {
 		id, hash = api.HashKey(n.cfg.AdminKey.Reveal())
 	}

@@ -192,7 +192,7 @@ func Memory() uint64 { return uint64(sizing.Memory()) } //nolint:gosec // it is 
 func (n *Node) AdminAddr() string { return n.adminAddr }
 
 // BootstrapKey is the admin key that this start made because none was given.
-// It is shown once and stored nowhere.
+// It is also in Config.FirstKeyFile.
 func (n *Node) BootstrapKey() (string, bool) { return n.bootstrapKey, n.bootstrapKey != "" }
 
 // Done delivers the error of a part that ended by itself. The node is of no

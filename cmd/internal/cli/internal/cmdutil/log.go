@@ -35,8 +35,8 @@ type NodeOutput struct {
 	json  bool
 	// printed is closed when [NodeOutput.Announce] has finished writing. It is nil if Announce was not
 	// called.
-	printed       chan struct{}
-	hasKey, fatal bool // the announcement has the first admin key; the log ends with an error
+	printed chan struct{}
+	fatal   bool // the log ends with an error
 }
 
 // terminalQueue is a log queue with the file descriptor of the terminal that it writes to. hclog needs the
@@ -89,19 +89,16 @@ func logLine(json bool, level hclog.Level, msg string, args ...any) []byte {
 	return line.Bytes()
 }
 
-// Announce writes text to standard output in the background. It is called once. hasKey says that text
-// contains the first admin key.
-func (out *NodeOutput) Announce(stdout io.Writer, text string, hasKey bool) {
-	out.printed, out.hasKey = make(chan struct{}), hasKey
+// Announce writes text to standard output in the background. It is called once.
+func (out *NodeOutput) Announce(stdout io.Writer, text string) {
+	out.printed = make(chan struct{})
 	go func() {
 		defer close(out.printed)
 		select { // on a terminal, the log of the start comes first
 		case <-out.queue.Empty():
 		case <-time.After(BriefFlush):
 		}
-		if _, err := io.WriteString(stdout, text); err != nil && hasKey {
-			out.queue.Keep(logLine(out.json, hclog.Error, "cannot print the first admin key; get another with \"belfry cluster recover-admin\"", "error", err))
-		}
+		_, _ = io.WriteString(stdout, text) // a node runs without a reader, too
 	}()
 }
 
@@ -115,12 +112,8 @@ func (o *Options) FlushOutput(ctx context.Context) {
 // flush waits until the log and the announcement are written, before the process exits. The first stop
 // signal cancels ctx, and the second closes fast.
 //
-// INV cli-last-words: no timeout drops the first admin key, or the error of a node that has
-// ended by itself. Only a signal does.
+// INV cli-last-words: no timeout drops the error of a node that has ended by itself. Only a signal does.
 func (out *NodeOutput) flush(ctx context.Context, fast <-chan struct{}) {
-	if out.hasKey {
-		waitForEither(out.printed, fast)
-	}
 	if out.fatal {
 		waitForEither(out.queue.Empty(), ctx.Done())
 	}

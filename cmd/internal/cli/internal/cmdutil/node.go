@@ -19,7 +19,7 @@ type Node interface {
 	APIAddr() string
 	PeerAddr() string
 	AdminAddr() string
-	// BootstrapKey is the admin key that this start made, to be shown once.
+	// BootstrapKey is the admin key that this start made and wrote to Config.FirstKeyFile.
 	BootstrapKey() (key string, made bool)
 	// Done delivers the error of a part that ended by itself.
 	Done() <-chan error

@@ -30,7 +30,6 @@ func TestServe_stalledReader(t *testing.T) {
 	t.Parallel()
 	const soon = cmdutil.FlushTimeout - time.Millisecond
 	for name, tt := range map[string]struct {
-		key          string
 		fails        bool
 		signals      int
 		reads, exits time.Duration
@@ -38,8 +37,7 @@ func TestServe_stalledReader(t *testing.T) {
 	}{
 		"a stop":                     {signals: 1, reads: time.Hour, exits: cmdutil.FlushTimeout},
 		"a reader just in time":      {signals: 1, reads: soon, exits: soon, want: "log lines were dropped"},
-		"the first key":              {key: "blf_first", signals: 1, reads: time.Hour, exits: time.Hour, want: "blf_first"},
-		"the key and two signals":    {key: "blf_first", signals: 2, reads: time.Hour, exits: cmdutil.BriefFlush},
+		"two signals":                {signals: 2, reads: time.Hour, exits: cmdutil.BriefFlush},
 		"a fatal error":              {fails: true, reads: time.Hour, exits: time.Hour, want: "the disk is gone"},
 		"a fatal error and a signal": {fails: true, signals: 1, reads: time.Hour, exits: cmdutil.FlushTimeout},
 	} {
@@ -47,7 +45,6 @@ func TestServe_stalledReader(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				n, out := newFakeNode(), &stalledReader{reads: make(chan struct{})}
-				n.key = tt.key
 				ctx, stop := context.WithCancel(t.Context())
 				defer stop()
 				fast, ended := make(chan struct{}), make(chan struct{})

@@ -192,14 +192,19 @@ func announce(o *cmdutil.Options, output *cmdutil.NodeOutput, cfg config.Config,
 		fmt.Fprintf(&text, "  admin  http://%s\n", a)
 	}
 	key, made := n.BootstrapKey()
-	if made {
-		fmt.Fprintf(&text, "\nFirst admin key of account \"default\". Save it now, it will not be shown again:\n  %s\n", key)
-		if cfg.AutoTLS {
-			file := cmp.Or(cfg.MasterKeyFile, filepath.Join(cfg.DataDir, "master.keys"))
-			fmt.Fprintf(&text, "\nThe master key is in %s. Keep a copy separate from the backups: without it no stored secret can be read.\n", file)
-		}
+	// Also at later starts, because the first may have crashed before it got here.
+	if _, err := os.Stat(cfg.FirstKeyFile()); made || err == nil && cfg.AdminKey.IsZero() {
+		output.Log.Info("the first admin key is in a file: store it safely, then delete the file", "file", cfg.FirstKeyFile())
+		fmt.Fprintf(&text, "\nThe first admin key of account \"default\" is in %s. Store it safely, then delete the file.\n", cfg.FirstKeyFile())
 	}
-	output.Announce(o.Stdout, text.String(), made)
+	if made && cmdutil.IsTerminal(o.Stdout) { // anything else may be a log
+		fmt.Fprintf(&text, "  %s\n", key)
+	}
+	if made && cfg.AutoTLS {
+		file := cmp.Or(cfg.MasterKeyFile, filepath.Join(cfg.DataDir, "master.keys"))
+		fmt.Fprintf(&text, "\nThe master key is in %s. Keep a copy separate from the backups: without it no stored secret can be read.\n", file)
+	}
+	output.Announce(o.Stdout, text.String())
 }
 
 // explain turns a taken port into the flag that has to change.

@@ -112,8 +112,8 @@ func TestServe_graceful(t *testing.T) {
 			t.Errorf("%q is not announced:\n%s", want, s.out.String())
 		}
 	}
-	if c := strings.Count(s.out.String()+s.err.String(), n.key); c != 1 {
-		t.Errorf("the bootstrap key is printed %d times, want once", c)
+	if out := s.out.String() + s.err.String(); strings.Contains(out, n.key) || !strings.Contains(out, n.o.Config.FirstKeyFile()) {
+		t.Errorf("without a terminal, the output must name the file and not the key:\n%s", out)
 	}
 	if n.deadline > 7*time.Second || n.deadline < 6*time.Second {
 		t.Errorf("Stop had %s, want the drain timeout of 7s", n.deadline)
