@@ -4,9 +4,6 @@ func (v *validator) backup() {
 	const name = "--backup-to"
 	switch c := v.c; {
 	case c.BackupTo == "":
-		if c.BackupEvents {
-			v.add("--backup-events", "needs "+name)
-		}
 	case schemePattern.MatchString(c.BackupTo):
 		if _, err := ParseBucketURL(c.BackupTo); err != nil {
 			v.add(name, "%v", err)

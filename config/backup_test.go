@@ -12,7 +12,7 @@ func TestConfig_backup(t *testing.T) {
 		"gs://backups":            "--backup-to must be s3://",
 		"s3://key:canary@backups": "--backup-to must not contain credentials",
 		"/srv/data/backups":       "--backup-to must be outside --data-dir",
-		"":                        "--backup-events needs --backup-to",
+		"":                        "",
 	} {
 		c := dev()
 		c.DataDir, c.BackupTo, c.BackupEvents = "/srv/data", location, true

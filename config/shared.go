@@ -19,6 +19,7 @@ type SharedSetting struct {
 
 // Shared returns the settings that must be the same on every node.
 func (c Config) Shared() []SharedSetting {
+	c.BackupEvents = c.BackupEvents && c.BackupTo != "" // it means nothing without backups
 	var settings []SharedSetting
 	for _, f := range table {
 		if !f.shared {

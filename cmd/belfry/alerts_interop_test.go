@@ -37,7 +37,7 @@ func TestInterop_alerts(t *testing.T) {
 	dir := t.TempDir()
 	trio, err := process.Open(t.Context(), process.Options{
 		Binary: binary, Dir: dir, Nodes: 3, AdminKey: alertsKey, Direct: true,
-		Flags: []string{"--max-dead-letters=1", "--history-archive=" + os.DevNull + "/archive", "--backup-to=" + t.TempDir()},
+		Flags: []string{"--max-dead-letters=1", "--history-archive=" + os.DevNull + "/archive", "--backup-to=" + t.TempDir(), "--master-key-file=" + masterKeys(t)},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -100,7 +100,7 @@ func startFull(t *testing.T) *fullNode {
 	f.client = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: ca.Pool}}}
 	n := start(t, dir, []string{"BELFRY_ADMIN_KEY=" + alertsKey}, "serve", "--node-id", "n1", "--data-dir", "n1", "--api-addr", f.address,
 		"--peer-addr", fmt.Sprintf("127.0.0.1:%d", base+100), "--bootstrap", "--dev", "--min-free-disk", "1TiB", "--api-tls-cert", "api.pem", "--api-tls-key", "api.key",
-		"--egress-proxy", "http://"+dispatchtest.ReserveAddress(t), "--backup-to", "backups")
+		"--egress-proxy", "http://"+dispatchtest.ReserveAddress(t), "--backup-to", "backups", "--master-key-file", masterKeys(t))
 	n.waitFor(t, "is serving")
 	return f
 }

@@ -108,7 +108,7 @@ func TestInterop_backupRestore(t *testing.T) {
 func TestInterop_backupSchedule(t *testing.T) {
 	t.Parallel()
 	trio, err := process.Open(t.Context(), process.Options{
-		Binary: binary, Dir: t.TempDir(), Nodes: 3, AdminKey: alertsKey, Direct: true, Env: backupBucket(t), Flags: []string{"--backup-to=s3://history/prod", "--backup-interval=2s"},
+		Binary: binary, Dir: t.TempDir(), Nodes: 3, AdminKey: alertsKey, Direct: true, Env: backupBucket(t), Flags: []string{"--backup-to=s3://history/prod", "--backup-interval=2s", "--master-key-file=" + masterKeys(t)},
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -5,8 +5,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"strings"
+	"syscall"
 	"testing"
 )
 
@@ -35,17 +37,43 @@ func TestBackup_littleMemory(t *testing.T) {
 			t.Errorf("%v with %d GiB: exit code %d\n%s", args, gib, got, text)
 		}
 	}
-	n := start(t, dir, nil, serve("old", "--backup-to", "backups", "--min-free-disk", "0B")...)
+	keys := masterKeys(t)
+	n := start(t, dir, nil, serve("old", "--backup-to", "backups", "--backup-events=false", "--master-key-file", keys, "--min-free-disk", "0B")...)
 	n.waitFor(t, "a scheduled backup was verified and stored")
 	n.Kill()
 
 	expect(4, 0, "-scheduled.backup is complete", "backup", "verify", "backups")
 	expect(4, 0, "restored backups/belfry-", "backup", "restore", "--file", "backups", "--node-id", "n1", "--data-dir", "new", "--peer-addr", peer)
-	restored := serve("new", "--master-key-file", "old/master.keys")
+	restored := serve("new", "--master-key-file", keys)
 	expect(4, 1, "ulimit -v", restored...)
 	if err := os.Remove(filepath.Join(dir, "new", "config.db")); err != nil { // so that it loads the snapshot
 		t.Fatal(err)
 	}
 	expect(28, 1, "ulimit -v", restored...) // enough for the state file, but not for its successor from the snapshot
 	start(t, dir, nil, restored...).waitFor(t, "is serving")
+}
+
+// A node with its master key in the data directory refuses --backup-to, and takes backups once its advice is followed.
+func TestServe_backupNeedsKeyElsewhere(t *testing.T) {
+	t.Parallel()
+	c := &tokenCluster{dir: t.TempDir(), base: freeBase(t, 1)}
+	n := c.first(t)
+	n.Signal(syscall.SIGTERM)
+	n.exit(t)
+	n = c.serve(t, 1, "--backup-to", "backups", "--log-format", "text")
+	code := n.exit(t)
+	n.waitFor(t, "--master-key-file FILE")
+	command := regexp.MustCompile(`run "([^"]+)"`).FindStringSubmatch(n.out.String())
+	if code != 2 || command == nil {
+		t.Fatalf("exit %d\n%s", code, n.out)
+	}
+	mend := exec.Command("sh", "-c", command[1])
+	mend.Dir = c.dir
+	if out, err := mend.CombinedOutput(); err != nil {
+		t.Fatalf("%s: %v: %s", command[1], err, out)
+	}
+	c.serve(t, 1, "--backup-to", "backups", "--master-key-file", "FILE").waitFor(t, "a scheduled backup was verified and stored")
+	if got := c.command(t, "backup", "verify", "backups"); !strings.Contains(got, "deliveries pending") {
+		t.Errorf("the backup has no events: %s", got)
+	}
 }

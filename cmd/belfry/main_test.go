@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"example.com/belfry/chaos/process"
+	"example.com/belfry/fsm/seal"
 )
 
 var update = flag.Bool("update", false, "write the table of docs/reference/metrics.md")
@@ -274,6 +275,16 @@ func TestDemo_keepAndInterrupt(t *testing.T) {
 	}
 }
 
+// masterKeys creates a master key file outside every data directory, which --backup-to needs.
+func masterKeys(t *testing.T) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "master.keys")
+	if _, err := seal.CreateRing(path); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
 // docs/reference/metrics.md lists exactly the metrics of a running node.
 func TestDocs_metrics(t *testing.T) {
 	t.Parallel()
@@ -281,7 +292,7 @@ func TestDocs_metrics(t *testing.T) {
 	api := fmt.Sprintf("127.0.0.1:%d", base)
 	const key = "metrics-test-key-0123"
 	p := start(t, dir, []string{"BELFRY_ADMIN_KEY=" + key}, "serve", "--node-id", "n1", "--data-dir", "n1", "--api-addr", api, "--peer-addr", fmt.Sprintf("127.0.0.1:%d", base+100), "--bootstrap", "--dev",
-		"--history-archive", "archive", "--backup-to", "backups")
+		"--history-archive", "archive", "--backup-to", "backups", "--master-key-file", masterKeys(t))
 	p.waitFor(t, "is serving")
 	get(t, "http://"+api+"/metrics", key) // makes the series of HTTP requests
 	code, page := get(t, "http://"+api+"/metrics", key)

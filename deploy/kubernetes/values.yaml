@@ -24,7 +24,7 @@ backup:
   # serviceAccountName. A directory needs a volume in extraVolumes and extraVolumeMounts.
   to: ""
   interval: 24h
-  events: false # also pending deliveries, dead letters and event ids
+  events: true # pending deliveries, dead letters and event ids
   keep: 14 # in a directory; a bucket needs a lifecycle rule
 
 # A backup, such as s3://BUCKET/PREFIX, that the first node is made of. It needs replicas: 1

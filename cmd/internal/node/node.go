@@ -234,6 +234,9 @@ func (n *Node) start(ctx context.Context) (err error) {
 	if _, err := readSSO(n.cfg); err != nil { // before a mistake there can use up a join token or hide the first key
 		return err
 	}
+	if err := datadir.CheckBackupKey(n.cfg); err != nil {
+		return err
+	}
 	if !n.cfg.JoinToken.IsZero() {
 		n.startup.Step("waiting for the cluster to accept its join token", nil)
 	}

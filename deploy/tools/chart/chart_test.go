@@ -155,11 +155,11 @@ func TestChart_backup(t *testing.T) {
 	if got := off.configs["shop-belfry"].Data["belfry.yaml"]; got != "{}\n" {
 		t.Errorf("by default the configuration is %q", got)
 	}
-	if got := on.configs["shop-belfry"].Data["belfry.yaml"]; got != "backupEvents: false\nbackupInterval: 24h\nbackupKeep: 14\nbackupTo: s3://backups/shop\n" {
+	if got := on.configs["shop-belfry"].Data["belfry.yaml"]; got != "backupEvents: true\nbackupInterval: 24h\nbackupKeep: 14\nbackupTo: s3://backups/shop\n" {
 		t.Errorf("with backup.to the configuration is %q", got)
 	}
-	mixed := render(t, map[string]any{"config": map[string]any{"backupTo": "s3://backups/shop"}, "backup": map[string]any{"events": true}})
-	if got := mixed.configs["shop-belfry"].Data["belfry.yaml"]; !strings.Contains(got, "backupEvents: true") {
+	mixed := render(t, map[string]any{"config": map[string]any{"backupTo": "s3://backups/shop"}, "backup": map[string]any{"events": false}})
+	if got := mixed.configs["shop-belfry"].Data["belfry.yaml"]; !strings.Contains(got, "backupEvents: false") {
 		t.Errorf("with config.backupTo and backup.events the configuration is %q", got)
 	}
 	if sum := "checksum/config"; off.set.Spec.Template.Annotations[sum] == on.set.Spec.Template.Annotations[sum] {

@@ -207,8 +207,11 @@ func announce(o *cmdutil.Options, output *cmdutil.NodeOutput, cfg config.Config,
 	output.Announce(o.Stdout, text.String())
 }
 
-// explain turns a taken port into the flag that has to change.
+// explain marks the errors that only other settings mend, and turns a taken port into the flag that has to change.
 func explain(cfg config.Config, err error) error {
+	if _, ok := errors.AsType[config.ValidationErrors](err); ok {
+		return cmdutil.UsageError{Err: err}
+	}
 	if !errors.Is(err, syscall.EADDRINUSE) {
 		return err
 	}

@@ -70,7 +70,7 @@ func CheckMemory(limit uint64) error {
 	s := []metrics.Sample{{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}, {Name: "/gc/heap/live:bytes"}}
 	metrics.Read(s)
 	if need := s[0].Value.Uint64() - s[1].Value.Uint64() + s[2].Value.Uint64() + checkMemory; need > limit {
-		return fmt.Errorf("verifying the events may take this node to %d MiB of memory, and it has %d MiB: add memory, or turn --backup-events off", need>>20, limit>>20)
+		return fmt.Errorf("verifying the events may take this node to %d MiB of memory, and it has %d MiB: add memory, or set --backup-events=false", need>>20, limit>>20)
 	}
 	return nil
 }

@@ -23,7 +23,7 @@ import (
 // writes nothing. A node that already runs with the data directory, and so holds the
 // addresses, is only a warning.
 func Check(ctx context.Context, c config.Config) (warnings []string, err error) {
-	errs := []error{writableData(c.DataDir)}
+	errs := []error{writableData(c.DataDir), datadir.CheckBackupKey(c)}
 	if errs[0] == nil {
 		errs = append(errs, datadir.CheckRecovery(c.DataDir))
 	}
