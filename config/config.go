@@ -27,7 +27,7 @@ import (
 type Config struct {
 	NodeID    string       `section:"Node" flag:"node-id" arg:"ID" help:"Name of this node. It must be unique in the cluster and never change. 1 to 64 characters of A-Z a-z 0-9 - _ ."`
 	DataDir   string       `flag:"data-dir" arg:"DIR" help:"Directory for everything the node stores. It is created if it does not exist."`
-	Bootstrap bool         `flag:"bootstrap" reload:"first" help:"Create a new cluster. To start several nodes together, give all of them --bootstrap and the same --join addresses: the first node listed creates the cluster once all others have confirmed that they have none. Ignored once the node belongs to a cluster."`
+	Bootstrap bool         `flag:"bootstrap" reload:"first" help:"Create a new cluster. To start several nodes together, give all of them --bootstrap and the same --join addresses: the first node listed creates the cluster once all others have confirmed that they have none. Without --join, remove it after the first start: outside of --dev, a member of a larger cluster refuses it."`
 	Join      []string     `flag:"join" reload:"first" arg:"HOST:PORT" help:"Peer address of a cluster member to join or, with --bootstrap, of each node of the new cluster. Can be repeated. A member uses it only to find nodes with new addresses."`
 	AutoTLS   bool         `flag:"auto-tls" help:"Let the cluster issue the certificates of its nodes. With --bootstrap, this node creates the certificate authority and the master key. Other nodes join with --join-token, which implies --auto-tls and is needed only once."`
 	JoinToken model.Secret `flag:"join-token" reload:"first" arg:"TOKEN" secret:"flag" help:"Join token from \"belfry cluster token\", or @FILE to read it from a file. A token admits one node, once, within an hour. Command lines are visible to all users of the machine. Ignored once the node belongs to the cluster."`
@@ -140,6 +140,12 @@ func Default() Config {
 		}
 	}
 	return c
+}
+
+// BootstrapsAlone reports whether a production node with these settings would create a cluster on an empty disk,
+// without asking any other node.
+func (c Config) BootstrapsAlone() bool {
+	return c.Bootstrap && len(c.Join) == 0 && c.JoinToken.IsZero() && !c.Dev
 }
 
 // FirstKeyFile is where the node that creates a cluster writes the admin key that it generates.

@@ -157,8 +157,17 @@ func withTwoMore(t *testing.T, first *Node) []*Node {
 		ns = append(ns, n)
 	}
 	s.Voters(ns...)
+	removeBootstrap(first)
 	return ns
 }
+
+// removeBootstrap takes the flag out of the settings of a first node, which would not start with it again.
+func removeBootstrap(n *Node) {
+	n.Flags = slices.DeleteFunc(slices.Clone(n.Flags), func(f string) bool { return f == "--bootstrap" })
+}
+
+// withBootstrap returns the flags of a first node whose operator has left --bootstrap in them.
+func withBootstrap(n *Node) []string { return slices.Concat(n.Flags, []string{"--bootstrap"}) }
 
 // productionClusters start three nodes in each way that the manual has.
 var productionClusters = map[string]func(*testing.T, *Site) []*Node{
@@ -251,7 +260,7 @@ func TestDrill_adviceAmongThree(t *testing.T) {
 			ns := start(t, s)
 			hook, _ := signed(t, s)
 			load := s.Load("reports", ns...)
-			o, flags := operator{t: t, running: ns[2]}, ns[0].Flags
+			o, flags := operator{t: t, running: ns[2]}, withBootstrap(ns[0])
 			for _, peer := range []string{ns[0].Peer, s.Address()} {
 				ns[0].Peer, ns[0].Flags = peer, flags
 				o.follow(ns[0], damage(t, ns[0], "outbox.db"))
@@ -284,7 +293,7 @@ func TestDrill_adviceLostDisk(t *testing.T) {
 	ns := tokenCluster(t, s)
 	hook, _ := signed(t, s)
 	load := s.Load("reports", ns...)
-	n, flags := ns[0], ns[0].Flags
+	n, flags := ns[0], withBootstrap(ns[0])
 	for _, join := range []string{"SELF," + ns[1].Peer, ns[1].Peer + ",SELF"} {
 		n.Kill()
 		n.Wipe()
@@ -307,7 +316,8 @@ func TestDrill_adviceLostFounder(t *testing.T) {
 	ns := tokenCluster(t, s)
 	hook, _ := signed(t, s)
 	load := s.Load("reports", ns...)
-	n, flags, o := ns[0], slices.Clone(ns[0].Flags), operator{t: t, running: ns[1]}
+	n, flags, o := ns[0], withBootstrap(ns[0]), operator{t: t, running: ns[1]}
+	n.Flags = slices.Clone(flags)
 	const called = "a node of an existing cluster is contacting it"
 	n.Kill()
 	n.Wipe()

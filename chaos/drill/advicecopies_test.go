@@ -106,7 +106,7 @@ func TestDrill_adviceRecoverFirst(t *testing.T) {
 	}
 }
 
-// TestDrill_adviceDuplicate: the machine of the node that has --bootstrap is cloned. The clone
+// TestDrill_adviceDuplicate: the machine of the first node is cloned. The clone
 // runs under the same name, then under a new one, and becomes a fourth node.
 func TestDrill_adviceDuplicate(t *testing.T) {
 	for name, start := range productionClusters {

@@ -115,6 +115,7 @@ func secureCluster(s *Site, a *signer) (ns []*Node, dirs []string) {
 		ns, dirs = append(ns, n), append(dirs, dir)
 	}
 	s.Voters(ns...)
+	removeBootstrap(ns[0])
 	return ns, dirs
 }
 

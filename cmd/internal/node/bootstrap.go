@@ -5,9 +5,12 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"example.com/belfry/api"
 	"example.com/belfry/cmd/internal/node/internal/consistency"
 	"example.com/belfry/cmd/internal/node/internal/job"
+	"example.com/belfry/config"
 	"example.com/belfry/fsm/datafile"
 	"example.com/belfry/fsm/model"
 )
@@ -18,6 +21,21 @@ const (
 	// leaderPause is between two tries to read from the leader then.
 	leaderPause = 100 * time.Millisecond
 )
+
+// checkBootstrap keeps --bootstrap without --join out of the settings of a member. That must happen before the disk is
+// lost: without it and at a new address, the node cannot tell that its cluster exists.
+func (n *Node) checkBootstrap() error {
+	if len(n.cluster.Members()) > 1 {
+		return config.ValidationErrors{"--bootstrap without --join is refused, because this node belongs to a cluster with other nodes and could create a second, empty one after losing its disk: " +
+			"remove --bootstrap from its settings (bootstrap in the file, BELFRY_BOOTSTRAP) and start it again"}
+	}
+	level := hclog.Info // this start needs the flag
+	if _, err := n.store.Account(model.DefaultAccount); err == nil {
+		level = hclog.Warn
+	}
+	n.log.Log(level, "remove --bootstrap from the settings once this node is ready: when other nodes have joined, it does not start with the flag")
+	return nil
+}
 
 // founds waits until it is known whether this node created its cluster. The settings do
 // not tell: with --bootstrap alone the node may have lost its disk, and with --join too

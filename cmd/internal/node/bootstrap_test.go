@@ -49,3 +49,26 @@ func TestStart_firstKeyFile(t *testing.T) {
 		t.Errorf("a key was made: %t; its file: %v, %v, %v", made, st, err, statErr)
 	}
 }
+
+// A member of a larger cluster starts with --bootstrap only if it also has --join.
+func TestStart_bootstrapLeftOn(t *testing.T) {
+	t.Parallel()
+	files := peerFiles(t)
+	production := func(cfg *config.Config) {
+		cfg.Dev, cfg.MasterKeyFile = false, files.masterKey
+		cfg.PeerTLSCert, cfg.PeerTLSKey, cfg.PeerTLSCA = files.cert, files.key, files.ca
+	}
+	nodetest.NewCluster(t, 1, production).Restart(0)
+	nodetest.NewCluster(t, 2).Restart(0) // --dev
+
+	c := nodetest.NewCluster(t, 2, production)
+	c.Stop(c.Nodes[0])
+	err := failedStart(t, c.Nodes[0].Config)
+	if _, ofSettings := errors.AsType[config.ValidationErrors](err); !ofSettings || !strings.Contains(err.Error(), "remove --bootstrap") {
+		t.Fatal(err)
+	}
+	c.Nodes[0].Config.Join = []string{c.Nodes[1].PeerAddr()}
+	c.Restart(0)
+	c.Nodes[0].Config.Bootstrap, c.Nodes[0].Config.Join = false, nil
+	c.Restart(0)
+}

@@ -133,6 +133,7 @@ type Node struct {
 	adminListener      net.Listener // nil without --admin-addr
 	apiAddr, adminAddr string
 	bootstrapKey       string
+	bootstrapsAlone    bool        // by the operator's settings, to which nodetls.Prepare adds
 	begun              atomic.Bool // bootstrap is over
 }
 
@@ -173,6 +174,7 @@ func New(o Options) (*Node, error) {
 		Name: "belfry_log_lines_dropped_total", Help: "Log lines that were dropped because standard error was not read or could not be written.",
 	}, func() float64 { return float64(o.DroppedLogLines()) }))
 	n := &Node{canAsk: make(chan struct{}), cfg: o.Config, log: o.Logger, version: o.Version, listen: o.FounderWait, reg: reg, done: make(chan error, 1)}
+	n.bootstrapsAlone = o.Config.BootstrapsAlone()
 	n.machine = machine{listen: preflight.Listen, openCluster: cluster.Open}
 	n.failure, n.fail = context.WithCancelCause(context.Background())
 	return n, nil

@@ -95,6 +95,11 @@ func (n *Node) openCluster(ctx context.Context) error {
 	if err := n.cluster.Superseded(ctx); err != nil {
 		return err
 	}
+	if n.bootstrapsAlone {
+		if err := n.checkBootstrap(); err != nil {
+			return err
+		}
+	}
 	n.members = members{n.cluster, n.ownership, n.newCopies()}
 	group := n.cluster.Group(groupConfig)
 	n.writer = fsm.NewWriter(fsm.WriterOptions{Proposer: keyring.Proposer{Next: consistency.Proposer{Group: group, Cluster: n.cluster}, Keys: n.keys}, Sealer: wiredSealer(n.keys.Sealer()), Store: n.store, Now: n.cluster.Now, CatchUp: group.Linearize})

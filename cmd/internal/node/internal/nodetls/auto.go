@@ -89,7 +89,6 @@ func Prepare(ctx context.Context, c config.Config, log hclog.Logger) (config.Con
 	case !f.has(caFile) && !f.founded(): // otherwise it had one, which Renewer replaces
 		return c, errNoCertificate
 	}
-	f.remindOfBootstrap(log)
 	if !f.has(membersFile) {
 		return c, nil
 	}
@@ -99,19 +98,6 @@ func Prepare(ctx context.Context, c config.Config, log hclog.Logger) (config.Con
 	}
 	c.Bootstrap, c.Join = false, slices.Concat(strings.Fields(string(b)), c.Join)
 	return c, nil
-}
-
-// remindOfBootstrap logs a reminder to remove --bootstrap. It must come before the disk is lost: without its disk
-// and at a new address, a node with these settings cannot tell that its cluster exists.
-func (f autoFiles) remindOfBootstrap(log hclog.Logger) {
-	if !f.cfg.Bootstrap || len(f.cfg.Join) > 0 || !f.cfg.JoinToken.IsZero() {
-		return
-	}
-	level := hclog.Info // this start needs the flag
-	if f.belongsToCluster() {
-		level = hclog.Warn
-	}
-	log.Log(level, "remove --bootstrap from the settings once this node is ready: if it loses its disk, the flag can make it create a second, empty cluster")
 }
 
 // belongsToCluster reports whether the certificate is from a cluster that this node belongs

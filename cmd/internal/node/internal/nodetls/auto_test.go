@@ -24,27 +24,6 @@ func founder(t *testing.T) autoFiles {
 	return f
 }
 
-func TestPrepare_remindsOfBootstrap(t *testing.T) {
-	t.Parallel()
-	for name, c := range map[string]struct {
-		change func(*config.Config)
-		want   string
-	}{
-		"first start": {func(c *config.Config) { c.DataDir = t.TempDir() }, "[INFO]"},
-		"later start": {func(*config.Config) {}, "[WARN]"},
-		"removed":     {func(c *config.Config) { c.Bootstrap = false }, ""},
-		"with --join": {func(c *config.Config) { c.Join = []string{"n2:1"} }, ""},
-	} {
-		cfg := founder(t).cfg
-		c.change(&cfg)
-		var log strings.Builder
-		_, err := Prepare(t.Context(), cfg, hclog.New(&hclog.LoggerOptions{Output: &log, DisableTime: true}))
-		if level, _, _ := strings.Cut(log.String(), "  remove --bootstrap"); err != nil || level != c.want {
-			t.Errorf("%s: error %v, log %q", name, err, &log)
-		}
-	}
-}
-
 // A node that cannot replace its damaged certificate names a remedy, and no flag that it does not have.
 func TestOwnCertificate_notReplaced(t *testing.T) {
 	t.Parallel()

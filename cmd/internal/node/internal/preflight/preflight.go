@@ -31,6 +31,10 @@ func Check(ctx context.Context, c config.Config) (warnings []string, err error) 
 	if runs {
 		warnings = append(warnings, "--data-dir: a node is running with "+c.DataDir+": restart it to apply this configuration")
 	}
+	// Only the Raft log knows the members, and a running node has locked it.
+	if _, err := os.Stat(filepath.Join(c.DataDir, datadir.ConfigFile)); err == nil && c.BootstrapsAlone() {
+		warnings = append(warnings, "--bootstrap: remove it, unless this is the first start after a restore: a member of a larger cluster does not start with it and without --join")
+	}
 	for _, a := range []struct{ flag, addr string }{{"--api-addr", c.APIAddr}, {"--admin-addr", c.AdminAddr}, {"--peer-addr", c.PeerAddr}} {
 		if a.addr == "" {
 			continue
