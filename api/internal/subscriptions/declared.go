@@ -174,6 +174,10 @@ func (d *declared) profile(at string, in profileIn) {
 	d.auth[in.ProfileID] = in.Security.Value.AuthID
 	c := model.ObjectChange{At: at, Entity: model.EntityProfile, ID: in.ProfileID}
 	if !exists {
+		if in.Signing.Value.Secret.Value == model.SecretMask {
+			d.v.Add(at+".signing.secret", `has no value, which a new profile needs: supply it ("belfry export --signing-secrets" includes it), or remove the field to get a generated secret`)
+			return
+		}
 		x := d.h.drafts.profileDraft(d.r, in, at+".", &d.v).Profile
 		c.Profile = &x
 		d.add(c)
