@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"bytes"
 	"strings"
 
 	"example.com/belfry/fsm/model"
@@ -28,6 +29,16 @@ func placeOf(url string) string {
 	return strings.ToLower(scheme + "://" + rest[strings.LastIndexByte(rest, '@')+1:])
 }
 
+// keepsSecretHeader reports whether p has a secret header of old, from feature level six on.
+func (t *txn) keepsSecretHeader(old, p model.Profile) bool {
+	for name, sealed := range p.SealedHeaders {
+		if bytes.Equal(sealed, old.SealedHeaders[name]) {
+			return t.level() >= model.LevelSix
+		}
+	}
+	return false
+}
+
 // sends notes that a profile, as it will be, has the stored credentials of its
 // setting sent to a place where they have not gone so far. Whoever may change
 // profiles can learn credentials that way without the scope to see them, and the
@@ -35,7 +46,7 @@ func placeOf(url string) string {
 func (t *txn) sends(p model.Profile) {
 	to := placeOf(p.URL)
 	// Requests signed with a supplied secret are as good at any other receiver that has it.
-	if old, ok := profiles.get(t.tx, key(p.Account, p.ID)); ok && to != "" && to != placeOf(old.URL) && !p.SigningSecret.IsZero() {
+	if old, ok := profiles.get(t.tx, key(p.Account, p.ID)); ok && to != "" && to != placeOf(old.URL) && (!p.SigningSecret.IsZero() || t.keepsSecretHeader(old, p)) {
 		t.notes = append(t.notes, model.AuditChange{Object: "profile " + p.ID, Member: memberSentTo, Before: cutValue(placeOf(old.URL)), After: cutValue(to)})
 	}
 	if p.SecurityID == "" || to == "" || t.level() < model.LevelTwo {

@@ -67,3 +67,27 @@ func TestPlaceOf(t *testing.T) {
 		}
 	}
 }
+
+// A secret header that is kept is a credential too.
+func TestAudit_secretHeaderSent(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		level uint64
+		value string
+		noted bool
+	}{{model.LevelFive, model.SecretMask, false}, {model.LevelSix, model.SecretMask, true}, {model.LevelSix, "another", false}} {
+		w, l, _ := newWriter(t)
+		mustDo(t, l.s, SetFeatureLevel{head(epoch), tt.level})
+		if _, err := w.CreateProfile(t.Context(), actor, model.ProfileDraft{Profile: withHeaders("p")}); err != nil {
+			t.Fatal(err)
+		}
+		patch := model.ProfilePatch{URL: model.Some("https://other.example/"), Headers: model.Some(map[string]string{"Authorization": tt.value})}
+		if _, err := w.UpdateProfile(t.Context(), actor, "default", "p", patch); err != nil {
+			t.Fatal(err)
+		}
+		changes := lastRecord(t, l.s).Changes
+		if slices.ContainsFunc(changes, func(c model.AuditChange) bool { return c.Member == memberSentTo }) != tt.noted {
+			t.Errorf("level %d, %s: the log says %+v", tt.level, tt.value, changes)
+		}
+	}
+}
