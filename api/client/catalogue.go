@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"net/http"
+	"slices"
 
 	"example.com/belfry/fsm/model"
 )
@@ -20,7 +21,7 @@ type Channel struct {
 	Name string `json:"name,omitempty"`
 	// Description explains the channel to customers.
 	Description string `json:"description,omitempty"`
-	// Hidden keeps the console and the portal from offering the channel. It still works.
+	// Hidden channels work, but only operators and subscribers see them.
 	Hidden bool `json:"hidden,omitempty"`
 	// Archived archives all of the channel's event types. Built-in channels cannot be archived.
 	Archived bool `json:"archived,omitempty"`
@@ -55,7 +56,7 @@ type EventType struct {
 type ChannelUpdate struct {
 	// Description sets the description.
 	Description model.Opt[string] `json:"description,omitzero"`
-	// Hidden sets whether the console and the portal hide the channel.
+	// Hidden sets whether only operators and subscribers see the channel.
 	Hidden model.Opt[bool] `json:"hidden,omitzero"`
 	// Archived sets whether all of the channel's event types are archived.
 	Archived model.Opt[bool] `json:"archived,omitzero"`
@@ -140,6 +141,14 @@ func (c Catalogue) Load(ctx context.Context, r Read) (*model.Catalogue, error) {
 			if t.BuiltIn && model.AddedAtLevelFour(ch.Name, t.Name) {
 				level = model.LevelFour
 			}
+		}
+	}
+	if list.HideBuiltIn {
+		level = model.LevelFour // from which on that is stored
+	}
+	for _, builtIn := range model.BuiltInAt(level).Channels() { // one that is not listed is hidden from the caller
+		if !slices.ContainsFunc(list.Results, func(ch Channel) bool { return ch.Name == builtIn.Name }) {
+			specs = append(specs, model.ChannelSpec{Name: builtIn.Name, Hidden: true})
 		}
 	}
 	if list.HideBuiltIn {

@@ -72,8 +72,10 @@ func KnowledgeOf(c *model.Catalogue, channel, name string) Knowledge {
 // owners names the own channels that an event without a channel can mean. An archived type
 // counts only if there is no other, so that the error can say that it is archived.
 func (d *decoder) owners(name string) []string {
-	if live := d.o.Catalogue.OwnChannelsWith(name); len(live) > 0 {
+	if live := d.o.Catalogue.OwnChannelsWith(name); len(live) == 1 {
 		return live
+	} else if len(live) > 1 {
+		return d.shown(live)
 	}
 	for _, c := range d.o.Catalogue.Channels() {
 		if c.Own && c.Has(name) {
@@ -81,6 +83,17 @@ func (d *decoder) owners(name string) []string {
 		}
 	}
 	return nil
+}
+
+// shown replaces the names of hidden channels, for an error that a customer may read.
+func (d *decoder) shown(channels []string) []string {
+	channels = slices.Clone(channels)
+	for i, name := range channels {
+		if c, _ := d.o.Catalogue.Channel(name); c.Declared.Hidden {
+			channels[i] = "a hidden channel"
+		}
+	}
+	return channels
 }
 
 func (d *decoder) hasOwnChannels() bool {

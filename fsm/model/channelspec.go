@@ -31,7 +31,7 @@ type EventType struct {
 type ChannelSpec struct {
 	Name        string `json:"name"`
 	Description string `json:"description,omitempty"`
-	// Hidden channels work, but the console and the portal do not offer them.
+	// Hidden channels work, but only operators and subscribers see them.
 	Hidden bool `json:"hidden,omitempty"`
 	// Archived archives all events of an own channel.
 	Archived bool        `json:"archived,omitempty"`
@@ -132,6 +132,15 @@ func (c *Catalogue) Hiding() *Catalogue {
 	return out
 }
 
+// Without returns the catalogue without some channels. That is c itself if it has none of them.
+func (c *Catalogue) Without(left func(Channel) bool) *Catalogue {
+	kept := slices.DeleteFunc(slices.Clone(c.Channels()), left)
+	if len(kept) == len(c.Channels()) {
+		return c
+	}
+	return &Catalogue{channels: kept, owners: ownersOf(kept), beforeFour: c.Level() < LevelFour, hiding: c.HidesBuiltIn()}
+}
+
 // Level returns the feature level whose built-in names the catalogue has: three or four.
 func (c *Catalogue) Level() uint64 {
 	if c != nil && c.beforeFour {
@@ -157,7 +166,7 @@ func NewCatalogue(specs []ChannelSpec) *Catalogue { return NewCatalogueAt(Featur
 
 // NewCatalogueAt is NewCatalogue with the built-in channels of a feature level.
 func NewCatalogueAt(level uint64, specs []ChannelSpec) *Catalogue {
-	c := &Catalogue{channels: slices.Clone(BuiltInAt(level).Channels()), owners: map[string][]string{}, beforeFour: level < LevelFour}
+	c := &Catalogue{channels: slices.Clone(BuiltInAt(level).Channels()), beforeFour: level < LevelFour}
 	for _, spec := range specs {
 		i, builtIn := findChannel(c.channels, spec.Name)
 		if !builtIn {
@@ -174,14 +183,20 @@ func NewCatalogueAt(level uint64, specs []ChannelSpec) *Catalogue {
 		slices.Sort(names)
 		ch.Declared, ch.Events = spec, slices.Compact(names)
 	}
-	for _, ch := range c.channels {
+	c.owners = ownersOf(c.channels)
+	return c
+}
+
+func ownersOf(channels []Channel) map[string][]string {
+	owners := map[string][]string{}
+	for _, ch := range channels {
 		for _, t := range ch.Declared.Events {
 			if ch.Own && !t.Archived && !ch.Declared.Archived {
-				c.owners[t.Name] = append(c.owners[t.Name], ch.Name)
+				owners[t.Name] = append(owners[t.Name], ch.Name)
 			}
 		}
 	}
-	return c
+	return owners
 }
 
 func byName(a, b EventType) int { return strings.Compare(a.Name, b.Name) }

@@ -30,6 +30,7 @@ type Cluster interface {
 
 // ConfigReader is what this package uses of api.ConfigReader.
 type ConfigReader interface {
+	ListSubscriptions(account, channel string, f model.SubscriptionFilter, page, size int) (model.Page[model.Subscription], error)
 	Account(id string) (model.Account, error)
 	Key(id string) (model.Key, error)
 	User(username string) (model.User, error)

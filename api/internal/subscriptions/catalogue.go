@@ -81,7 +81,7 @@ func (h *catalogueHandler) listChannels(r *rest.Request) error {
 		Results     []client.Channel `json:"results"`
 		HideBuiltIn bool             `json:"hideBuiltInChannels,omitempty"`
 	}
-	catalogue := r.Catalogue()
+	catalogue := r.ShownCatalogue()
 	out.HideBuiltIn = catalogue.HidesBuiltIn()
 	for _, c := range catalogue.Channels() {
 		out.Results = append(out.Results, channelWire(c, short, nil))
@@ -106,7 +106,7 @@ func (h *catalogueHandler) send(r *rest.Request, channels []client.Channel, writ
 
 // stored is the channel of the path.
 func (h *catalogueHandler) stored(r *rest.Request) (model.Channel, error) {
-	c, ok := r.Catalogue().Channel(r.Param("channel"))
+	c, ok := r.ShownCatalogue().Channel(r.Param("channel"))
 	if !ok {
 		return c, model.Errorf(model.CodeNotFound, "there is no channel with this name")
 	}
