@@ -189,6 +189,9 @@ func (s *Server) FinishSignOuts(ctx context.Context) error { return s.router.Sig
 // written: without a quorum, or during an upgrade. It returns when ctx ends.
 func (s *Server) FinishViews(ctx context.Context) error { return s.router.Audit.Run(ctx) }
 
+// CountLeftOut logs how many lines about refused requests were left out. It returns when ctx ends.
+func (s *Server) CountLeftOut(ctx context.Context) error { return s.router.RefusalLog.Run(ctx) }
+
 // HTTPServer returns an http.Server for addr with the timeouts and limits that
 // a public listener needs. The caller starts it and shuts it down.
 func (s *Server) HTTPServer(addr string) *http.Server {

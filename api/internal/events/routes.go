@@ -62,7 +62,7 @@ func Routes(o Options) []rest.Route {
 	erasures := &erasureHandler{erasures: o.Erasures, events: o.Events, cluster: o.Cluster, lists: o.Lists}
 	payloads := newPayloadChecker(o.Memory, o.Registerer)
 	overrides := overrideChecker{urls: o.URLs, level: o.Level}
-	return slices.Concat(
+	routes := slices.Concat(
 		rest.WithAccount(rest.ByHeader,
 			erasures.guard((&searchHandler{reader: o.Reader, cluster: o.Cluster, archive: o.Archive, finder: o.Finder, audit: o.Audit}).routes()),
 		),
@@ -87,4 +87,11 @@ func Routes(o Options) []rest.Route {
 			erasures.guard((&destinationHandler{destinations: o.Destinations, activities: o.Activities}).routes()),
 		),
 	)
+	for i := range routes {
+		routes[i].NoPayloads = slices.Contains(figurePaths, routes[i].Path)
+	}
+	return routes
 }
+
+// figurePaths return health, counts and progress, and so stay open on a node without a leader.
+var figurePaths = []string{eventHealthPath, destinationsPath, statsPath, seriesPath, usagePath, replaysPath, replaysPath + "/{replayId}"}

@@ -78,7 +78,7 @@ func AsError(err error) (e *model.Error, internal bool) {
 func (r *Request) fail(err error) {
 	e, internal := AsError(err)
 	if internal {
-		r.router.log.Error("request failed", "requestId", r.ID, "method", r.HTTP.Method, "route", r.routePath(), "error", err)
+		r.router.RefusalLog.Error("request failed", "requestId", r.ID, "method", r.HTTP.Method, "route", r.routePath(), "error", err)
 	}
 	m := meanings[e.Code]
 	h := r.Response.Header()

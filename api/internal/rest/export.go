@@ -205,6 +205,8 @@ func (ex *Exporter) brokeOff(ctx context.Context, r *Request, err error) string 
 		return errNoTurn.Error()
 	case ctx.Err() != nil:
 		return "an export is limited to " + exportTime.String()
+	case errors.Is(err, errLeaderless):
+		return "the server has lost contact with its cluster"
 	case r.Recheck() != nil:
 		return "the credentials no longer permit this export"
 	case model.CodeOf(err) != model.CodeUnavailable:

@@ -43,7 +43,7 @@ const (
 func notReached(echo.Context) error { return nil }
 
 // ServeHTTP runs one request through the chain: request id, recover, access
-// log, pages of other origins, body limit, authentication, scope, account, rates, ids, spelling,
+// log, pages of other origins, body limit, authentication, scope, account, rates, leader, ids, spelling,
 // linearize, audit record of a look, handler.
 func (s *Router) ServeHTTP(w http.ResponseWriter, hr *http.Request) {
 	start := s.o.Now()
@@ -93,6 +93,11 @@ func (s *Router) chain(r *Request) error {
 			return err
 		}
 		if err := s.Rates.allow(r.Header(), r.Caller, r.Route.Certificates); err != nil {
+			return err
+		}
+	}
+	if r.Route.Confidential() && r.Leaderless() { // the credentials were checked against an old state
+		if err := r.Recheck(); err != nil {
 			return err
 		}
 	}
@@ -295,6 +300,9 @@ func (s *Router) finish(r *Request, start time.Time) {
 		r.EndSpan(r.Response.status)
 	}
 	log, on := s.log.Info, s.log.IsInfo
+	if r.Response.status >= http.StatusBadRequest {
+		log = s.RefusalLog.Info
+	}
 	// Refusals for a time have a line of their own, see reportRefusal.
 	told := r.Response.status < http.StatusBadRequest || r.Response.status == http.StatusTooManyRequests || r.Response.status == http.StatusServiceUnavailable
 	if r.preflight || r.Route != nil && (r.Route.Quiet || r.Route.Frequent && told) {

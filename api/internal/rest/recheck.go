@@ -16,6 +16,9 @@ const RecheckInterval = 400 * time.Millisecond
 // INV api-rechecked: no events are handed out to credentials that this node knew to have lost
 // the permission when it had read them.
 func (r *Request) Recheck(need ...model.Scope) error {
+	if err := r.requireLeader(); err != nil {
+		return err
+	}
 	again := Request{router: r.router, HTTP: r.HTTP, Route: r.Route, ID: r.ID, params: r.params, Query: r.Query}
 	again.Caller = Caller{Remote: r.Caller.Remote, passwordHash: r.Caller.passwordHash}
 	if err := again.Identify(); err != nil {

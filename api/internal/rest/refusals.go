@@ -35,7 +35,7 @@ func (r *Request) reportRefusal(status int, e *model.Error) {
 	if !ok {
 		return
 	}
-	r.router.log.Warn("requests are refused", "account", r.Caller.Account, "method", safeMethod(r.HTTP.Method), "route", r.routePath(),
+	r.router.RefusalLog.Warn("requests are refused", "account", r.Caller.Account, "method", safeMethod(r.HTTP.Method), "route", r.routePath(),
 		"status", status, "code", e.Code, "reason", e.Message, "left_out_before", leftOut, "requestId", r.ID)
 }
 

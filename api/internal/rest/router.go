@@ -69,6 +69,8 @@ type Router struct {
 	Rates    *RateLimits
 	Lists    *Lister
 	Exports  *Exporter
+	// RefusalLog takes the lines about refused requests.
+	RefusalLog *RefusalLog
 
 	o        Options
 	log      hclog.Logger
@@ -84,11 +86,12 @@ type Router struct {
 // NewRouter returns a router without routes; see [Router.Register].
 func NewRouter(o Options) (*Router, error) {
 	s := &Router{o: o, log: o.Logger, echo: echo.New(), byPath: map[string]*Route{}, refusals: model.Seldom[refusedFor]{Pause: RefusalPause}}
+	s.RefusalLog = &RefusalLog{log: s.log, now: o.Now}
 	s.Tokens = &authtoken.Signer{Keys: o.TokenKeys, Now: o.Now}
 	s.SignOuts = newSignOuts(o, s.log)
 	s.Audit = newAccessAudit(o, s.log)
 	var err error
-	if s.Auth, err = newAuthenticator(o, s.Tokens, s.SignOuts, newSignIns(o, s.Audit)); err != nil {
+	if s.Auth, err = newAuthenticator(o, s.Tokens, s.SignOuts, newSignIns(o, s.Audit, s.RefusalLog)); err != nil {
 		return nil, err
 	}
 	s.Rates = newRateLimits(o.Limits, o.Now)
@@ -108,7 +111,7 @@ func (s *Router) Routes() []Route { return s.table }
 // StartingHandler serves a node that cannot make a Router yet: it answers the probes, and all other
 // requests with 503.
 func StartingHandler(nodeID string, log hclog.Logger, probes []Route) http.Handler {
-	s := &Router{log: log}
+	s := &Router{log: log, RefusalLog: &RefusalLog{log: log, now: time.Now}}
 	return http.HandlerFunc(func(w http.ResponseWriter, hr *http.Request) {
 		r := &Request{router: s, HTTP: hr, Response: &responseWriter{ResponseWriter: w}, ID: requestID(hr), Query: hr.URL.Query()}
 		setCommonHeaders(w.Header(), r.ID, nodeID)

@@ -53,6 +53,8 @@ type Route struct {
 	ReadOnly bool
 	// Delivers: has something sent, which a disabled account cannot.
 	Delivers bool
+	// NoPayloads: returns no payloads, bodies or secrets, although its scope opens them; see Confidential.
+	NoPayloads bool
 	// Posts marks the route that takes events: its rejections appear in health and metrics.
 	Posts bool
 	// Params are the query parameters of a change, for checkSpelling.

@@ -5,8 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
-
 	"example.com/belfry/api/internal/ratelimit"
 	"example.com/belfry/fsm/model"
 )
@@ -34,16 +32,16 @@ type SignIns struct {
 	sessions, programs *ratelimit.Buckets
 	failures           model.Seldom[string]
 	now                func() time.Time
-	log                hclog.Logger
+	log                *RefusalLog
 }
 
-func newSignIns(o Options, audit *AccessAudit) *SignIns {
+func newSignIns(o Options, audit *AccessAudit, log *RefusalLog) *SignIns {
 	pace := func(records int, window time.Duration) *ratelimit.Buckets {
 		return ratelimit.NewBuckets(ratelimit.Options{Quota: records, Seconds: int(window.Seconds()), Size: o.Limits.RateBuckets, Now: o.Now})
 	}
 	return &SignIns{
 		audit: audit, sessions: pace(SessionRecords, SessionWindow), programs: pace(1, ProgramPause),
-		failures: model.Seldom[string]{Pause: FailurePause}, now: o.Now, log: o.Logger,
+		failures: model.Seldom[string]{Pause: FailurePause}, now: o.Now, log: log,
 	}
 }
 

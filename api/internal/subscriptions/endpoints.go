@@ -70,7 +70,7 @@ func (h *endpointHandler) getEndpoint(r *rest.Request) error {
 	if err != nil {
 		return err
 	}
-	out := endpointOut{Profile: h.profiles.profileWire(r, e.profile), Subscriptions: make([]channelSubscriptionOut, len(e.subs)), Total: e.total}
+	out := endpointOut{Profile: h.profiles.profileWire(e.profile, r.MayReveal()), Subscriptions: make([]channelSubscriptionOut, len(e.subs)), Total: e.total}
 	for i, s := range e.subs {
 		out.Subscriptions[i] = channelSubscriptionOut{s.Channel, subscriptionWith(s, e.profile.SecurityID)}
 	}

@@ -54,7 +54,8 @@ func (h *profileHandler) listProfiles(r *rest.Request) error {
 	if err := v.Err(); err != nil {
 		return err
 	}
-	shown := func(p model.Profile) profileOut { return h.profileWire(r, p) }
+	reveal := r.MayReveal()
+	shown := func(p model.Profile) profileOut { return h.profileWire(p, reveal) }
 	if r.Sorts() {
 		return rest.RespondSorted(r, l, shown, func(lists rest.SortedLists, o model.Order) (model.Page[model.Profile], error) {
 			return lists.SortedProfiles(r.Caller.Account, f, o)
@@ -73,7 +74,7 @@ func (h *profileHandler) getProfile(r *rest.Request) error {
 		return err
 	}
 	h.warnings.Review(r, model.EntityProfile, "", p.ID)
-	return r.Object(p, h.profileWire(r, p))
+	return r.Object(p, h.profileWire(p, r.MayReveal()))
 }
 
 func (h *profileHandler) createProfile(r *rest.Request) error {
@@ -377,8 +378,8 @@ func emptyIsNull(o model.Opt[string]) model.Opt[string] {
 // so that its profile can still be read and mended; its attempts say why they fail.
 //
 // INV api-headers-masked: secret headers are shown only to those who may reveal secrets.
-func (h *profileHandler) profileWire(r *rest.Request, p model.Profile) profileOut {
-	if !model.ScopeSecurityReveal.Allows(r.Caller.Scopes) {
+func (h *profileHandler) profileWire(p model.Profile, reveal bool) profileOut {
+	if !reveal {
 		p = p.Masked()
 	} else if h.opener != nil {
 		p, _ = p.Opened(h.opener.Open)

@@ -152,6 +152,7 @@ func (n *Node) serveHTTP() error {
 	n.serveAdmin()
 	n.run("sign-outs without a quorum", srv.FinishSignOuts)
 	n.run("views of accounts without a quorum", srv.FinishViews)
+	n.run("count of refused requests", srv.CountLeftOut)
 	n.run("statistics of other nodes", func(ctx context.Context) error {
 		<-n.statsFile.Loaded() // or they would send what it holds
 		return n.questions.Follow(ctx)
