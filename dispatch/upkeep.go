@@ -52,8 +52,8 @@ type UpkeepOptions struct {
 	Disabled func(account string) bool
 	// Deleted returns those accounts that are certainly deleted. nil: none is.
 	Deleted func(ctx context.Context, accounts []string) ([]string, error)
-	// Orphaned says why a dead letter can no longer be sent, like Dispatcher.Orphaned. Replay jobs skip such dead
-	// letters. nil: all can be sent.
+	// Orphaned says why a dead letter cannot be sent: as Dispatcher.Orphaned does, or because its filter does not pass
+	// it. Replay jobs skip such dead letters. nil: all can be sent.
 	Orphaned func(context.Context, *outbox.Delivery) (string, error)
 	Now      func() time.Time // the cluster's time; nil: time.Now
 	Logger   hclog.Logger     // nil: none
@@ -265,7 +265,7 @@ func (u *Upkeep) splitOrphaned(ctx context.Context, job *event.ReplayJob, ids []
 			return nil, nil, err
 		case why == "":
 			send = append(send, id)
-		case why == orphanProfile && job.Filter.ProfileID != "" && job.Total == 0:
+		case why == orphanProfile && job.Filter.ProfileID != "" && job.Total == 0 && d.Failure.Outcome != event.OutcomeFilter:
 			drop = append(drop, id)
 		}
 	}

@@ -36,8 +36,8 @@ type DeadLetter struct {
 	Attempts int `json:"attempts"`
 	// Failure explains why the delivery was given up.
 	Failure event.Failure `json:"failure"`
-	// Unwanted explains why a replay would drop the delivery instead of sending it: its profile or
-	// subscriptions were deleted. It is empty if the delivery would be sent.
+	// Unwanted explains why a replay would not send the delivery: its profile or subscriptions were
+	// deleted, or its filter had failed and does not pass it now. It is empty if the delivery would be sent.
 	Unwanted string `json:"unwanted"`
 	// Event is the undelivered event. Only Client.DeadLetter includes its payload.
 	Event event.Event `json:"event"`

@@ -4,10 +4,17 @@ import "time"
 
 // Failure is what ended a delivery without success.
 type Failure struct {
-	Outcome    string `json:"outcome"`              // a webhook.Class; "expired": it waited too long; "overflow": too much waited for its destination; "disabled": belfry had disabled its profile
+	Outcome    string `json:"outcome"`              // a webhook.Class; "expired": it waited too long; "overflow": too much waited for its destination; "disabled": belfry had disabled its profile; OutcomeFilter
 	StatusCode int    `json:"statusCode,omitempty"` // of the last answer; 0: none
 	Error      string `json:"error,omitempty"`      // never holds a secret
 }
+
+const (
+	// OutcomeFilter is the outcome of a delivery that was never sent because its filter failed.
+	OutcomeFilter = "filter"
+	// FilterFailed begins the error of such a delivery. Stored records are recognised by it, so it cannot change.
+	FilterFailed = "the filter failed: "
+)
 
 // DeadLetter is a delivery that was given up. It is kept, with its event, in
 // the replicated state until it is replayed or its retention is over.
@@ -27,9 +34,10 @@ type DeadLetter struct {
 	Outranked []string
 	// ConfigIndex is the config state that its target was matched at.
 	ConfigIndex uint64
-	// Unwanted is why it would be dropped if it were replayed: what it was for was
-	// deleted. Empty: it would be sent.
+	// Unwanted is why a replay would not send it: what it was for was deleted or, if Withheld
+	// is set, its filter had failed and does not pass it now. Empty: it would be sent.
 	Unwanted string
+	Withheld bool
 }
 
 // DeadFilter selects dead letters of an account. Members that are empty select

@@ -52,16 +52,17 @@ type Skipped struct { //nolint:recvcheck // templates call its other methods on 
 	Erased    int `json:"erased,omitempty"`    // removed by an erasure
 	NotKept   int `json:"notKept,omitempty"`   // such as a dead letter that a limit has removed
 	Deleted   int `json:"deleted,omitempty"`   // its profile or subscriptions were deleted or replaced
+	Filtered  int `json:"filtered,omitempty"`  // its filter fails, or had failed and is false now
 }
 
 // Add adds other counts.
 func (s *Skipped) Add(other Skipped) {
 	s.Retention, s.Erased, s.NotKept = s.Retention+other.Retention, s.Erased+other.Erased, s.NotKept+other.NotKept
-	s.Deleted += other.Deleted
+	s.Deleted, s.Filtered = s.Deleted+other.Deleted, s.Filtered+other.Filtered
 }
 
 // Total is the sum of all reasons.
-func (s Skipped) Total() int { return s.Retention + s.Erased + s.NotKept + s.Deleted }
+func (s Skipped) Total() int { return s.Retention + s.Erased + s.NotKept + s.Deleted + s.Filtered }
 
 // Why describes the counts in words. It returns "" if all are zero.
 func (s Skipped) Why() string {
@@ -75,5 +76,6 @@ func (s Skipped) Why() string {
 	add(s.Erased, "erased")
 	add(s.NotKept, "not kept")
 	add(s.Deleted, "for a deleted subscription or endpoint")
+	add(s.Filtered, "not passed by a filter")
 	return strings.Join(parts, ", ")
 }

@@ -1,6 +1,9 @@
 package event
 
-import "time"
+import (
+	"strings"
+	"time"
+)
 
 // Record is what GET /events/1/events/{eventId} shows.
 type Record struct {
@@ -42,7 +45,7 @@ type Delivery struct {
 	WaitReason    string     `json:"waitReason,omitempty"`
 	NextAttemptAt *time.Time `json:"nextAttemptAt,omitempty"`
 	Attempts      []Attempt  `json:"attempts"`
-	// FilterErrors says, by subscription id, why a filter could not decide and let the event pass.
+	// FilterErrors says, by subscription id, why a filter could not decide.
 	FilterErrors map[string]string `json:"filterErrors,omitempty"`
 	// OutcomeUnknown: it has ended, and the history lacks how. Its Status is StatusDropped,
 	// because clients reject a status that they do not know.
@@ -68,6 +71,11 @@ type Delivery struct {
 // outcome is unknown was most likely delivered.
 func (d Delivery) SelectedBy(s Status) bool {
 	return s.Includes(d.Status) || d.OutcomeUnknown && s.Includes(StatusDelivered)
+}
+
+// Undecided reports whether the delivery became a dead letter because its filter failed.
+func (d Delivery) Undecided() bool {
+	return d.Status == StatusDead && strings.HasPrefix(d.Reason, FilterFailed)
 }
 
 // What an Attempt keeps of a receiver's answer and of the headers.

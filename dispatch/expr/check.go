@@ -25,10 +25,10 @@ func Level(source string) uint64 {
 	return model.LevelTwo
 }
 
-// check finds what is wrong with an expression whatever the event, and returns its type.
+// check finds what is wrong with an expression whatever the event, and returns it with its types.
 //
 // INV expr-released-stays-valid: what the released build 033c351 accepts is accepted.
-func (p *program) check() (*cel.Type, error) {
+func (p *program) check() (*cel.Ast, error) {
 	checked, err := checkReleased(p.source)
 	if err != nil {
 		if checked, err = checkExtended(p.source); err != nil {
@@ -41,7 +41,7 @@ func (p *program) check() (*cel.Type, error) {
 		}
 	}
 	p.once.Do(p.compile)
-	return checked.OutputType(), p.err
+	return checked, p.err
 }
 
 func checkReleased(source string) (*cel.Ast, error) {

@@ -54,13 +54,13 @@ var filters = []struct {
 	{`payload.none == 1 || payload.count == 2`, true, ""},
 	{`!has(payload.none) && payload.?none.orValue(3) == 3`, true, ""},
 
-	{`payload.to > 5`, true, "cannot evaluate string > int"},
-	{`payload.count / 0 == 1`, true, "division by zero"},
-	{`payload.count.matches("a")`, true, "needs a string"},
-	{`payload.to`, true, "not true or false"},
+	{`payload.to > 5`, false, "cannot evaluate string > int"},
+	{`payload.count / 0 == 1`, false, "division by zero"},
+	{`payload.count.matches("a")`, false, "needs a string"},
+	{`payload.to`, false, "not true or false"},
 }
 
-// INV expr-error-delivers.
+// INV expr-error-never-passes.
 func TestFilter(t *testing.T) {
 	t.Parallel()
 	for _, c := range filters {
@@ -83,6 +83,46 @@ func TestFilter_explain(t *testing.T) {
 		if got := NewFilter(source).Explain(NewInput(report())); got != want {
 			t.Errorf("%s: %s", source, got)
 		}
+	}
+}
+
+func TestUnquoted(t *testing.T) {
+	t.Parallel()
+	for source, want := range map[string]string{
+		`payload.to > 5`:                                   "cannot evaluate string > int",
+		`payload.id.startsWith("9")`:                       "no such overload (a value has another type",
+		`payload.to`:                                       "its result is of type string",
+		`payload.count / 0 == 1`:                           "division by zero",
+		`int(payload.to + "x") == 1`:                       "type conversion error",
+		`timestamp(payload.to + "x") > event.receivedAt`:   "invalid RFC 3339 timestamp",
+		`event.receivedAt.getHours(payload.to + "x") == 1`: "a function cannot use a value",
+		`payload.to.substring(int(payload.to)) == ""`:      "a function cannot use a value",
+	} {
+		_, err := NewFilter(source).Passes(NewInput(report()))
+		if err == nil {
+			t.Fatalf("%s does not fail", source)
+		}
+		if got := Unquoted(err); !strings.HasPrefix(got, want) || strings.Contains(got, "3859") {
+			t.Errorf("%s: %q, of %q", source, got, err)
+		}
+	}
+}
+
+func TestCheck_neverTrueOrFalse(t *testing.T) {
+	t.Parallel()
+	for _, source := range []string{
+		`payload`, `event`, `event.resource`, `event["user"]`, `event.receivedAt`, `event.?user.orValue("")`, `!event.user`, `event.user && event.resource`,
+		`payload.a + payload.b`, `-payload.a`, `payload.a * payload.b`, `math.abs(payload.a)`, `math.greatest(payload.a, payload.b)`, `dyn("true")`, `payload.?a`,
+		`payload.a ? event.user : payload`, `payload.a ? dyn(1) : dyn("x")`, `event.user ? true : false`, `[1, "a"][payload.i]`, `null`, `payload.l.map(x, x)`,
+	} {
+		wantError(t, source, NewFilter(source).Check(), "must be true or false")
+	}
+	for _, source := range []string{
+		`true`, `payload.a`, `!payload.a`, `payload["a"][0]`, `payload.?a.orValue("")`, `event.?user.orValue(false)`, `has(event.user)`, `payload.a || event.user`,
+		`payload.a ? payload.b : event.user`, `[1, true][payload.i]`, `json.parse(event.user).value()`, `math.isNaN(payload.a)`, `dyn(payload.a)`, `event.user in payload`,
+		`{"a": true}[event.user]`, `payload.l.exists(x, x)`, `bool(event.user)`, `payload.?a.value()`,
+	} {
+		wantError(t, source, NewFilter(source).Check(), "")
 	}
 }
 

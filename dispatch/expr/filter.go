@@ -1,8 +1,10 @@
 package expr
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"cel.dev/cel-go/common/types"
@@ -40,25 +42,29 @@ func (f *Filter) Check() error {
 	if f == nil {
 		return nil
 	}
-	t, err := f.program.check()
-	if err == nil && t.Kind() != types.BoolKind && t.Kind() != types.DynKind {
-		return fmt.Errorf(`must be true or false, not of type %s: write a condition such as payload.status.groupName == "REJECTED"`, t)
+	checked, err := f.program.check()
+	if err != nil || mayBeBool(checked.NativeRep(), checked.NativeRep().Expr()) {
+		return err
 	}
-	return err
+	const remedy = `write a condition such as payload.status.groupName == "REJECTED"`
+	if t := checked.OutputType(); t.Kind() != types.BoolKind && t.Kind() != types.DynKind {
+		return fmt.Errorf("must be true or false, not of type %s: %s", t, remedy)
+	}
+	return errors.New("must be true or false, which it can never be: " + remedy)
 }
 
 // Passes reports whether the event is delivered. The error says why the filter could not
 // decide that.
 //
-// INV expr-error-delivers: a member that is missing or null makes a filter false; any other
-// error lets the event pass.
+// INV expr-error-never-passes: a member that is missing or null makes a filter false; after any
+// other error the event does not pass either.
 func (f *Filter) Passes(in *Input) (bool, error) {
 	if f == nil {
 		return true, nil
 	}
 	passes, err := f.decide(in)
 	if err != nil && !missing(err) {
-		return true, err
+		return false, err
 	}
 	return passes, nil
 }
@@ -78,6 +84,19 @@ func (f *Filter) decide(in *Input) (bool, error) {
 	return bool(passes), nil
 }
 
+// quotesNothing matches the errors of filters, or their beginnings, that name only types, functions and limits.
+var quotesNothing = regexp.MustCompile(`^(?:(?:no such overload|cannot evaluate|type conversion error|its result is of type|it needs more than|` +
+	`the filters for this event|matches needs|json\.parse needs|is not valid CEL|integer overflow).*|(?:division|modulus) by zero|invalid RFC 3339 timestamp)`)
+
+// Unquoted is the text of an error of Passes without any value of the event. It may be kept longer than the payload.
+func Unquoted(err error) string {
+	text := cmp.Or(quotesNothing.FindString(err.Error()), "a function cannot use a value of the event")
+	if strings.HasPrefix(text, "no such overload") {
+		text += " (a value has another type than expected: convert it, for example with string())"
+	}
+	return text
+}
+
 // Explain says why the event does not pass, with the values of the members that the filter
 // names. It is empty if the event passes.
 func (f *Filter) Explain(in *Input) string {
@@ -85,12 +104,14 @@ func (f *Filter) Explain(in *Input) string {
 		return ""
 	}
 	passes, err := f.decide(in)
-	if passes || err != nil && !missing(err) {
-		return ""
-	}
 	why := "is false"
-	if err != nil {
+	switch {
+	case passes:
+		return ""
+	case missing(err):
 		why += " (" + err.Error() + ")"
+	case err != nil:
+		why = "fails (" + err.Error() + ")"
 	}
 	if !in.work.turn() {
 		return why

@@ -25,10 +25,11 @@ const mustBeText = "must return a string, a number or a boolean"
 
 // Check reports why the expression cannot be stored.
 func (h *Header) Check() error {
-	t, err := h.program.check()
+	checked, err := h.program.check()
 	if err != nil {
 		return err
 	}
+	t := checked.OutputType()
 	for t.TypeName() == types.OptionalType.TypeName() {
 		t = t.Parameters()[0]
 	}

@@ -34,8 +34,8 @@ func (t *Transform) Check() error {
 	if t == nil {
 		return nil
 	}
-	result, err := t.program.check()
-	if err == nil && result.Kind() == types.BoolKind {
+	checked, err := t.program.check()
+	if err == nil && checked.OutputType().Kind() == types.BoolKind {
 		return errors.New(`must return a payload, such as {"id": payload.messageId}: a condition belongs in the filter of a subscription`)
 	}
 	return err

@@ -1,6 +1,8 @@
 package index
 
 import (
+	"slices"
+
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/fsm/model"
@@ -14,7 +16,7 @@ type filtered struct {
 
 // Filters is how the filters went for one event.
 type Filters struct {
-	// Failed has, by subscription id, why a filter could not decide. The event passed these.
+	// Failed has, by subscription id, why a filter could not decide.
 	Failed map[string]error
 	// Work is what they are a part of; nil: they take no turns.
 	Work *expr.Work
@@ -40,6 +42,38 @@ func (f *Filters) Cost() uint64 {
 		return 0
 	}
 	return f.input.Cost()
+}
+
+// Passes reports whether e passes the current filter of one of the subscriptions that it was matched with at that
+// config index. Their other conditions are not checked again.
+func (t *Table) Passes(subscriptionIDs []string, matchedAt uint64, e *event.Event, f *Filters) bool {
+	s, _ := t.shard(model.AccountOf(e.Account), shardOf(e))
+	q := search{event: e, filters: f}
+	return s != nil && slices.ContainsFunc(subscriptionIDs, func(id string) bool {
+		r, ref, ok := s.record(t.hash, id)
+		return ok && r.created() <= matchedAt && q.passes(s.records.at(ref))
+	})
+}
+
+// failed returns why the filter of a subscription could not decide, or nil.
+func (f *Filters) failed(r record) error {
+	if f.Failed == nil {
+		return nil
+	}
+	return f.Failed[r.id()]
+}
+
+// decided removes the hits whose filters have failed, if their profile gets the event for another subscription.
+func (f *Filters) decided(found []hit) []hit {
+	gets := map[string]bool{}
+	for _, h := range found {
+		profile, _ := h.target()
+		gets[profile] = gets[profile] || f.failed(h.record) == nil
+	}
+	return slices.DeleteFunc(found, func(h hit) bool {
+		profile, _ := h.target()
+		return gets[profile] && f.failed(h.record) != nil
+	})
 }
 
 func (f *Filters) pass(r filtered, e *event.Event) bool {

@@ -24,15 +24,36 @@ func TestFilters(t *testing.T) {
 	e, before := smsDelivery(), x.Snapshot()
 	e.Payload = []byte(`{"n":1}`)
 	c.commit(x, c.put(sub("true", "p", withFilter(`payload.n == 3`))), c.put(sub("missing", "q")))
-	compare(t, x.Snapshot(), e, []Target{{"p", []string{"fails"}, nil, nil}, {"q", []string{"missing"}, nil, nil}})
+	if got := x.Match(nil, e); len(got) != 2 || got[0].Undecided == nil || fmt.Sprint(got[0].SubscriptionIDs, got[1]) != "[fails] {q [missing] [] [] <nil>}" {
+		t.Errorf("matched %v", got)
+	}
 
 	var f Filters
-	if got := fmt.Sprint(before.MatchWith(nil, e, &f)); got != "[{p [fails true] [] []}]" || len(f.Failed) != 1 || f.Failed["fails"] == nil {
+	if got := fmt.Sprint(before.MatchWith(nil, e, &f)); got != "[{p [true] [] [] <nil>}]" || len(f.Failed) != 1 || f.Failed["fails"] == nil {
 		t.Errorf("matched %s, failed %v", got, f.Failed)
 	}
-	for i, want := range []int{0, 0, 1, 1, 1} {
+	for i, want := range []int{0, 1, 1, 1, 1} {
 		if why := Explain(&subs[i], e); len(why) != want {
 			t.Errorf("%s: %q", subs[i].ID, why)
+		}
+	}
+}
+
+// INV index-failure-passes-nothing-on.
+func TestFilters_failureInGroup(t *testing.T) {
+	t.Parallel()
+	grouped := func(s *model.Subscription) { s.GroupID = "g" }
+	e := smsDelivery()
+	e.Payload = []byte(`{"n":1}`)
+	for profile, want := range map[string]string{"p": "rest", "q": "fails"} {
+		x, _ := restored(sub("fails", "p", grouped, withFilter(`payload.n > "a"`)), sub("rest", profile, grouped))
+		table := x.Snapshot()
+		got := table.Match(nil, e)
+		if len(got) != 1 || fmt.Sprint(got[0].SubscriptionIDs, got[0].Outranked) != "["+want+"] []" || (got[0].Undecided != nil) != (want == "fails") {
+			t.Errorf("with a rival of %s: %v", profile, got)
+		}
+		if table.Gives("fails", e, &Filters{}) || table.Gives("rest", e, &Filters{}) != (want == "rest") {
+			t.Errorf("with a rival of %s, a catch-up decides otherwise", profile)
 		}
 	}
 }
@@ -77,7 +98,7 @@ func TestFiltered_outranked(t *testing.T) {
 	e.Resource = "Shop"
 	for profile, want := range map[string][]string{"p": {"passes"}, "q": nil} {
 		x, _ := restored(winner, sub("passes", profile, grouped, withFilter("true")), sub("fails", profile, grouped, withFilter("false")))
-		compare(t, x.Snapshot(), e, []Target{{"p", []string{"winner"}, want, []string{"g"}}})
+		compare(t, x.Snapshot(), e, []Target{{"p", []string{"winner"}, want, []string{"g"}, nil}})
 		if got := x.Snapshot().Filtered(e); got != (want != nil) {
 			t.Errorf("losers of %s: filtered is %t", profile, got)
 		}

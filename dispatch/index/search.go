@@ -28,7 +28,7 @@ func (t *Table) Preview(e *event.Event, f *Filters) ([]Target, map[string]Loss) 
 // evaluates only the filters of that subscription's group.
 func (t *Table) Gives(subscriptionID string, e *event.Event, f *Filters) bool {
 	found := t.match(nil, &search{event: e, filters: f, only: subscriptionID})
-	return len(found) > 0 && found[0].SubscriptionIDs[0] == subscriptionID
+	return len(found) > 0 && found[0].SubscriptionIDs[0] == subscriptionID && found[0].Undecided == nil
 }
 
 // ReadsPayload reports whether the result of Gives may depend on the event's payload.
@@ -88,7 +88,7 @@ func (t *Table) match(dst []Target, q *search) []Target {
 		case !c.matches(e, word, short), t.off > 0 && c.id() != q.only && t.skips(account, c.record):
 		case len(refs) > 1 && (c.group != "" || s.best):
 			rivals = append(rivals, c)
-		case (q.only == "" || q.only == c.id()) && q.passes(c.filtered):
+		case (q.only == "" || q.only == c.id()) && q.claims(c.filtered):
 			found = append(found, hit{c.record, c.group})
 		}
 	}
@@ -98,7 +98,13 @@ func (t *Table) match(dst []Target, q *search) []Target {
 	if len(found) > 1 {
 		slices.SortFunc(found, compareHits)
 	}
+	if q.filters.Failed != nil {
+		found = q.filters.decided(found)
+	}
 	all := targets(dst, found, s.best)
+	for i := len(dst); q.filters.Failed != nil && i < len(all); i++ {
+		all[i].Undecided = q.filters.Failed[all[i].SubscriptionIDs[0]]
+	}
 	if len(rivals) > 1 && q.only == "" && q.lost == nil {
 		q.addOutranked(all[len(dst):], rivals)
 	}
@@ -114,7 +120,7 @@ func (q *search) addOutranked(found []Target, rivals []candidate) {
 		}
 		profile, id := c.target()
 		i, gets := slices.BinarySearchFunc(found, profile, func(t Target, id string) int { return strings.Compare(t.ProfileID, id) })
-		if gets && q.passes(c.filtered) {
+		if gets && found[i].Undecided == nil && q.passes(c.filtered) {
 			found[i].Outranked = append(found[i].Outranked, id)
 		}
 	}
@@ -148,12 +154,15 @@ func (q *search) winners(found []hit, rivals []candidate) []hit {
 }
 
 // winner appends the winner of a sorted group, if it has one.
+//
+// INV index-failure-passes-nothing-on: a subscription whose filter fails keeps its rank, so no rival gets an event that
+// may not be meant for it. It gives way only to a subscription of its own profile, which gets the event either way.
 func (q *search) winner(found []hit, group []candidate) []hit {
 	if q.only != "" {
 		group = group[:slices.IndexFunc(group, func(c candidate) bool { return c.id() == q.only })+1]
 	}
 	for i, c := range group {
-		if !q.passes(c.filtered) {
+		if !q.claims(c.filtered) || q.filters.failed(c.record) != nil && q.staysWithProfile(c, group[i+1:]) {
 			continue
 		}
 		for k := i + 1; k < len(group); k++ {
@@ -167,6 +176,20 @@ func (q *search) winner(found []hit, group []candidate) []hit {
 	}
 	return found
 }
+
+// staysWithProfile reports whether, without c, one of the rest of its group would deliver the event to the same profile.
+func (q *search) staysWithProfile(c candidate, rest []candidate) bool {
+	i := slices.IndexFunc(rest, func(next candidate) bool { return q.claims(next.filtered) })
+	if i < 0 || q.filters.failed(rest[i].record) != nil {
+		return false
+	}
+	own, _ := c.target()
+	next, _ := rest[i].target()
+	return own == next
+}
+
+// claims reports whether the filter of a subscription passes the event or fails.
+func (q *search) claims(r filtered) bool { return q.passes(r) || q.filters.failed(r.record) != nil }
 
 func (q *search) passes(r filtered) bool { return r.filter == nil || q.filters.pass(r, q.event) }
 

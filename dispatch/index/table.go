@@ -20,6 +20,9 @@ type Target struct {
 	Outranked []string
 	// Groups lists the groups that SubscriptionIDs have won, in the same order; "" is the default group.
 	Groups []string
+	// Undecided is set if the filters of all SubscriptionIDs have failed, and is the error of the first. The event must
+	// not be sent.
+	Undecided error
 }
 
 // Table is the matching table of one config state. It never changes, so any

@@ -195,7 +195,8 @@ func (st *state) acceptEvent(now int64, c *Accept, e *AcceptedEvent, k key) {
 	}
 	pending := 0
 	var ev *eventRow
-	var over, keep []*row
+	var keep []*row
+	var dead []unsendable
 	//mutant:map-iteration
 	for i := range e.Targets {
 		t := &e.Targets[i]
@@ -219,8 +220,10 @@ func (st *state) acceptEvent(now int64, c *Accept, e *AcceptedEvent, k key) {
 		st.join(r)
 		st.markRow(r)
 		pending++
-		if slices.Contains(e.Overflow, i) {
-			over = append(over, r)
+		if u := e.undecided(i); u != nil {
+			dead = append(dead, unsendable{r, &event.Failure{Outcome: event.OutcomeFilter, Error: cutText(u.Error)}})
+		} else if slices.Contains(e.Overflow, i) {
+			dead = append(dead, unsendable{r, &event.Failure{Outcome: OutcomeOverflow, Error: cutText(c.OverflowError)}})
 		} else if slices.Contains(e.Kept, i) {
 			keep = append(keep, r)
 		}
@@ -234,11 +237,17 @@ func (st *state) acceptEvent(now int64, c *Accept, e *AcceptedEvent, k key) {
 	for _, r := range keep {
 		st.keep(r, now)
 	}
-	for _, r := range over {
-		st.setTrace(r, "", &event.Failure{Outcome: OutcomeOverflow, Error: cutText(c.OverflowError)})
-		st.resolve(r, r.hot.id, deadNo, now)
-		st.addDead(r, now, false)
+	for _, d := range dead {
+		st.setTrace(d.row, "", d.failure)
+		st.resolve(d.row, d.row.hot.id, deadNo, now)
+		st.addDead(d.row, now, false)
 	}
+}
+
+// unsendable is a new row that becomes a dead letter at once.
+type unsendable struct {
+	row     *row
+	failure *event.Failure
 }
 
 func newRowHot(t *Target) *rowHot {

@@ -49,6 +49,8 @@ const (
 	tagOutages byte = 22
 	// tagInherit needs feature level 4 too.
 	tagInherit byte = 23
+	// tagUndecided is an Accept with undecided deliveries. It needs feature level 6.
+	tagUndecided byte = 24
 )
 
 // Limits of a command's parts. They bound what a decoder allocates; proposers
@@ -144,7 +146,7 @@ func (d *decoder) decode(b []byte) (Command, error) {
 	r := codec.NewReader(b[2:])
 	var c Command
 	switch b[1] {
-	case tagAccept, tagOverflow, tagKept, tagMakeUp:
+	case tagAccept, tagOverflow, tagKept, tagMakeUp, tagUndecided:
 		c = completeAccept(r, d.readAccept(r), b[1])
 	case tagSettle:
 		c = d.readSettle(r)

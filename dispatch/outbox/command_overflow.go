@@ -37,6 +37,11 @@ func encodeAccept(b []byte, c *Accept) []byte {
 			b = codec.AppendTime(b, c.Events[i].FirstAt)
 		}
 		return b
+	case c.hasUndecided():
+		b = appendAccept(append(b, format, tagUndecided), c)
+		for i := range c.Events {
+			b = appendPlaces(appendUndecided(b, c.Events[i].Undecided), c.Events[i].Kept)
+		}
 	case c.keeps():
 		b = appendAccept(append(b, format, tagKept), c)
 		for i := range c.Events {
@@ -81,7 +86,16 @@ func completeAccept(r *codec.Reader, c *Accept, tag byte) *Accept {
 			r.Fail()
 		}
 	}
-	if tag == tagOverflow || tag == tagKept && r.More() {
+	if tag == tagUndecided {
+		for i := range c.Events {
+			e := &c.Events[i]
+			e.Undecided, e.Kept = readUndecided(r, len(e.Targets)), readPlaces(r, len(e.Targets))
+		}
+		if !c.hasUndecided() {
+			r.Fail()
+		}
+	}
+	if tag == tagOverflow || (tag == tagKept || tag == tagUndecided) && r.More() {
 		c.OverflowError = r.String(MaxFailureError)
 		for i := range c.Events {
 			c.Events[i].Overflow = readPlaces(r, len(c.Events[i].Targets))

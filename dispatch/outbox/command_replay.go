@@ -63,9 +63,9 @@ func levelFour(j *event.ReplayJob) bool {
 
 // These markers introduce the optional parts of an encoded job, in the place where a job of feature level 2
 // has its status. On disk other data may follow a job, so its length cannot tell which parts it has. The order
-// is: markDeleted with Skipped.Deleted (level 5), markRecovery with the counts of a recovery (level 4), and
-// then markFour or markThree.
-const markThree, markFour, markRecovery, markDeleted = "", "4", "r", "d"
+// is: markFiltered with Skipped.Filtered (level 6), markDeleted with Skipped.Deleted (level 5), markRecovery with
+// the counts of a recovery (level 4), and then markFour or markThree.
+const markThree, markFour, markRecovery, markDeleted, markFiltered = "", "4", "r", "d", "f"
 
 // skippedCounts returns pointers to the level 4 counts of s, in their encoded order.
 func skippedCounts(s *event.Skipped) [3]*int { return [...]*int{&s.Retention, &s.Erased, &s.NotKept} }
@@ -130,6 +130,9 @@ func appendReplay(b []byte, j *event.ReplayJob) []byte {
 	for _, n := range [...]int{j.Rate, j.Total, j.Replayed} {
 		b = codec.AppendCount(b, n)
 	}
+	if j.Skipped.Filtered > 0 {
+		b = codec.AppendCount(codec.AppendString(b, markFiltered), j.Skipped.Filtered)
+	}
 	if j.Skipped.Deleted > 0 {
 		b = codec.AppendCount(codec.AppendString(b, markDeleted), j.Skipped.Deleted)
 	}
@@ -175,6 +178,12 @@ func readReplay(r *codec.Reader) event.ReplayJob {
 		return j
 	}
 	mark := r.String(maxString)
+	if mark == markFiltered {
+		j.Skipped.Filtered, mark = r.Int(maxNumber), r.String(maxString)
+		if j.Skipped.Filtered == 0 || mark != markFour && mark != markRecovery && mark != markDeleted {
+			r.Fail()
+		}
+	}
 	if mark == markDeleted {
 		j.Skipped.Deleted, mark = r.Int(maxNumber), r.String(maxString)
 		if j.Skipped.Deleted == 0 || mark != markFour && mark != markRecovery {

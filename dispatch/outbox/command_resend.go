@@ -102,11 +102,14 @@ func appendResend(b []byte, c *Resend) []byte {
 	if s.levelFour() {
 		b = codec.AppendString(codec.AppendBool(appendCounts(b, skippedCounts(&s.Skipped)), s.MayRepeat), s.Wait)
 	}
-	if x := &s.Recovery; !x.isZero() || s.Skipped.Deleted > 0 {
+	if x := &s.Recovery; !x.isZero() || countsLevel(s.Skipped) > model.LevelFour {
 		b = appendCounts(appendNames(appendNames(b, x.Dead), x.Failed), recoveredCounts(&x.Elsewhere))
 	}
-	if s.Skipped.Deleted > 0 {
+	if countsLevel(s.Skipped) > model.LevelFour {
 		b = codec.AppendCount(b, s.Skipped.Deleted)
+	}
+	if s.Skipped.Filtered > 0 {
+		b = codec.AppendCount(b, s.Skipped.Filtered)
 	}
 	return b
 }
@@ -138,7 +141,7 @@ func readResend(r *codec.Reader, tag byte) *Resend {
 	return c
 }
 
-// readStepCounts reads the optional parts that feature levels 4 and 5 add to a step. It rejects a step whose
+// readStepCounts reads the optional parts that feature levels 4 to 6 add to a step. It rejects a step whose
 // last part is empty.
 func readStepCounts(r *codec.Reader, s *Step) {
 	if r.More() {
@@ -157,7 +160,12 @@ func readStepCounts(r *codec.Reader, s *Step) {
 		}
 	}
 	if r.More() {
-		if s.Skipped.Deleted = r.Int(maxNumber); s.Skipped.Deleted == 0 {
+		if s.Skipped.Deleted = r.Int(maxNumber); s.Skipped.Deleted == 0 && !r.More() {
+			r.Fail()
+		}
+	}
+	if r.More() {
+		if s.Skipped.Filtered = r.Int(maxNumber); s.Skipped.Filtered == 0 {
 			r.Fail()
 		}
 	}

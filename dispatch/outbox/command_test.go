@@ -48,6 +48,12 @@ func sampleCommands() map[string]Command {
 		"kept": &Accept{At: testEpoch, Events: []AcceptedEvent{
 			{Event: event.Event{Account: "acme", ID: "e1"}, Targets: []Target{{DeliveryID: "d1", ProfileID: "p"}}, Kept: []int{0}},
 		}},
+		"undecided": &Accept{At: testEpoch, OverflowError: "too much waits", Events: []AcceptedEvent{{
+			Event: event.Event{Account: "acme", ID: "e1"}, Targets: []Target{{DeliveryID: "d1"}, {DeliveryID: "d2"}, {DeliveryID: "d3"}},
+			Kept: []int{0}, Undecided: []Undecided{{Target: 1, Error: "why"}}, Overflow: []int{2},
+		}}},
+		"startFiltered":  &StartReplay{At: testEpoch, Job: event.ReplayJob{ID: "r1", Account: "acme", Rate: 100, Skipped: event.Skipped{Deleted: 4, Filtered: 5}}},
+		"resendFiltered": &Resend{At: testEpoch, Account: "acme", Step: Step{JobID: "r1", Skipped: event.Skipped{Filtered: 5}}},
 		"keptAndOverflow": &Accept{At: testEpoch, OverflowError: "too much waits", Events: []AcceptedEvent{
 			{Event: event.Event{Account: "acme", ID: "e1"}, Targets: []Target{{DeliveryID: "d1", ProfileID: "p"}, {DeliveryID: "d2", ProfileID: "q"}}, Kept: []int{0}, Overflow: []int{1}},
 		}},
@@ -161,6 +167,8 @@ func TestDecode_refuses(t *testing.T) {
 		"no webhook id":    append(codec.AppendTime([]byte{format, tagBundle}, testEpoch), 0, 1, 0, 0, 0, 1, 1, 'd', 0),
 		"endless bundles":  append(codec.AppendTime([]byte{format, tagBundle}, testEpoch), 0, 0xff, 0xff, 0xff, 0x7f),
 		"nothing kept":     appendAccept([]byte{format, tagKept}, &Accept{}),
+		"all decided":      appendAccept([]byte{format, tagUndecided}, &Accept{}),
+		"undecided twice":  Encode(&Accept{Events: []AcceptedEvent{{Targets: make([]Target, 2), Undecided: make([]Undecided, 2)}}}),
 		"no overflow":      overflow(),
 		"overflow twice":   overflow(1, 1),
 		"beyond targets":   overflow(2),

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"slices"
+	"strings"
 	"time"
 
 	"example.com/belfry/dispatch/event"
@@ -28,10 +29,13 @@ const (
 )
 
 // displayFailure returns a stored failure as it is shown to users: that of a kept delivery gets the text
-// keptReason.
+// keptReason, and one of Accept.UndecidedAsOverflow its real outcome.
 func displayFailure(f event.Failure) event.Failure {
 	if f.Outcome == OutcomeDisabled {
 		f.Error = keptReason
+	}
+	if f.Outcome == OutcomeOverflow && strings.HasPrefix(f.Error, event.FilterFailed) {
+		f.Outcome = event.OutcomeFilter
 	}
 	return f
 }

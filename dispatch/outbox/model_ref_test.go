@@ -298,8 +298,14 @@ func (m *reference) take(c *Accept, e *AcceptedEvent) {
 		}
 		m.pos[t.DeliveryID] = m.seq
 		m.receiptOf[t.DeliveryID] = rec
+		d := m.deliveries[t.DeliveryID]
 		if slices.Contains(e.Overflow, i) {
-			over = append(over, m.deliveries[t.DeliveryID])
+			d.Failure, over = event.Failure{Outcome: OutcomeOverflow, Error: c.OverflowError}, append(over, d)
+		}
+		for _, u := range e.Undecided {
+			if u.Target == i {
+				d.Failure, over = event.Failure{Outcome: event.OutcomeFilter, Error: u.Error}, append(over, d)
+			}
 		}
 		m.seq++
 		if rec != nil {
@@ -319,7 +325,7 @@ func (m *reference) take(c *Accept, e *AcceptedEvent) {
 		if at.Before(m.now) {
 			at = m.now
 		}
-		d.Status, d.Failure, m.lastDead = event.StatusDead, event.Failure{Outcome: OutcomeOverflow, Error: c.OverflowError}, at
+		d.Status, m.lastDead = event.StatusDead, at
 		m.dead = append(m.dead, refDead{d.ID, at, d.Failure})
 		m.retain()
 	}

@@ -181,6 +181,7 @@ func (m *reference) addCopy(e *ResentEvent, x *Copy) {
 // refCounts is the reference of a job with the members of feature level 4.
 type refCounts struct {
 	levelFive bool
+	levelSix  bool
 	job       event.ReplayJob
 	at        event.Ref
 }
@@ -210,6 +211,9 @@ func (m *refCounts) command(r *rand.Rand, n int) (_ Command, taken bool) {
 	if m.levelFive {
 		s.Skipped.Deleted = r.IntN(3)
 	}
+	if m.levelSix {
+		s.Skipped.Filtered = r.IntN(3)
+	}
 	if j.Filter.Walks() && r.IntN(6) == 0 {
 		s.From.EventID = "out of date"
 	}
@@ -228,7 +232,7 @@ func (m *refCounts) command(r *rand.Rand, n int) (_ Command, taken bool) {
 	if j.Filter.Walks() {
 		j.Recovered.Add(s.Recovery.Elsewhere)
 		m.at, j.Replayed, j.Total = s.To, j.Recovered.Total(), j.Recovered.Total()+s.Left
-		s.Skipped = event.Skipped{Retention: was.Retention + s.Skipped.Retention, Erased: was.Erased + s.Skipped.Erased, NotKept: was.NotKept + s.Skipped.NotKept, Deleted: was.Deleted + s.Skipped.Deleted}
+		s.Skipped = event.Skipped{Retention: was.Retention + s.Skipped.Retention, Erased: was.Erased + s.Skipped.Erased, NotKept: was.NotKept + s.Skipped.NotKept, Deleted: was.Deleted + s.Skipped.Deleted, Filtered: was.Filtered + s.Skipped.Filtered}
 	}
 	j.Skipped, j.MayRepeat = s.Skipped, j.MayRepeat || s.MayRepeat
 	if s.Done {
@@ -254,10 +258,16 @@ func TestModel_counts(t *testing.T) {
 			t.Errorf("%T below feature level 5: %q", c, code)
 		}
 	}
-	for n := range 100 {
+	for n := range 130 {
 		m := refCounts{job: event.ReplayJob{ID: "r", Account: fmt.Sprint("a", n), Rate: 1, State: event.ReplayRunning, CreatedAt: testEpoch, Filter: event.DeadFilter{Status: event.StatusAny}}}
 		if m.levelFive = n >= 60; m.levelFive {
 			d.apply(&Raise{Level: model.LevelFive})
+		}
+		if n == 99 && d.refused(&Resend{Step: Step{Skipped: event.Skipped{Filtered: 1}}}) != model.CodeConflict {
+			t.Error("the count of filtered events is taken below feature level 6")
+		}
+		if m.levelSix = n >= 100; m.levelSix {
+			d.apply(&Raise{Level: model.LevelSix})
 		}
 		if n%2 == 0 {
 			m.job.Filter.Status, m.job.Tally, m.job.Skipped.NotKept = "", event.TallyLater, 7

@@ -168,6 +168,8 @@ func (g *stream) accept() *Accept {
 			if g.r.IntN(6) == 0 {
 				e.Overflow = append(e.Overflow, len(e.Targets))
 				c.OverflowError = "too much waits"
+			} else if len(g.ids)%7 == 0 {
+				e.Undecided = append(e.Undecided, Undecided{Target: len(e.Targets), Error: event.FilterFailed + id})
 			}
 			e.Targets = append(e.Targets, t)
 		}

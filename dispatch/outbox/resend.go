@@ -59,7 +59,7 @@ type Step struct {
 
 	// The fields that follow need feature level 4.
 
-	Skipped   event.Skipped // in this step; Deleted needs level 5
+	Skipped   event.Skipped // in this step; Deleted needs level 5, and Filtered level 6
 	MayRepeat bool
 	// Wait is the reason why the job cannot advance until its next step. A step with Wait changes nothing else.
 	Wait     string
@@ -68,7 +68,10 @@ type Step struct {
 
 // countsLevel returns the feature level that a job needs to store the skip counts s.
 func countsLevel(s event.Skipped) uint64 {
-	if s.Deleted > 0 {
+	switch {
+	case s.Filtered > 0:
+		return model.LevelSix
+	case s.Deleted > 0:
 		return model.LevelFive
 	}
 	return model.LevelFour
@@ -181,7 +184,7 @@ func (j *replay) step(now int64, s *Step, replayed int) {
 	}
 	j.job.Skipped.Add(s.Skipped)
 	capCounts(skippedCounts(&j.job.Skipped))
-	j.job.Skipped.Deleted = min(j.job.Skipped.Deleted, maxNumber)
+	j.job.Skipped.Deleted, j.job.Skipped.Filtered = min(j.job.Skipped.Deleted, maxNumber), min(j.job.Skipped.Filtered, maxNumber)
 	j.job.MayRepeat = j.job.MayRepeat || s.MayRepeat
 	if len(s.Gaps) > 0 {
 		all := j.job.Coverage()

@@ -19,7 +19,7 @@ type Accept struct {
 	OverflowError string
 	// MakeUp: the events are repetitions, and only those of their targets get a delivery to which
 	// one is owed, see Set.Owes. Their results say Accepted if there was any. It needs feature
-	// level 3, and excludes Overflow and Kept.
+	// level 3, and excludes Overflow, Kept and Undecided.
 	MakeUp bool
 }
 
@@ -42,6 +42,8 @@ type AcceptedEvent struct {
 	// Kept lists in the same way other deliveries, which are dead letters from the start because
 	// belfry has disabled their profile. It needs feature level 3.
 	Kept []int
+	// Undecided lists yet other deliveries, in ascending order of their targets. It needs feature level 6.
+	Undecided []Undecided
 	// FirstAt is the original acceptance time of an event in a MakeUp, which the event keeps; zero: now. It needs
 	// feature level 4.
 	FirstAt time.Time

@@ -21,7 +21,7 @@ import (
 // request: about ten seconds. A single event always fits.
 const MaxFilterCost = 200 * expr.MaxEventCost
 
-const filterFailed = "a filter could not be evaluated, so the event was treated as a match; see the event's record for the error"
+const filterFailed = "a filter could not be evaluated, so the event was not sent for its subscription; correct the filter, then recover the dead letters"
 
 // sifted is a request whose filters have been evaluated.
 type sifted struct {

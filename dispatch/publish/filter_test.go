@@ -46,7 +46,7 @@ func (d *desk) wantPendingOf(account string, want int) {
 
 // INV publish-filters-cost-their-account.
 func TestPublish_costOfFilters(t *testing.T) {
-	atDesk(t, nil, func(d *desk) {
+	atDesk(t, func(d *desk) { d.raise(model.LevelSix) }, func(d *desk) {
 		const dear = `payload.s.replace("a", payload.s) == ""` // fails at its limit
 		d.filter("big", dear, expr.MaxEventCost/expr.MaxFilterCost)
 		d.filter("large", dear, expr.MaxEventCost/expr.MaxFilterCost)
@@ -71,10 +71,10 @@ func TestPublish_costOfFilters(t *testing.T) {
 			t.Errorf("two accounts: %+v", e)
 		}
 		d.wantPendingOf("small", 2)
-		d.wantPendingOf("big", 0)
+		d.wantOutbox(2, 0)
 
 		d.must(slices.Concat(many("large", fits), many("big", fits))...)
-		d.wantPendingOf("big", fits)
+		d.wantOutbox(2, 2*fits)
 	})
 }
 

@@ -228,6 +228,9 @@ func (p *Publisher) propose(ctx context.Context, group []*proposal) (late *outbo
 	}
 	p.metrics.group.Observe(float64(len(c.Events)))
 	eventGroup := group[0].eventGroup
+	if p.opts.Groups.Store(eventGroup).Level() < model.LevelSix {
+		c.UndecidedAsOverflow()
+	}
 	f := p.opts.Groups.Follow(func(t outbox.Transitions) { p.recordAccept(eventGroup, t) })
 	if p.opts.SharePayloads {
 		f.Share(c)

@@ -6,20 +6,25 @@ import (
 	"slices"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
 
 // address gives an event the targets that it matched. Below feature level 3 profiles that belfry has
-// disabled get none.
+// disabled get none, and below level 2 neither do those whose filters have failed.
+//
+// INV publish-failed-filter-sends-nothing: the delivery of a failed filter is a dead letter from the start.
 func address(a *outbox.AcceptedEvent, table *index.Table, found []index.Target, level uint64) {
 	a.Targets = make([]outbox.Target, 0, len(found))
 	for _, t := range found {
-		if table.Keeps(a.Event.Account, t.ProfileID) {
-			if level < model.LevelThree {
-				continue
-			}
+		switch keeps := table.Keeps(a.Event.Account, t.ProfileID); {
+		case t.Undecided != nil && level < model.LevelTwo, keeps && level < model.LevelThree:
+			continue
+		case t.Undecided != nil:
+			a.Undecided = append(a.Undecided, outbox.Undecided{Target: len(a.Targets), Error: event.FilterFailed + expr.Unquoted(t.Undecided)})
+		case keeps:
 			a.Kept = append(a.Kept, len(a.Targets))
 		}
 		if level < model.LevelFive {
@@ -43,7 +48,7 @@ func (p *Publisher) makeUp(ctx context.Context, q *matched) error {
 		}
 		owed, group := outbox.AcceptedEvent{Event: e.Event}, 0
 		for i, t := range e.Targets {
-			if slices.Contains(e.Kept, i) || slices.Contains(e.Overflow, i) {
+			if !e.Queues(i) {
 				continue
 			}
 			if g, ok := p.opts.Groups.Owes(e.Event.Account, e.Event.ID, t); ok {

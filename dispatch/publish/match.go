@@ -187,6 +187,7 @@ func commandSize(a *outbox.AcceptedEvent) int {
 	n := eventOverhead + len(e.Payload) + len(e.Account) + len(e.ID) + len(e.Channel) + len(e.Name) + len(e.Format) +
 		len(e.ApplicationID) + len(e.EntityID) + len(e.CallsConfigurationID) + len(e.Resource) + len(e.User) + len(e.OrderingKey) +
 		3*stringOverhead + len(e.CloudEventID) + len(e.Trace.Parent) + len(e.Trace.State)
+	n += len(a.Undecided) * (2*stringOverhead + outbox.MaxFailureError)
 	if e.Webhook != nil {
 		n += len(e.Webhook.URL) + len(e.Webhook.ContentType)
 	}

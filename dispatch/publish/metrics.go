@@ -48,7 +48,7 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 			Name: "belfry_publish_kept_total", Help: "Deliveries of accepted events that became dead letters at once because belfry had disabled their profile.",
 		}),
 		filterErrors: with.NewCounter(prometheus.CounterOpts{
-			Name: "belfry_publish_filter_errors_total", Help: "Times that the filter of a subscription could not be evaluated, so that the event passed it.",
+			Name: "belfry_publish_filter_errors_total", Help: "Times that the filter of a subscription could not be evaluated, so that the event was not sent for it.",
 		}),
 		queued: with.NewGauge(prometheus.GaugeOpts{
 			Name: "belfry_publish_queued_events", Help: "Events admitted but not answered yet.",

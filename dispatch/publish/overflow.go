@@ -3,7 +3,6 @@ package publish
 import (
 	"fmt"
 	"math"
-	"slices"
 	"strconv"
 
 	"example.com/belfry/dispatch/event"
@@ -59,7 +58,7 @@ func (g *admission) spill(s *proposal, of shares, request *parts) error {
 	for i := range s.events {
 		e := &s.events[i]
 		for j, t := range e.Targets {
-			if full[laneOf(e.Event.Account, t)] {
+			if full[laneOf(e.Event.Account, t)] && e.Queues(j) {
 				e.Overflow = append(e.Overflow, j)
 				s.overflow++
 			}
@@ -83,7 +82,7 @@ func (g *admission) belowLimit(es []*event.Event) map[string]bool {
 func (s *proposal) goesBeyond(full map[outbox.LaneKey]bool) bool {
 	for i := range s.events {
 		for j, t := range s.events[i].Targets {
-			if !slices.Contains(s.events[i].Kept, j) && !full[laneOf(s.events[i].Event.Account, t)] {
+			if s.events[i].Queues(j) && !full[laneOf(s.events[i].Event.Account, t)] {
 				return true
 			}
 		}
@@ -92,7 +91,7 @@ func (s *proposal) goesBeyond(full map[outbox.LaneKey]bool) bool {
 }
 
 // lanes returns the destinations of the account's events, each with its first
-// target. Deliveries that are kept add to no backlog, and are left out.
+// target. Dead letters from the start add to no backlog, and are left out.
 func (s *proposal) lanes(account string) (keys []outbox.LaneKey, targets []outbox.Target) {
 	known := map[outbox.LaneKey]bool{}
 	for i := range s.events {
@@ -100,7 +99,7 @@ func (s *proposal) lanes(account string) (keys []outbox.LaneKey, targets []outbo
 			continue
 		}
 		for j, t := range s.events[i].Targets {
-			if k := laneOf(account, t); !known[k] && !slices.Contains(s.events[i].Kept, j) {
+			if k := laneOf(account, t); !known[k] && s.events[i].Queues(j) {
 				known[k] = true
 				keys, targets = append(keys, k), append(targets, t)
 			}

@@ -142,7 +142,7 @@ func publishBesideFilters(t *testing.T, id string, code model.Code, pending int)
 
 // The other account's event has no id, so only its one acceptance keeps it from being delivered twice.
 func TestPublishInParts_costOfFilters(t *testing.T) {
-	atDesk(t, nil, func(d *desk) {
+	atDesk(t, func(d *desk) { d.raise(model.LevelSix) }, func(d *desk) {
 		d.filter("big", `payload.s.replace("a", payload.s) == ""`, expr.MaxEventCost/expr.MaxFilterCost)
 		d.filter("small", `payload.s == "a"`, 1)
 		const n = MaxFilterCost/expr.MaxEventCost + 1
@@ -150,7 +150,7 @@ func TestPublishInParts_costOfFilters(t *testing.T) {
 		if _, err := d.p.PublishInParts(d.t.Context(), append(es, smsOf("small", "", `{"s":"a"}`))); err != nil {
 			d.t.Fatal(err)
 		}
-		d.wantPendingOf("big", n)
+		d.wantOutbox(1, n)
 		d.wantPendingOf("small", 1)
 	})
 }

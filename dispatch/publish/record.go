@@ -74,8 +74,10 @@ func (p *Publisher) reportDead(end *outcomes.End) {
 		p.report.Ended(report.DeliveriesKept, []outbox.Delivery{*o}, "the profile was disabled automatically")
 		return
 	}
-	p.metrics.overflowed.Inc()
-	p.report.Ended(report.DeliveriesOverflow, []outbox.Delivery{*o}, end.Failure.Error)
+	if end.Failure.Outcome == outbox.OutcomeOverflow { // a failed filter was counted and logged when it ran
+		p.metrics.overflowed.Inc()
+		p.report.Ended(report.DeliveriesOverflow, []outbox.Delivery{*o}, end.Failure.Error)
+	}
 	if p.opts.OnNotice != nil && o.Event.Channel != event.ChannelOperator {
 		p.opts.OnNotice(report.Dead(o, 0, end.Failure))
 	}

@@ -127,9 +127,15 @@ func (c *catchUp) missed(ctx context.Context, w *walk, listed *event.Record, ski
 	if !c.takes(&rec) {
 		return e, nil
 	}
-	subs, err := c.matching(ctx, w, &rec)
-	if len(subs) == 0 || err != nil {
+	subs, undecided, err := c.matching(ctx, w, &rec)
+	if err != nil {
 		return e, err
+	}
+	if len(subs) == 0 {
+		if undecided && !slices.ContainsFunc(rec.Deliveries, func(d event.Delivery) bool { return d.ProfileID == c.profile.ID && !d.Undecided() }) {
+			skipped.Filtered++
+		}
+		return e, nil
 	}
 	return c.newDelivery(ctx, w, &rec, subs, skipped)
 }
@@ -186,7 +192,7 @@ func lacksPayload(rec *event.Record) bool {
 func (c *catchUp) outranked(ctx context.Context, o *Options, e *event.Event, given []string) (ids []string, _ error) {
 	filters := index.Filters{Work: o.Processors.Begin(ctx, c.account, expr.ForPeople)}
 	for _, t := range c.table.MatchWith(nil, e, &filters) {
-		if t.ProfileID == c.profile.ID {
+		if t.ProfileID == c.profile.ID && t.Undecided == nil {
 			ids = slices.DeleteFunc(slices.Concat(t.SubscriptionIDs, t.Outranked), func(id string) bool { return slices.Contains(given, id) })
 			slices.Sort(ids)
 		}
@@ -217,28 +223,28 @@ func (c *catchUp) subscribers(o *Options, rec *event.Record) (subs []*subscriber
 
 // matching returns the job's subscriptions that match an event. It loads the payload into rec if a filter needs
 // it. An erased event has only its type left, so it counts as a match unless the configuration proves that the
-// subscription did not match it.
-func (c *catchUp) matching(ctx context.Context, w *walk, rec *event.Record) (subs []*subscriber, err error) {
+// subscription did not match it. undecided reports whether the filter of one of the subscriptions has failed.
+func (c *catchUp) matching(ctx context.Context, w *walk, rec *event.Record) (subs []*subscriber, undecided bool, err error) {
 	all := c.subscribers(&w.s.o, rec)
 	if w.job.Filter.Recover {
 		others, err := c.otherDeliveries(w, rec, all)
 		if err != nil {
-			return nil, err
+			return nil, false, err
 		}
 		all = slices.DeleteFunc(all, func(s *subscriber) bool { return c.wentElsewhere(s, rec, others) })
 	}
 	reads := func(s *subscriber) bool { return c.table.ReadsPayload(s.ID, &rec.Event) }
 	if lacksPayload(rec) && !rec.Erased && slices.ContainsFunc(all, reads) {
 		if *rec, err = w.event(ctx, refOf(rec)); err != nil || !c.takes(rec) {
-			return nil, err
+			return nil, false, err
 		}
 	}
 	if rec.Erased {
 		others, err := c.otherDeliveries(w, rec, all)
 		if err != nil {
-			return nil, err
+			return nil, false, err
 		}
-		return slices.DeleteFunc(all, func(s *subscriber) bool { return !c.mayHaveMatched(s, rec, others) }), nil
+		return slices.DeleteFunc(all, func(s *subscriber) bool { return !c.mayHaveMatched(s, rec, others) }), false, nil
 	}
 	for _, s := range all {
 		filters := index.Filters{Work: w.s.o.Processors.Begin(ctx, c.account, expr.ForPeople)}
@@ -246,10 +252,11 @@ func (c *catchUp) matching(ctx context.Context, w *walk, rec *event.Record) (sub
 			subs = append(subs, s)
 		}
 		if err := filters.Work.End(); err != nil {
-			return nil, err
+			return nil, false, err
 		}
+		undecided = undecided || filters.Failed[s.ID] != nil
 	}
-	return subs, nil
+	return subs, undecided, nil
 }
 
 // selects reports whether the subscription covers the event type with this name.

@@ -276,8 +276,8 @@ func TestCatchUp_selects(t *testing.T) {
 		c.keep("another's", to("q", event.StatusDelivered))
 		c.keep("dropped", to("p", event.StatusDropped))
 		c.keep("dead letter is gone", to("p", event.StatusDead))
-		c.keep("filter fails", payload(`{"n":0}`))
-		want := []string{"namesake's", "unmatched", "inbound", "another's", "dropped", "dead letter is gone", "filter fails"}
+		c.keep("filter fails", payload(`{"n":0}`)) // it is skipped
+		want := []string{"namesake's", "unmatched", "inbound", "another's", "dropped", "dead letter is gone"}
 
 		c.keep("delivered", to("p", event.StatusDelivered))
 		c.keep("outcome unknown", to("p", event.StatusRetrying))
@@ -299,7 +299,7 @@ func TestCatchUp_selects(t *testing.T) {
 		c.keep("former account's", accepted(c.since.Add(-31*time.Minute)))
 		c.keep("too old", accepted(c.job.Filter.From.Add(-1)))
 
-		if n, err := c.CountReplay(t.Context(), "a", c.job.Filter); err != nil || n.Count != len(want) || n.AlreadySent != 4 || n.More || n.Incomplete {
+		if n, err := c.CountReplay(t.Context(), "a", c.job.Filter); err != nil || n.Count != len(want) || n.AlreadySent != 4 || n.Skipped.Filtered != 1 || n.More || n.Incomplete {
 			t.Errorf("count: %+v, %v", n, err)
 		}
 		c.start("j")

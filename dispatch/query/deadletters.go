@@ -21,7 +21,7 @@ func (s *Service) DeadLetters(ctx context.Context, account string, f event.DeadF
 	page, err := s.o.Outbox.DeadLetters(account, f, before, limit)
 	shown := page.DeadLetters[:0]
 	for _, d := range page.DeadLetters {
-		if unshown := s.judge(&d); unshown == nil {
+		if unshown := s.judge(ctx, &d); unshown == nil {
 			shown = append(shown, d)
 		} else if model.CodeOf(unshown) != model.CodeNotFound {
 			return event.DeadPage{}, unshown
@@ -43,7 +43,7 @@ func (s *Service) DeadLetter(ctx context.Context, account, deliveryID string) (e
 		d, _, err = s.o.Outbox.DeadLetter(account, deliveryID)
 	}
 	if err == nil {
-		err = s.judge(&d)
+		err = s.judge(ctx, &d)
 	}
 	if err != nil {
 		return event.DeadLetter{}, err
@@ -51,17 +51,26 @@ func (s *Service) DeadLetter(ctx context.Context, account, deliveryID string) (e
 	return d, nil
 }
 
-// judge sets d.Unwanted to the reason why a replay of d would be dropped, if there is one. It returns CodeNotFound
+// judge sets d.Unwanted to the reason why a replay would not send d, if there is one. It returns CodeNotFound
 // if the event is being erased.
-func (s *Service) judge(d *event.DeadLetter) error {
+func (s *Service) judge(ctx context.Context, d *event.DeadLetter) (err error) {
 	if hidden, err := s.hidden(&d.Event, d.AcceptedAt); hidden || err != nil {
 		return cmp.Or(err, noDeadLetter(d.DeliveryID))
 	}
-	d.Unwanted = s.o.Deliveries.Orphaned(&outbox.Delivery{
-		ID: d.DeliveryID, Event: d.Event, AcceptedAt: d.AcceptedAt, ConfigIndex: d.ConfigIndex,
+	held := heldAs(d)
+	if d.Unwanted = s.o.Deliveries.Orphaned(held); d.Unwanted == "" {
+		d.Unwanted, err = s.Withheld(ctx, held)
+		d.Withheld = d.Unwanted != ""
+	}
+	return err
+}
+
+// heldAs returns the delivery that a dead letter is.
+func heldAs(d *event.DeadLetter) *outbox.Delivery {
+	return &outbox.Delivery{
+		ID: d.DeliveryID, Event: d.Event, AcceptedAt: d.AcceptedAt, ConfigIndex: d.ConfigIndex, Failure: d.Failure,
 		Target: outbox.Target{ProfileID: d.ProfileID, URL: d.URL, SubscriptionIDs: d.SubscriptionIDs, Outranked: d.Outranked},
-	})
-	return nil
+	}
 }
 
 func noDeadLetter(id string) error {
@@ -70,19 +79,26 @@ func noDeadLetter(id string) error {
 
 // Replay sends one dead letter again.
 func (s *Service) Replay(ctx context.Context, account, deliveryID string) error {
-	if d, group, err := s.o.Outbox.DeadLetter(account, deliveryID); err == nil {
-		if err := s.judge(&d); err != nil {
-			return err
+	d, group, err := s.o.Outbox.DeadLetter(account, deliveryID)
+	if model.CodeOf(err) == model.CodeNotFound { // this node's replicas may be behind
+		if !s.replicasCurrent(ctx, account, catchUpTime) {
+			return model.Errorf(model.CodeUnavailable, "this server is not up to date yet: try again shortly")
 		}
-		return s.revive(ctx, group, account, deliveryID)
+		d, group, err = s.o.Outbox.DeadLetter(account, deliveryID)
 	}
-	// This node's replicas may be behind.
-	for group := range s.o.Outbox.Of(account) {
-		if err := s.revive(ctx, group, account, deliveryID); model.CodeOf(err) != model.CodeNotFound {
-			return err
-		}
+	if model.CodeOf(err) == model.CodeNotFound {
+		return noDeadLetter(deliveryID)
 	}
-	return noDeadLetter(deliveryID)
+	if err == nil {
+		err = s.judge(ctx, &d)
+	}
+	if err == nil && d.Unwanted != "" && d.Failure.Outcome == event.OutcomeFilter { // any other is replayed to be dropped
+		err = refuseWithheld(d.Unwanted, nil)
+	}
+	if err != nil {
+		return err
+	}
+	return s.revive(ctx, group, account, deliveryID)
 }
 
 func (s *Service) revive(ctx context.Context, group int, account, deliveryID string) error {

@@ -20,18 +20,18 @@ func (s *Service) Match(ctx context.Context, e *event.Event) (r event.MatchRepor
 	filters := index.Filters{Work: s.o.Processors.Begin(ctx, e.Account, expr.ForPeople)}
 	defer func() { err = cmp.Or(filters.Work.End(), err) }()
 	targets, lost := s.o.Index.Snapshot().Preview(e, &filters)
-	matched := map[string]bool{}
+	matched, undecided := map[string]bool{}, map[string]bool{}
 	for _, t := range targets {
+		if t.Undecided != nil {
+			undecided[t.ProfileID] = true
+			continue
+		}
 		note := ""
 		if p, err := s.o.Config.Profile(e.Account, t.ProfileID); err == nil {
 			note = s.haltNote(&p)
 		}
 		for _, id := range t.SubscriptionIDs {
 			matched[id] = true
-			note := note
-			if err := filters.Failed[id]; err != nil {
-				note = "the filter could not be evaluated, so the event is treated as a match: " + err.Error()
-			}
 			r.Matched = append(r.Matched, event.MatchedSubscription{SubscriptionID: id, ProfileID: t.ProfileID, Note: note})
 		}
 	}
@@ -47,11 +47,16 @@ func (s *Service) Match(ctx context.Context, e *event.Event) (r event.MatchRepor
 			return r, nil
 		}
 		u := event.UnmatchedSubscription{SubscriptionID: sub.ID, ProfileID: sub.ProfileID, Reasons: filters.Explain(&sub, e)}
+		if err := filters.Failed[sub.ID]; err != nil && len(u.Reasons) == 0 { // together with others it exceeds a limit
+			u.Reasons = []string{"filter: fails (" + err.Error() + ")"}
+		}
 		if loss, ok := lost[sub.ID]; ok && len(u.Reasons) == 0 {
 			u.LostTo = loss.Winner
 			u.Reasons = []string{fmt.Sprintf("group: %s wins in %s, because %s", loss.Winner, routing.GroupName(sub.GroupID), loss.Why)}
 		} else if p, err := s.o.Config.Profile(e.Account, sub.ProfileID); err == nil && p.Intake() == model.IntakeSkip {
 			u.Reasons = append(u.Reasons, "endpoint: is disabled, so new events are skipped; enable it and recover them")
+		} else if undecided[sub.ProfileID] && filters.Failed[sub.ID] != nil {
+			u.Reasons = append(u.Reasons, "filter: has failed, so the event becomes a dead letter")
 		}
 		r.Unmatched = append(r.Unmatched, u)
 	}

@@ -186,8 +186,8 @@ func (c *recovery) actionFor(ctx context.Context, w *walk, listed *event.Record)
 			return action{letter: &outbox.Delivery{ID: d.DeliveryID}, failed: true, stale: true}, nil
 		case !ok || held.Status != event.StatusDead || !held.AcceptedAt.Equal(listed.AcceptedAt):
 		case o.Deliveries.Orphaned(&held) == "":
-			return c.replayAction(w, listed, d, &held)
-		default:
+			return c.replayAction(ctx, w, listed, d, &held)
+		case held.Failure.Outcome != event.OutcomeFilter: // see Withheld
 			unwanted = append(unwanted, held)
 		}
 	}
@@ -197,7 +197,7 @@ func (c *recovery) actionFor(ctx context.Context, w *walk, listed *event.Record)
 }
 
 // replayAction returns the action for an event with a dead letter that can be replayed.
-func (c *recovery) replayAction(w *walk, rec *event.Record, d *event.Delivery, held *outbox.Delivery) (n action, _ error) {
+func (c *recovery) replayAction(ctx context.Context, w *walk, rec *event.Record, d *event.Delivery, held *outbox.Delivery) (n action, _ error) {
 	o := &w.s.o
 	for i := range rec.Deliveries {
 		// Two deliveries that no job has made belong to two events with one id.
@@ -217,8 +217,21 @@ func (c *recovery) replayAction(w *walk, rec *event.Record, d *event.Delivery, h
 		c.earlier++
 		return n, nil
 	}
+	if withheld, err := c.withholds(ctx, w, *rec, held); withheld || err != nil {
+		n.skipped.Filtered++
+		return n, err
+	}
 	w.mayRepeat = w.mayRepeat || w.inGap(rec, func(g event.Gap) bool { return g.Reason == event.GapRestored && lastTried(rec, d).Before(g.To) })
 	return action{letter: held, failed: true}, nil
+}
+
+// withholds reports whether a dead letter is withheld, and no other subscription of the profile gets its event now.
+func (c *recovery) withholds(ctx context.Context, w *walk, rec event.Record, held *outbox.Delivery) (bool, error) {
+	if why, err := w.s.Withheld(ctx, held); why == "" || err != nil {
+		return false, err
+	}
+	subs, _, err := c.matching(ctx, w, &rec)
+	return len(subs) == 0 || rec.Erased, err
 }
 
 // deliveryAction returns the action for an event without a dead letter to replay. Like a catch-up, it creates a
@@ -238,14 +251,18 @@ func (c *recovery) deliveryAction(ctx context.Context, w *walk, listed *event.Re
 		return n, nil
 	}
 	n.failed = n.removed || len(lost.Attempts) > 0
-	// Like a dead letter, it is for the subscriptions that it was matched with, whatever they match now.
+	// Like a dead letter, it is for the subscriptions that it was matched with, whatever they match now, unless
+	// their filters have yet to decide.
 	subs := slices.DeleteFunc(c.subscribers(o, &rec), func(s *subscriber) bool {
-		return !n.removed || !slices.Contains(slices.Concat(lost.SubscriptionIDs, lost.Outranked), s.ID) || namesake(&s.Meta, &rec, &lost)
+		return !n.removed || lost.Undecided() || !slices.Contains(slices.Concat(lost.SubscriptionIDs, lost.Outranked), s.ID) || namesake(&s.Meta, &rec, &lost)
 	})
+	undecided := false
 	if len(subs) == 0 {
-		subs, err = c.matching(ctx, w, &rec)
+		subs, undecided, err = c.matching(ctx, w, &rec)
 	}
 	switch {
+	case len(subs) == 0 && covered && (undecided || lost.Undecided()):
+		n.skipped.Filtered++
 	case len(subs) == 0 || err != nil:
 	case covered:
 		n.event, err = c.newDelivery(ctx, w, &rec, subs, &n.skipped)

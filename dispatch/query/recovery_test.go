@@ -41,7 +41,7 @@ func (h withOutbox) Lookup(account, eventID string) (event.Record, bool) {
 	for _, x := range held {
 		rec.Event, rec.AcceptedAt, found = x.Event, x.AcceptedAt, true
 		rec.Deliveries = append(slices.DeleteFunc(rec.Deliveries, func(d event.Delivery) bool { return d.DeliveryID == x.ID }),
-			event.Delivery{DeliveryID: x.ID, ProfileID: x.Target.ProfileID, SubscriptionIDs: x.Target.SubscriptionIDs, Status: x.Status, Held: true})
+			event.Delivery{DeliveryID: x.ID, ProfileID: x.Target.ProfileID, SubscriptionIDs: x.Target.SubscriptionIDs, Status: x.Status, Reason: x.Reason(), Held: true})
 	}
 	return rec, found
 }

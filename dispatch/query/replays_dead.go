@@ -12,16 +12,18 @@ import (
 // countDead counts the deliveries that a job of dead letters would send. parts has the count of each event group.
 func (w *walk) countDead(ctx context.Context, most time.Duration) (n event.ReplayCount, parts map[int]int, err error) {
 	n, parts = w.countGone(ctx, most), map[int]int{}
-	account, f, deleted := w.job.Account, w.job.Filter, 0
+	account, f, unwanted := w.job.Account, w.job.Filter, event.Skipped{}
 	profile, err := w.s.currentProfile(account, f.ProfileID)
 	if err != nil {
 		return n, nil, err
 	}
 	f.ProfileIndex = profile.CreatedIndex
 	wanted := func(d *event.DeadLetter) bool {
-		shown := w.s.judge(d) == nil
-		if d.Unwanted != "" {
-			deleted++
+		shown := w.s.judge(ctx, d) == nil
+		if d.Withheld {
+			unwanted.Filtered++
+		} else if d.Unwanted != "" {
+			unwanted.Deleted++
 		}
 		return shown && d.Unwanted == ""
 	}
@@ -35,7 +37,8 @@ func (w *walk) countDead(ctx context.Context, most time.Duration) (n event.Repla
 		}
 		n.Count, n.More = n.Count+parts[group], n.More || all >= outbox.MaxDeadCount
 	}
-	n.Skipped.Deleted = max(n.Skipped.Deleted, deleted) // the history may not have been read to its end
+	// The history may not have been read to its end.
+	n.Skipped.Deleted, n.Skipped.Filtered = max(n.Skipped.Deleted, unwanted.Deleted), max(n.Skipped.Filtered, unwanted.Filtered)
 	return n, parts, nil
 }
 

@@ -61,6 +61,9 @@ func (s *Service) resend(ctx context.Context, rec *event.Record, d *event.Delive
 		return "", false, cannotResend(why)
 	}
 	if held.Status == event.StatusDead {
+		if err := refuseWithheld(s.Withheld(ctx, &held)); err != nil {
+			return "", false, err
+		}
 		if err := s.revive(ctx, held.Group, rec.Account, held.ID); err != nil {
 			return "", false, unless(err, model.CodeNotFound)
 		}
@@ -90,6 +93,9 @@ func (s *Service) resendCopy(ctx context.Context, rec *event.Record, d *event.De
 	}
 	e := s.resentEvent(rec)
 	if err := s.addCopy(&e, rec, d); err != nil {
+		return false, err
+	}
+	if err := refuseWithheld(s.withheld(ctx, rec, d)); err != nil {
 		return false, err
 	}
 	if err := s.o.Room(rec.Account); err != nil {

@@ -196,7 +196,7 @@ func (w *walk) placeOf(rec *event.Record) event.Ref {
 
 // selected returns the deliveries of an event that the job still has to send or skip. The result lacks place and
 // eventID.
-func (w *walk) selected(ctx context.Context, rec *event.Record) (m match, _ error) {
+func (w *walk) selected(ctx context.Context, rec *event.Record) (m match, err error) {
 	if w.at != (event.Ref{}) && !w.at.After(w.placeOf(rec)) {
 		return m, nil
 	}
@@ -217,6 +217,12 @@ func (w *walk) selected(ctx context.Context, rec *event.Record) (m match, _ erro
 		if !w.selects(rec, d) {
 			continue
 		}
+		withheld := ""
+		if d.Undecided() && (d.Held || !lacksPayload(rec)) { // runner.add checks every delivery
+			if withheld, err = w.s.withheld(ctx, rec, d); err != nil {
+				return m, err
+			}
+		}
 		switch deleted, err := w.s.targetDeleted(rec, d); {
 		case err != nil:
 			return m, err
@@ -224,6 +230,8 @@ func (w *walk) selected(ctx context.Context, rec *event.Record) (m match, _ erro
 			w.skipDeleted(rec, d, &m.skipped)
 		case rec.Erased, !d.Held && (!f.Walks() || !hasPayloadOf(rec, d)):
 			w.skip(rec, &m.skipped)
+		case withheld != "":
+			m.skipped.Filtered++
 		default:
 			m.deliveryIDs = append(m.deliveryIDs, d.DeliveryID)
 			// A backup has dead letters that were replayed after it was made, and a gap may hide a replay too.

@@ -279,7 +279,7 @@ func (r *runner) fill(ctx context.Context, x *step, m *match) (fits bool, _ erro
 		r.addNew(x, &e)
 		return true, err
 	}
-	return true, r.add(x, &rec, ds)
+	return true, r.add(ctx, x, &rec, ds)
 }
 
 // revives reports whether a delivery is a dead letter that the outbox still has.
@@ -314,16 +314,23 @@ func (r *runner) publishWait(ctx context.Context, why string) {
 }
 
 // add puts deliveries of an event into a step, each as it is now.
-func (r *runner) add(x *step, rec *event.Record, ds []event.Delivery) error {
+func (r *runner) add(ctx context.Context, x *step, rec *event.Record, ds []event.Delivery) error {
 	e := r.s.resentEvent(rec)
 	for i := range ds {
 		d := &ds[i]
 		held, ok, err := r.s.o.Outbox.Delivery(rec.Account, d.DeliveryID)
+		withheld := ""
+		if err == nil {
+			withheld, err = r.s.withheld(ctx, rec, d)
+		}
 		switch {
 		case err != nil:
 			return err
 		case ok && r.s.o.Deliveries.Orphaned(&held) != "": // since its page was read
 			r.skipDeleted(rec, d, &x.Step.Skipped)
+			continue
+		case withheld != "":
+			x.Step.Skipped.Filtered++
 			continue
 		case sentSince(d, r.job.CreatedAt): // for example in the request of another
 		case ok && held.Status == event.StatusDead:

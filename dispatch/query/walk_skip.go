@@ -29,8 +29,14 @@ func (w *walk) skip(rec *event.Record, to *event.Skipped) {
 // storable returns the skipped counts that a job can store at the current feature level, and adds gaps for the
 // others.
 func (w *walk) storable(s event.Skipped) event.Skipped {
-	if s.Deleted > 0 && w.level() < model.LevelFive {
+	notKept := s.NotKept
+	if w.level() < model.LevelSix {
+		s.NotKept, s.Filtered = s.NotKept+s.Filtered, 0
+	}
+	if w.level() < model.LevelFive {
 		s.NotKept, s.Deleted = s.NotKept+s.Deleted, 0
+	}
+	if s.NotKept > notKept {
 		w.lacks.Add(event.Gap{Reason: event.GapNotKept, To: w.job.CreatedAt.UTC()})
 	}
 	if w.level() >= model.LevelFour {

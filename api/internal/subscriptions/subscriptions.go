@@ -302,7 +302,9 @@ func (dr *drafter) subscription(r *rest.Request, c model.Channel, in subscriptio
 		sub.Criteria = append(sub.Criteria, model.Criterion(t))
 	}
 	sub.Events = dr.events(r, c, in.Events, v)
-	sub.Filter = storedExpression(dr, r, in.Filter, expr.NewFilter, "filter", v)
+	if sub.Filter = in.Filter; sub.Filter != old.Filter {
+		sub.Filter = storedExpression(dr, r, in.Filter, expr.NewFilter, "filter", v)
+	}
 	model.ValidateSubscriptionOn(c, len(c.Declared.Events), sub, "", v)
 	return sub
 }

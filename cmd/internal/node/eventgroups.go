@@ -27,7 +27,10 @@ func (n *Node) eventGroupSpec(group int) (cluster.GroupSpec, error) {
 		Orphaned: func(ctx context.Context, d *outbox.Delivery) (string, error) {
 			select {
 			case <-n.canAsk: // a node may lead before it has a dispatcher
-				return n.dispatcher.Orphaned(d), nil
+				if why := n.dispatcher.Orphaned(d); why != "" {
+					return why, nil
+				}
+				return n.questions.Withheld(ctx, d)
 			case <-ctx.Done():
 				return "", ctx.Err()
 			}

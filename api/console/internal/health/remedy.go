@@ -123,6 +123,7 @@ var outcomes = map[string]struct{ words, tone string }{
 	"blocked":   {"Address not allowed", "bad"},
 	"expired":   {"Expired", "bad"},
 	"disabled":  {"Not sent while disabled", "warn"},
+	"filter":    {"Not sent: filter failed", "bad"},
 }
 
 // Outcome returns the label and tone for the outcome of an attempt, such as "ok" or "temporary".

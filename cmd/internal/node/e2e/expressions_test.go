@@ -49,9 +49,22 @@ func TestNode_filterAndTransform(t *testing.T) {
 
 	cheap, odd := report("cheap", object{"price": 0.01}), report("odd", object{"price": "free", "to": "385"})
 	wants("POST", "/events/1/match", cheap, "filter: is false; payload.price is 0.01")
-	wants("POST", "/events/1/match", odd, "could not be evaluated")
+	wants("POST", "/events/1/match", odd, "becomes a dead letter")
 	wants("POST", "/events/1/events", cheap, `"deliveries":0`)
 	wants("POST", "/events/1/events", odd, `"deliveries":1`)
+	wants("GET", "/events/1/dead-letters", nil, `"outcome":"filter","error":"the filter failed: cannot evaluate string`)
+	if d := nodetest.Decode[event.Record](t, c.Must(n, http.MethodGet, "/events/1/events/odd", nil)).Deliveries[0]; !strings.Contains(d.FilterErrors["dlr"], "string > double") {
+		t.Errorf("record: %+v", d)
+	}
+	replay := func(want string) {
+		t.Helper()
+		job := nodetest.Decode[event.ReplayJob](t, c.Must(n, http.MethodPost, "/events/1/replays", object{"all": true}))
+		c.Eventually("the end of the replay", func() bool { return strings.Contains(answer("GET", "/events/1/replays/"+job.ID, nil), "DONE") })
+		wants("GET", "/events/1/replays/"+job.ID, nil, want)
+	}
+	replay(`"replayed":0,"skipped":{"filtered":1}`)
+	c.Must(n, http.MethodPut, sub, filtered(`payload.price == "free" || payload.price > 0.05`))
+	replay(`"replayed":1`)
 	got := h.Next(t)
 	if string(got.Body) != `{"results":[{"id":"odd","to":"385"}]}` {
 		t.Errorf("arrived: %s", got.Body)
@@ -63,7 +76,7 @@ func TestNode_filterAndTransform(t *testing.T) {
 		})
 		return d
 	}
-	if d := attempted("odd"); !strings.Contains(d.FilterErrors["dlr"], "string > double") || d.Attempts[0].WebhookID != got.Header.Get("Webhook-Id") {
+	if d := attempted("odd"); d.Attempts[0].WebhookID != got.Header.Get("Webhook-Id") {
 		t.Errorf("record: %+v", d)
 	}
 	wants("POST", "/events/1/evaluate", object{"eventId": "odd", "transform": `[payload.price]`}, `"payload":["free"]`)

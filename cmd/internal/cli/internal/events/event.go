@@ -143,7 +143,7 @@ func (x *runner) showDelivery(out io.Writer, d *event.Delivery, blocked *event.B
 	}
 	for _, id := range d.SubscriptionIDs {
 		if why := d.FilterErrors[id]; why != "" {
-			at += cmdutil.Escape("  the filter of "+id+" could not be evaluated and was treated as a match: "+why) + "\n"
+			at += cmdutil.Escape("  the filter of "+id+" could not be evaluated: "+why) + "\n"
 		}
 	}
 	if _, err := fmt.Fprintf(out, "\nDelivery %s to %s\n%s  %s\n", cmdutil.Escape(d.DeliveryID), cmdutil.Escape(to), at, cmdutil.Escape(state)); err != nil {

@@ -200,6 +200,9 @@ func incompleteReason(f *event.DeadFilter, skipped event.Skipped, c event.Covera
 	if skipped.Deleted > 0 && f.Status != event.StatusDelivered {
 		why += `; "belfry recover-events" sends the undelivered events that the current subscriptions match`
 	}
+	if skipped.Filtered > 0 {
+		why += `; "belfry evaluate" shows what a filter makes of an event`
+	}
 	return why
 }
 

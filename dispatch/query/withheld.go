@@ -1,0 +1,63 @@
+package query
+
+import (
+	"context"
+
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/expr"
+	"example.com/belfry/dispatch/index"
+	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/fsm/model"
+)
+
+// Withheld says why a dead letter whose filter had failed must not be sent now. It returns "" if the current filter of
+// one of its subscriptions passes the event, and for any other delivery.
+//
+// INV query-filter-decides-again: such a dead letter becomes pending only after Withheld has returned "". That also
+// holds if its subscriptions were deleted, because the node that would drop it may not know that yet.
+func (s *Service) Withheld(ctx context.Context, d *outbox.Delivery) (string, error) {
+	if d.Failure.Outcome != event.OutcomeFilter {
+		return "", nil
+	}
+	filters := index.Filters{Work: s.o.Processors.Begin(ctx, d.Event.Account, expr.ForPeople)}
+	passes := s.o.Index.Snapshot().Passes(d.Target.SubscriptionIDs, d.ConfigIndex, &d.Event, &filters)
+	if err := filters.Work.End(); passes || err != nil {
+		return "", err
+	}
+	for _, id := range d.Target.SubscriptionIDs {
+		if err := filters.Failed[id]; err != nil {
+			return "its filter still fails: " + expr.Unquoted(err), nil
+		}
+	}
+	return "no current filter of its subscriptions passes the event", nil
+}
+
+// withheld is Withheld for a delivery of a record, which the outbox may have removed. A removed one is not judged
+// if the record has no payload, since addCopy refuses it.
+func (s *Service) withheld(ctx context.Context, rec *event.Record, d *event.Delivery) (string, error) {
+	switch held, ok, err := s.o.Outbox.Delivery(rec.Account, d.DeliveryID); {
+	case err != nil:
+		return "", err
+	case ok:
+		return s.Withheld(ctx, &held)
+	case !d.Undecided(), rec.Erased, len(rec.Payload) == 0:
+		return "", nil
+	}
+	subs, err := s.existingSubscriptions(rec, d, d.SubscriptionIDs)
+	if err != nil {
+		return "", err
+	}
+	removed := outbox.Delivery{Event: rec.Event, ConfigIndex: s.o.Index.ConfigIndex(), Failure: event.Failure{Outcome: event.OutcomeFilter}}
+	for i := range subs {
+		removed.Target.SubscriptionIDs = append(removed.Target.SubscriptionIDs, subs[i].ID)
+	}
+	return s.Withheld(ctx, &removed)
+}
+
+// refuseWithheld turns the result of Withheld into the refusal of a request to send one delivery.
+func refuseWithheld(why string, err error) error {
+	if why == "" {
+		return err
+	}
+	return model.Errorf(model.CodeConflict, "the delivery is not sent, because %s. It is sent only if the subscription's filter passes it: correct the filter, then send it again", why)
+}
