@@ -8,6 +8,7 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/fsm/model"
 )
 
 // Notice is something that an account may want to know. It becomes an event of
@@ -40,7 +41,7 @@ func WithDestination(fields map[string]any, o *outbox.Delivery) map[string]any {
 	if o.Target.ProfileID != "" {
 		fields["profileId"] = o.Target.ProfileID
 	} else {
-		fields["url"] = o.Target.URL
+		fields["url"] = model.MaskURL(o.Target.URL)
 	}
 	return fields
 }

@@ -3,6 +3,7 @@ package accounts
 import (
 	"cmp"
 	"net/netip"
+	"strings"
 	"time"
 
 	"example.com/belfry/api/client"
@@ -137,12 +138,24 @@ func userWire(u model.User) client.User {
 func auditWire(a model.AuditRecord) client.AuditRecord {
 	out := client.AuditRecord{Index: a.Index, At: a.At, Actor: a.Actor, ActorName: a.ActorName, ActorFrom: a.ActorFrom, RequestID: a.RequestID, Action: a.Action, Object: a.Object, MoreChanges: a.ChangesCut, AccountDeletedAt: a.AccountDeletedAt}
 	for _, c := range a.Changes {
+		if c.Member == "url" || strings.HasSuffix(c.Member, "Url") {
+			c.Before, c.After = auditURL(c.Before), auditURL(c.After)
+		}
 		if name, ok := auditMembers[c.Member]; ok {
 			c.Member = name
 		}
 		out.Changes = append(out.Changes, client.AuditChange(c))
 	}
 	return out
+}
+
+// auditURL masks a URL of an audit record. A path that the record has cut loses its last segment,
+// which may be the start of a long one.
+func auditURL(s string) string {
+	if strings.HasSuffix(s, "…") && !strings.Contains(s, "?") {
+		s = s[:strings.LastIndexByte(s, '/')+1] + "…"
+	}
+	return model.MaskURL(s)
 }
 
 // auditMembers are the names of this API of members that are kept under other

@@ -101,6 +101,7 @@ func (h *deadLetterHandler) listDeadLetters(r *rest.Request) error {
 	}
 	out := deadLettersOut{DeadLetters: make([]deadLetterOut[bareEvent], 0, len(page.DeadLetters)), Coverage: page.Coverage}
 	for _, d := range page.DeadLetters {
+		d = maskDeadLetter(d)
 		out.DeadLetters = append(out.DeadLetters, deadLetterWire(d, bareEvent{Event: d.Event}))
 	}
 	if !page.Next.IsZero() {
@@ -119,6 +120,7 @@ func exportOfDead(form rest.ExportForm, before time.Time, look func(context.Cont
 				return out, err
 			}
 			for _, d := range page.DeadLetters {
+				d = maskDeadLetter(d)
 				out.Rows = append(out.Rows, rest.ExportRow{JSON: deadLetterWire(d, bareEvent{Event: d.Event}), Lines: [][]string{slices.Concat([]string{
 					rest.TimeCell(d.DeadAt), d.DeliveryID, d.ProfileID, strings.Join(d.SubscriptionIDs, " "), d.URL, rest.TimeCell(d.AcceptedAt), strconv.Itoa(d.Attempts),
 					d.Failure.Outcome, rest.NumberCell(d.Failure.StatusCode), d.Failure.Error,
@@ -146,6 +148,7 @@ func (h *deadLetterHandler) getDeadLetter(r *rest.Request) error {
 	if err != nil {
 		return rest.NotFoundAs(err, errNoDeadLetter())
 	}
+	d = maskDeadLetter(d)
 	return r.JSON(http.StatusOK, deadLetterWire(d, d.Event))
 }
 

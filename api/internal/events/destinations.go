@@ -35,6 +35,7 @@ func (h *destinationHandler) listDestinations(r *rest.Request) error {
 	if err != nil {
 		return err
 	}
+	maskIncidents(st.Destinations)
 	st.Destinations, st.Unreachable = rest.NonNil(st.Destinations), rest.NonNil(st.Unreachable)
 	return r.JSON(http.StatusOK, st)
 }

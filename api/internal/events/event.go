@@ -44,7 +44,7 @@ func (h *eventHandler) getEvent(r *rest.Request) error {
 	return r.JSON(http.StatusOK, rec)
 }
 
-// recordWire leaves lists in place and drops the time of a next attempt that
+// recordWire masks URLs, leaves lists in place and drops the time of a next attempt that
 // will not come.
 func recordWire(rec event.Record) event.Record {
 	ds := make([]event.Delivery, len(rec.Deliveries))
@@ -52,10 +52,10 @@ func recordWire(rec event.Record) event.Record {
 		if d.Status.Final() {
 			d.NextAttemptAt = nil
 		}
-		d.Attempts = rest.NonNil(d.Attempts)
+		d.URL, d.Attempts = model.MaskURL(d.URL), rest.NonNil(d.Attempts)
 		ds[i] = d
 	}
-	rec.Deliveries = ds
+	rec.Event, rec.Deliveries = withMaskedURL(rec.Event), ds
 	return rec
 }
 

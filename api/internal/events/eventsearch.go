@@ -151,19 +151,17 @@ func eventCells(e *event.Event) []string {
 }
 
 func summaryWire(rec event.Record) eventSummary {
+	rec = recordWire(rec)
 	out := eventSummary{bareEvent: bareEvent{Event: rec.Event}, AcceptedAt: rec.AcceptedAt, IDReused: rec.IDReused, Deliveries: make([]deliverySummary, 0, len(rec.Deliveries))}
 	for _, d := range rec.Deliveries {
 		sum := deliverySummary{
 			DeliveryID: d.DeliveryID, ProfileID: d.ProfileID, SubscriptionIDs: d.SubscriptionIDs, URL: d.URL, Status: d.Status, Attempts: len(d.Attempts),
-			OutcomeUnknown: d.OutcomeUnknown,
+			NextAttemptAt: d.NextAttemptAt, OutcomeUnknown: d.OutcomeUnknown,
 		}
 		if n := len(d.Attempts); n > 0 {
 			// The number of the last one counts those of nodes that did not answer.
 			last := d.Attempts[n-1]
 			sum.Attempts, sum.LastStatusCode, sum.LastOutcome = max(n, last.Attempt), last.StatusCode, last.Outcome
-		}
-		if !d.Status.Final() {
-			sum.NextAttemptAt = d.NextAttemptAt
 		}
 		out.Deliveries = append(out.Deliveries, sum)
 	}

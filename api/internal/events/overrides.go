@@ -44,6 +44,8 @@ func (c overrideChecker) check(e *event.Event) (*event.Error, error) {
 	case e.Webhook == nil:
 	case model.IsForm(e.Webhook.ContentType) && c.level.BelowThree():
 		return &event.Error{Pointer: "/webhook/contentType", Reason: model.NeedsUpgrade, Awaited: true}, nil
+	case model.IsMaskedURL(e.Webhook.URL):
+		return &event.Error{Pointer: "/webhook/url", Reason: model.MaskedURLProblem}, nil
 	case c.urls != nil && e.Webhook.URL != "":
 		err := c.urls.CheckURL(e.Webhook.URL)
 		if me, ok := errors.AsType[*model.Error](err); ok && me.Code == model.CodeInvalid {

@@ -115,7 +115,7 @@ func (q *searching) add(kind string, found ...model.FoundObject) {
 		found, q.out.More = found[:q.limit], append(q.out.More, kind)
 	}
 	for _, o := range found {
-		q.out.Objects = append(q.out.Objects, client.FoundObject{Kind: kind, AccountID: o.Account, ID: o.ID, Channel: o.Channel, Name: o.Name, URL: o.URL})
+		q.out.Objects = append(q.out.Objects, client.FoundObject{Kind: kind, AccountID: o.Account, ID: o.ID, Channel: o.Channel, Name: o.Name, URL: model.MaskURL(o.URL)})
 	}
 }
 

@@ -172,6 +172,7 @@ func (h *watchHandler) testProfile(r *rest.Request) error {
 	if len(bytes.TrimSpace(rep.Payload)) == 0 {
 		rep.Payload = []byte("null")
 	}
+	rep.URL = model.MaskURL(rep.URL)
 	return r.JSON(http.StatusOK, rep)
 }
 

@@ -26,6 +26,10 @@ func (dr *drafter) checkURL(raw, stored, at string, v *model.Violations) bool {
 		v.Add(at, "must not be empty")
 		return false
 	}
+	if raw != stored && model.IsMaskedURL(raw) {
+		v.Add(at, "%s", model.MaskedURLProblem)
+		return false
+	}
 	if dr.urls == nil {
 		return true
 	}

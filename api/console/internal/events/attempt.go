@@ -452,6 +452,20 @@ func shellName(header string) string {
 	return "$WEBHOOK_" + strings.Trim(notShell.ReplaceAllString(strings.ToUpper(header), "_"), "_")
 }
 
+// shellURL quotes a URL for the shell, with a variable in place of each masked part.
+func shellURL(url string) string {
+	var b strings.Builder
+	for i, part := range strings.Split(url, model.SecretMask) {
+		if i > 0 {
+			b.WriteString(`"$WEBHOOK_URL_SECRET_` + strconv.Itoa(i) + `"`)
+		}
+		if part != "" {
+			b.WriteString(format.ShellQuote(part))
+		}
+	}
+	return b.String()
+}
+
 // maxArgument is the longest body that curl gets as an argument. Linux allows 128 KiB.
 const maxArgument = 100 << 10
 
@@ -462,7 +476,7 @@ func (w *wireRequest) curl() string {
 	if len(w.Body) > maxArgument {
 		pipe, data = `printf %s "$BODY" | `, "@-"
 	}
-	b.WriteString("BODY=" + format.ShellQuote(w.Body) + "\n" + pipe + "curl -i " + format.ShellQuote(w.URL))
+	b.WriteString("BODY=" + format.ShellQuote(w.Body) + "\n" + pipe + "curl -i " + shellURL(w.URL))
 	for _, h := range w.Headers {
 		switch h.Shell {
 		case "":

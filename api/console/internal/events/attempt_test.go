@@ -36,6 +36,15 @@ curl -i 'https://x.example/it'\''s' \
 	}
 }
 
+func TestAttempt_curlWithMaskedURL(t *testing.T) {
+	t.Parallel()
+	w := wireRequest{URL: "https://x.example/********/it's?token=********"}
+	want := `curl -i 'https://x.example/'"$WEBHOOK_URL_SECRET_1"'/it'\''s?token='"$WEBHOOK_URL_SECRET_2" \`
+	if got := w.curl(); !strings.Contains(got, want) {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+}
+
 // Headers that were kept are shown and sent again as they were; what the node
 // masked comes from the shell. A signature is filled in where the body is all
 // that it was made of.

@@ -92,7 +92,7 @@ func (p *Platform) ownNotice(ctx context.Context, o *outbox.OutageNotice) report
 	rec, err := p.history(ctx, o.Account, o.Delivery.EventID)
 	for _, d := range rec.Deliveries {
 		if err == nil && !rec.Erased && d.DeliveryID == o.Delivery.DeliveryID {
-			n.Fields["url"], n.Fields["deliveryId"] = d.URL, d.DeliveryID
+			n.Fields["url"], n.Fields["deliveryId"] = model.MaskURL(d.URL), d.DeliveryID
 			n.Fields["eventId"], n.Fields["acceptedAt"] = rec.ID, rec.AcceptedAt
 		}
 	}
