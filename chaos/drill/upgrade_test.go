@@ -22,7 +22,7 @@ func TestDrill_upgrade(t *testing.T) {
 	for _, r := range []struct {
 		commit string
 		level  uint64
-	}{{ReleasedCommit, 0}, {"033c351", model.LevelTwo}, {"59fca5ec", model.LevelThree}, {"e97434b5", model.LevelFour}} {
+	}{{ReleasedCommit, 0}, {"033c351", model.LevelTwo}, {"59fca5ec", model.LevelThree}, {"e97434b5", model.LevelFour}, {"2dd4715c", model.LevelFive}} {
 		t.Run(r.commit, func(t *testing.T) { upgrade(t, Release(t, r.commit), r.level) })
 	}
 }

@@ -24,7 +24,7 @@ import (
 
 const module = "example.com/belfry"
 
-// For a new release: go test ./cmd/internal/released -run TestNames -of CHECKOUT -write names.txt.
+// To write a list again: go test ./cmd/internal/released -run TestNames -of CHECKOUT -write names.txt.
 var (
 	write = flag.String("write", "", "write what the test compares to this file")
 	of    = flag.String("of", ".", "the checkout or binary that -write looks at")
@@ -266,10 +266,10 @@ func TestNames(t *testing.T) {
 		return
 	}
 	have := exportedNames(t, filepath.Join("..", "..", ".."))
-	for _, r := range releases(t) {
-		for _, line := range missing(lines(t, r, "names.txt"), have) {
+	for _, r := range []string{"c3ac03b", "033c351", "59fca5ec", "e97434b5"} { // later releases freeze no names
+		for _, line := range missing(lines(t, filepath.Join("testdata", r), "names.txt"), have) {
 			if !slices.Contains(givenUp, line) {
-				t.Errorf("since %s this is gone or another one: %s", filepath.Base(r), line)
+				t.Errorf("since %s this is gone or another one: %s", r, line)
 			}
 		}
 	}
