@@ -77,3 +77,27 @@ func TestExpressions_overTheirShare(t *testing.T) {
 		}
 	})
 }
+
+// A filter that an earlier release has stored does not keep its subscription from being edited.
+func TestExpressions_storedFilterStays(t *testing.T) {
+	t.Parallel()
+	h := apitest.New(t)
+	do := func(sc apitest.Scenario) int {
+		sc.Key = apitest.KeyFull
+		return h.Do(t, sc).Code
+	}
+	valid, never := storing(`payload.n > 1`, `[1]`), storing(`event.resource`, `[1]`)
+	if got := [...]int{do(valid[0]), do(never[2]), do(valid[2])}; got != [...]int{http.StatusCreated, http.StatusBadRequest, http.StatusCreated} {
+		t.Fatalf("creating: %v", got)
+	}
+	at := apitest.JoinPath(apitest.Acme, "SMS", "s")
+	stored := h.Config.Subs[at]
+	stored.Filter = "event.resource"
+	h.Config.Subs[at] = stored
+	for filter, want := range map[string]int{"event.resource": http.StatusOK, "event.user": http.StatusBadRequest} {
+		body := fmt.Sprintf(`{"name":"new","events":["DELIVERY"],"profile":{"profileId":"p"},"filter":%q}`, filter)
+		if got := do(apitest.Scenario{Method: http.MethodPut, URL: "/subscriptions/1/subscription/SMS/s", Body: body}); got != want {
+			t.Errorf("%s: %d, want %d", filter, got, want)
+		}
+	}
+}
