@@ -264,6 +264,7 @@ func TestCatchUp_selects(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newCatcher(t, "a")
+		c.groups.Must(0, &outbox.Raise{Level: model.LevelSix})
 		sub := c.sub.Load()
 		sub.Events, sub.Resources, sub.Filter = []model.EventRef{{Event: "DELIVERY"}, {Event: "INBOUND_MESSAGE"}}, []string{""}, "1 / int(payload.n) == 1"
 		c.subscribe(sub)

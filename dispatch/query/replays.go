@@ -25,7 +25,7 @@ func (s *Service) StartReplay(ctx context.Context, job event.ReplayJob) (whole e
 	}
 	w := s.newWalk(s.o.Outbox.Home(job.Account), job)
 	n, parts, err := w.countDead(ctx, estimateTime)
-	if err != nil {
+	if err := cmp.Or(err, w.mayWithhold(&n)); err != nil {
 		return whole, err
 	}
 	last := w.lastPart(n)

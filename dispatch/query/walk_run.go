@@ -33,7 +33,7 @@ const (
 func (s *Service) startWalk(ctx context.Context, job event.ReplayJob) (event.ReplayJob, error) {
 	w := s.newWalk(s.o.Outbox.Home(job.Account), job)
 	n, err := w.count(ctx, estimateTime)
-	if err != nil {
+	if err := cmp.Or(err, w.mayWithhold(&n)); err != nil {
 		return event.ReplayJob{}, err
 	}
 	if c := w.recovery; c != nil && c.profile.Disabled {

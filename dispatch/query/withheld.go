@@ -54,6 +54,14 @@ func (s *Service) withheld(ctx context.Context, rec *event.Record, d *event.Deli
 	return s.Withheld(ctx, &removed)
 }
 
+// mayWithhold refuses a job that has to hold events back while a node of release 0.5 may run it, which would send them.
+func (w *walk) mayWithhold(n *event.ReplayCount) error {
+	if n.Skipped.Filtered == 0 || w.level() >= model.LevelSix {
+		return nil
+	}
+	return model.Errorf(model.CodeConflict, "a filter does not pass some of these events, and leaving them out %s", model.NeedsUpgrade)
+}
+
 // refuseWithheld turns the result of Withheld into the refusal of a request to send one delivery.
 func refuseWithheld(why string, err error) error {
 	if why == "" {

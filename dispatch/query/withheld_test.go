@@ -45,7 +45,12 @@ func TestWithheld_jobs(t *testing.T) {
 				c := newUndecided(t, level)
 				f.ProfileID, f.From = "p", c.since
 				c.job.Filter = f
-				c.start("j")
+				if level < model.LevelSix { // an older node has started it
+					c.job.ID = "j"
+					c.groups.Must(0, &outbox.StartReplay{At: time.Now(), Job: c.job})
+				} else {
+					c.start("j")
+				}
 				c.lead(t, 0, time.Minute)
 				want := event.Skipped{NotKept: 4 * skipped.NotKept, Filtered: 4 * skipped.Filtered}
 				if j := c.state("j"); j.State != event.ReplayDone || j.Replayed != 2 || j.Skipped != want || !slices.Equal(c.made, []string{"removed true", "true"}) {
@@ -54,6 +59,24 @@ func TestWithheld_jobs(t *testing.T) {
 			})
 		}
 	}
+}
+
+// A leader of release 0.5 would run these jobs without asking the filter.
+func TestWithheld_jobsWaitForLevelSix(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newUndecided(t, model.LevelFive)
+		c.job.ID = "j"
+		for _, c.job.Filter = range []event.DeadFilter{
+			{ProfileID: "p"}, {Status: event.StatusAny}, {Recover: true, ProfileID: "p", From: c.since}, {Channel: "SMS", SubscriptionID: "s", From: c.since},
+		} {
+			if _, err := c.StartReplay(t.Context(), c.job); model.CodeOf(err) != model.CodeConflict || !strings.Contains(err.Error(), model.NeedsUpgrade) {
+				t.Errorf("%+v: %v", c.job.Filter, err)
+			}
+		}
+		c.job.Filter = event.DeadFilter{EventID: "true"}
+		c.start("j")
+	})
 }
 
 // INV query-filter-decides-again, for single deliveries.
