@@ -59,7 +59,9 @@ func TestExpressions_overTheirShare(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		processors := expr.NewProcessors(1, nil)
 		h := apitest.New(t, func(o *api.Options) { o.Processors = processors })
-		for _, sc := range append(storing(`payload.n > 1`, `[payload.n]`), apitest.Scenario{Method: http.MethodPost, URL: apitest.EvaluatePath, Body: `{"filter":"true","transform":"[1]"}`}) {
+		requests := storing(`payload.n > 1`, `[payload.n]`)
+		requests[4] = storing(`payload.n > 2`, `[payload.n]`)[4] // the stored filter is not checked again
+		for _, sc := range append(requests, apitest.Scenario{Method: http.MethodPost, URL: apitest.EvaluatePath, Body: `{"filter":"true","transform":"[1]"}`}) {
 			go func() {
 				work := processors.Begin(t.Context(), apitest.Other, expr.ForPeople)
 				work.Check(held(expr.MaxWait + time.Second))
