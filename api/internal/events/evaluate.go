@@ -78,7 +78,7 @@ func (h *evaluateHandler) recentEvents(r *rest.Request, account string, in clien
 	if err != nil {
 		return nil, err
 	}
-	types := r.Catalogue()
+	types := r.ShownCatalogue()
 	if owners := types.OwnChannelsWith(in.Event); in.Channel == "" && len(owners) == 1 {
 		in.Channel = owners[0]
 	}

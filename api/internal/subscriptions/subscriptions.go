@@ -328,6 +328,8 @@ func checkSubscribable(c model.Channel, event string) string {
 		return ""
 	case c.Own && strings.Contains(event, "*"):
 		return model.CheckEventPattern(event)
+	case c.Declared.Hidden: // its event types are not for everybody to see
+		return "is not an event of this channel"
 	case len(c.Events) == 0:
 		return "is not an event of this channel, which has none yet"
 	}
