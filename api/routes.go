@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"slices"
 
 	"example.com/belfry/api/internal/accounts"
@@ -60,7 +61,7 @@ func (s *Server) subscriptionRoutes(reviewer *rest.Reviewer) []rest.Route {
 		Reader: o.Reader, Writer: o.Writer, Older: o.Older, Opener: o.Opener, Cluster: o.Cluster,
 		Changes: o.Changes, Renewals: renewals, Drops: o.Drops, Missed: missed, Channels: o.Channels, Defaults: o.Defaults,
 		SigningSecrets: o.SigningSecrets, SuppliedSecrets: supplied,
-		Tester: o.Tester, ProfileTester: profileTester, TokenTester: tokenTester, URLs: o.URLs,
+		Tester: o.Tester, ProfileTester: profileTester, TokenTester: tokenTester, URLs: cmp.Or(o.StoredURLs, o.URLs),
 		Lists: s.router.Lists, Reviewer: reviewer, Processors: o.Processors, Level: o.FeatureLevel, Logger: o.Logger, Now: o.Now,
 		CatalogueBytes: o.Limits.CatalogueBytes,
 	})

@@ -83,8 +83,10 @@ type Options struct {
 	EventsBackup EventsBackup     // nil: those with events do
 	Tester       ConnectionTester // nil: the connection test answers 503
 	URLs         URLPolicy        // nil: only the shape of a URL is checked
-	SignOuts     SignOutStore     // nil: sign-outs without a quorum are forgotten at a restart
-	Ready        []Check
+	// StoredURLs checks the URLs of profiles and token endpoints, and may take longer than URLs; nil: URLs does.
+	StoredURLs URLPolicy
+	SignOuts   SignOutStore // nil: sign-outs without a quorum are forgotten at a restart
+	Ready      []Check
 	// Alive returns why only a restart can help, without waiting; nil: never.
 	Alive func() error
 	// Warnings are checks that GET /readyz tells of without being of another

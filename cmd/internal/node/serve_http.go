@@ -131,7 +131,7 @@ func (n *Node) serveHTTP() error {
 		Fleet:   all, EventGroups: n.eventGroups(), Backup: backups, EventsBackup: backups,
 		Events: wiredEvents(events), Batches: tenant.Batches{Events: events, Publisher: n.publisher, Recorder: n.stats},
 		Archive: wiredArchive(queries), Watcher: wiredWatcher(queries), Destinations: queries, Resender: wiredResender(queries), SentBodies: queries,
-		Tester: wiredTester(destination.Tester{Resolver: n.resolver, Sender: n.sender}), URLs: n.guard, SignOuts: signouts.In(n.cfg.DataDir),
+		Tester: wiredTester(destination.Tester{Resolver: n.resolver, Sender: n.sender}), URLs: n.guard, StoredURLs: n.sender, SignOuts: signouts.In(n.cfg.DataDir),
 		Ready: ready, Warnings: warnings, Alive: n.Alive, Gatherer: n.reg, Registerer: n.reg, TokenKey: n.keys.DerivedTokenKey(),
 		TokenKeys: func() [][]byte { return n.keys.TokenKeys(n.cluster.Now()) }, MasterKeys: rotator, JoinTokens: n.joinTokens(), Quotas: quotas{n.store, n.writer},
 		Changes: wiredChanges(n.writer), SigningSecrets: wiredSigningSecrets(signingSecrets{n.writer, n.store, n.keys.Sealer()}),
