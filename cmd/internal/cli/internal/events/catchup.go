@@ -5,7 +5,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"example.com/belfry/api/client"
 	"example.com/belfry/cmd/internal/cli/internal/cmdutil"
 	"example.com/belfry/cmd/internal/cli/internal/objects"
 	"example.com/belfry/fsm/model"
@@ -43,23 +42,7 @@ func CatchUpCommand(o *cmdutil.Options) *cobra.Command {
 		if err := x.open(); err != nil {
 			return err
 		}
-		req := client.ReplayRequest{Filter: f, Rate: run.rate}
-		if !run.dry {
-			n, err := x.client.CountReplay(cmd.Context(), req)
-			if err != nil {
-				return err
-			}
-			run.warned = x.warnIfMayRepeat(n.MayRepeat)
-			if !run.yes {
-				if n.Count == 0 && !n.More {
-					return x.showCount(&f, n)
-				}
-				if err := x.confirmSending(cmd.Context(), counted(&f, n), incompleteError(&f, n.Skipped, n.Coverage), "subscription "+f.SubscriptionID); err != nil {
-					return err
-				}
-			}
-		}
-		return x.startReplay(cmd.Context(), req, run.replayRun)
+		return x.startConfirmed(cmd.Context(), &f, run, "subscription "+f.SubscriptionID)
 	}
 	return cmd
 }

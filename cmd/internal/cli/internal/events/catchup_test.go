@@ -18,7 +18,10 @@ func TestCatchUp(t *testing.T) {
 		body    = `{"filter":{"channel":"SMS","from":"2026-01-01T00:00:00Z","subscriptionId":"s"}}`
 		count   = "/events/1/replays/count" + body
 		start   = "/events/1/replays" + body
-		resend  = `/events/1/replays{"filter":{"status":"ANY"}}`
+		again   = "resend --status ANY --from 2026-01-01T00:00:00Z"
+		period  = `{"filter":{"from":"2026-01-01T00:00:00Z","status":"ANY"}}`
+		counts  = "/events/1/replays/count" + period
+		resend  = counts + "/events/1/replays" + period
 		resent  = `,"filter":{"subscriptionId":"","status":"ANY"}`
 		skipped = `,"skipped":{"retention":20,"erased":1},"incomplete":true,"gaps":[{"reason":"RETENTION"}]`
 		gap     = `,"incomplete":true,"gaps":[{"reason":"UNMATCHED_EXPIRED","to":"2026-01-02T00:00:00Z"}]`
@@ -43,12 +46,15 @@ func TestCatchUp(t *testing.T) {
 		{catchUp + " --yes", "", `,"skipped":{"erased":1}`, cli.ExitIncomplete, count + start, "1 event skipped (1 erased)"},
 		{catchUp + " --yes", "", `,"mayRepeat":true`, cli.ExitOK, count + start, "receivers may get them twice\nreplay r is DONE"},
 		{catchUp, "no\n", `,"mayRepeat":true`, cli.ExitFailed, count, "receivers may get them twice\n2 events would be sent"},
-		{"resend --status ANY", "", resent + skipped, cli.ExitIncomplete, resend, "21 deliveries skipped"},
-		{"resend --status ANY", "", resent + `,"incomplete":true,"gaps":[{"reason":"ERASED"}]`, cli.ExitIncomplete, resend, "were erased"},
-		{"resend --status ANY", "", resent + `,"skipped":{"notKept":2}` + gap, cli.ExitFailed, resend, "2 deliveries skipped (2 not kept); events without"},
+		{again + " --yes", "", resent + skipped, cli.ExitIncomplete, resend, "21 deliveries skipped"},
+		{again + " --yes", "", resent + `,"incomplete":true,"gaps":[{"reason":"ERASED"}]`, cli.ExitIncomplete, resend, "were erased"},
+		{again + " --yes", "", resent + `,"skipped":{"notKept":2}` + gap, cli.ExitFailed, resend, "2 deliveries skipped (2 not kept); events without"},
 		{"replay start --all --dry-run", "", `,"skipped":{"notKept":2}`, cli.ExitIncomplete, `/events/1/replays/count{"all":true}`, `2 dead letters skipped (2 not kept); "belfry resend"`},
-		{"resend --status ANY --detach", "", `,"state":"RUNNING","waitReason":"the account is disabled"`, cli.ExitOK, resend, "it is waiting: the account is disabled"},
-		{"resend --status ANY --dry-run", "", "", cli.ExitOK, `/events/1/replays/count{"filter":{"status":"ANY"}}`, "2 deliveries would be sent"},
+		{again + " --yes --detach", "", `,"state":"RUNNING","waitReason":"the account is disabled"`, cli.ExitOK, resend, "it is waiting: the account is disabled"},
+		{again + " --dry-run", "", "", cli.ExitOK, counts, "2 deliveries would be sent"},
+		{again, "no\n", resent, cli.ExitFailed, counts, "2 deliveries would be sent\nSend them to the profiles of the whole account at"},
+		{again, "yes\n", resent, cli.ExitOK, resend, "2 of 2 deliveries are pending again"},
+		{again, "yes\n", `,"count":0`, cli.ExitOK, counts, "0 deliveries would be sent"},
 		{"resend d-1 --dry-run", "", "", cli.ExitUsage, "", "--dry-run requires filters"},
 		{"replay start d-1 --dry-run", "", "", cli.ExitUsage, "", "--dry-run requires filters"},
 	} {

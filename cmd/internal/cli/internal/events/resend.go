@@ -1,6 +1,7 @@
 package events
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -12,7 +13,6 @@ import (
 	"example.com/belfry/cmd/internal/cli/internal/cmdutil"
 	"example.com/belfry/cmd/internal/cli/internal/objects"
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/fsm/model"
 )
 
 // resendFilters are the members of a replay's filter.
@@ -34,23 +34,22 @@ func resendFilters() []objects.Option {
 func ResendCommand(o *cmdutil.Options) *cobra.Command {
 	var (
 		req   client.ReplayRequest
-		run   replayRun
+		run   confirmedReplayRun
 		probe bool
 	)
 	x := newRunner(o)
 	cmd := &cobra.Command{
 		Use: "resend [DELIVERY...]", Short: "Send delivered events again, or chosen pending and dead ones now",
 		Long: "Resend deliveries by ID (see \"belfry event\"), or start a replay of all that match the flags, oldest\n" +
-			"first (see \"belfry replay\"). Flags select delivered events only with --status DELIVERED or ANY.\n\n" +
+			"first (see \"belfry replay\"). Flags select delivered events only with --status DELIVERED or ANY, which\n" +
+			"need --from or --event-id. The command then counts the deliveries and asks for confirmation.\n\n" +
 			"To send a profile the events that it has missed, use \"belfry recover-events\".",
 		Example: "  belfry resend 019ab5c0-7e11-7c3a-9d52-6f1b2a8c4e07\n  belfry resend --profile shop --status DELIVERED --from 2h\n" +
 			"  belfry resend --profile shop --try",
 		ValidArgsFunction: cobra.NoFileCompletions,
 	}
-	objects.RegisterOptions(o, x.r, cmd, resendFilters())
-	run.register(cmd)
 	cmd.Flags().BoolVar(&probe, "try", false, "send one pending request of --profile now, and the rest only if it succeeds")
-	x.r.RegisterWithAccount(cmd, model.ScopeAdminEvents)
+	run.register(x, cmd, resendFilters())
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		if req.Filter, err = objects.DecodeOptions[event.DeadFilter](cmd, resendFilters()); err != nil {
 			return err
@@ -63,6 +62,10 @@ func ResendCommand(o *cmdutil.Options) *cobra.Command {
 		case run.dry && (probe || len(args) > 0):
 			return cmdutil.Usagef("--dry-run requires filters, and cannot be combined with --try")
 		}
+		req.Filter.Status = cmp.Or(event.Status(strings.ToUpper(strings.TrimSpace(string(req.Filter.Status)))), event.StatusUndelivered)
+		if req.Filter.Status == event.StatusDelivered || req.Filter.Status == event.StatusAny {
+			return x.resendDelivered(cmd.Context(), &req.Filter, run)
+		}
 		switch err := x.open(); {
 		case err != nil:
 			return err
@@ -71,12 +74,27 @@ func ResendCommand(o *cmdutil.Options) *cobra.Command {
 		case len(args) > 0:
 			return x.resendEach(cmd.Context(), args)
 		}
-		if req.Filter.Status = event.Status(strings.ToUpper(string(req.Filter.Status))); req.Filter.Status == "" {
-			req.Filter.Status = event.StatusUndelivered
-		}
-		return x.startReplay(cmd.Context(), req, run)
+		return x.startReplay(cmd.Context(), req, run.replayRun)
 	}
 	return cmd
+}
+
+// resendDelivered starts a replay that repeats what receivers already have.
+func (x *runner) resendDelivered(ctx context.Context, f *event.DeadFilter, run confirmedReplayRun) error {
+	if f.From.IsZero() && f.EventID == "" {
+		return cmdutil.Usagef("--status %s sends delivered events again, so it requires --from, such as 2h for the last two hours, or --event-id", f.Status)
+	}
+	if err := run.canConfirm(x.o); err != nil {
+		return err
+	}
+	if err := x.open(); err != nil {
+		return err
+	}
+	to := "profile " + f.ProfileID
+	if f.ProfileID == "" {
+		to = "profiles of the whole account"
+	}
+	return x.startConfirmed(ctx, f, run, to)
 }
 
 func (x *runner) resendEach(ctx context.Context, ids []string) error {

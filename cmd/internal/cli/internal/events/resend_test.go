@@ -24,7 +24,11 @@ func TestResend(t *testing.T) {
 		{"d-1", cli.ExitOK, "deliveries/d-1/resend", "d-1 was DEAD and is pending again"},
 		{"--profile p --try", cli.ExitOK, "profiles/p/retry", "all pending deliveries (7)"},
 		{"--profile p --detach", cli.ExitOK, `replays{"filter":{"profileId":"p","status":"UNDELIVERED"}}`, "2 of 2 deliveries"},
-		{"--status delivered --rate 5", cli.ExitFailed, `replays{"filter":{"status":"DELIVERED"},"rate":5}`, "a node was unreachable"},
+		{"--status dead --rate 5", cli.ExitFailed, `replays{"filter":{"status":"DEAD"},"rate":5}`, "a node was unreachable"},
+		{"--status delivered --yes", cli.ExitUsage, "", "requires --from"},
+		{"--status ANY --profile p --to 1h --yes", cli.ExitUsage, "", "requires --from"},
+		{"--status DELIVERED --from 2h", cli.ExitUsage, "", "without a terminal"},
+		{"--status any --event-id e", cli.ExitUsage, "", "without a terminal"},
 	} {
 		srv := clitest.NodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if body, _ := io.ReadAll(r.Body); r.Method == http.MethodPost && r.URL.Path+string(body) != "/events/1/"+c.request {
