@@ -2,6 +2,7 @@ package server
 
 import (
 	"archive/tar"
+	"bytes"
 	"cmp"
 	"compress/gzip"
 	"context"
@@ -9,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"os"
 	"path"
 	"path/filepath"
@@ -20,6 +22,7 @@ import (
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/cmd/internal/cli/internal/cmdutil"
+	"example.com/belfry/fsm/model"
 )
 
 const (
@@ -46,7 +49,8 @@ func bundleCommand(o *cmdutil.Options) *cobra.Command {
 		Short: "Write the state of all nodes to an archive for support",
 		Long: "Write the members, health, partitions, readiness and metrics of all nodes to a .tar.gz file. It\n" +
 			"contains no secrets and no account, subscription or event data. Nodes that do not respond are listed\n" +
-			"in errors.txt. You can include logs with --add; review them before you share the archive.\n\n" +
+			"in errors.txt. You can include logs with --add. Anything that looks like a key is masked, but the\n" +
+			"account and event data of a log is not.\n\n" +
 			"Requires an API key with the admin:cluster scope.",
 		Example: "  belfry debug bundle --out support.tar.gz --add n1.log",
 		Args:    cmdutil.NoArgs,
@@ -54,7 +58,7 @@ func bundleCommand(o *cmdutil.Options) *cobra.Command {
 	}
 	r.Register(cmd.Flags())
 	cmd.Flags().StringVar(&out, "out", "", "`FILE` to write; it must not exist (default belfry-debug-TIME.tar.gz)")
-	cmd.Flags().StringArrayVar(&add, "add", nil, "`FILE` to include, such as a log (the last 64 MiB at most); can be repeated")
+	cmd.Flags().StringArrayVar(&add, "add", nil, "text `FILE` to include, such as a log (the last 64 MiB at most); can be repeated")
 	return cmd
 }
 
@@ -64,12 +68,17 @@ type bundle struct {
 	tar    *tar.Writer
 	dir    string
 	at     time.Time
+	keys   []string // are masked, whatever they look like
 	files  int
 	errors []string
 	err    error
 }
 
+// add writes a member.
+//
+// INV cli-bundle-no-keys: every member is masked here.
 func (b *bundle) add(name string, content []byte) {
+	content = maskKeys(content, b.keys)
 	b.files++
 	if b.err == nil {
 		b.err = b.tar.WriteHeader(&tar.Header{Name: path.Join(b.dir, name), Mode: 0o600, Size: int64(len(content)), ModTime: b.at})
@@ -113,7 +122,7 @@ func writeBundle(ctx context.Context, o *cmdutil.Options, r *cmdutil.Remote, out
 		}
 	}()
 	z := gzip.NewWriter(f)
-	b := &bundle{tar: tar.NewWriter(z), dir: name, at: now}
+	b := &bundle{tar: tar.NewWriter(z), dir: name, at: now, keys: knownKeys(r.ClientOptions.Key, o.Environ)}
 	if err := b.fill(ctx, o, r, c, add); err != nil {
 		return err
 	}
@@ -208,6 +217,10 @@ func (b *bundle) addFile(name string) error {
 	content, err := io.ReadAll(io.LimitReader(f, maxBundleFile))
 	if err != nil {
 		return err
+	}
+	content = model.PlainText(bytes.TrimLeft(content, "\x00")) // a log that was truncated while open begins with zeros
+	if !strings.HasPrefix(http.DetectContentType(content), "text/") {
+		return fmt.Errorf("%s is not text, so keys in it cannot be masked: if it is compressed, unpack it first", name)
 	}
 	b.add(fmt.Sprintf("added/%d-%s", b.files, filepath.Base(name)), content)
 	return b.err

@@ -46,17 +46,18 @@ func readBundle(t *testing.T, file string) map[string]string {
 	}
 }
 
+// INV cli-bundle-no-keys.
 func TestDebugBundle(t *testing.T) {
 	t.Parallel()
 	n := clitest.NewSequenceNode(t, map[string][]string{
 		"GET /cluster/1/health": {`{"nodes":[{"nodeId":"n1","version":"v1"}]}`},
 		"GET /readyz?verbose":   {`{"status":"ok"}`},
-		"GET /metrics":          {"belfry_raft_term 3\n"},
+		"GET /metrics":          {"belfry_raft_term 3\n# a-key-of-sixteen\n"},
 	})
 	n.Answers["GET /cluster/1/nodes"] = []string{`{"nodes":[{"nodeId":"n1","apiAddress":"` + strings.TrimPrefix(n.URL, "http://") + `"},{"nodeId":"n2"}]}`}
 	dir := t.TempDir()
 	out, log := filepath.Join(dir, "x.tar.gz"), filepath.Join(dir, "n1.log")
-	if err := os.WriteFile(log, []byte("a line\n"), 0o600); err != nil {
+	if err := os.WriteFile(log, []byte("\x00a line with a-key-of-sixteen\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	bundle := func(args ...string) clitest.Result {
@@ -85,13 +86,14 @@ func TestDebugBundle(t *testing.T) {
 			added += text
 		}
 	}
-	if added != "a line\n" {
+	if added != "a line with ********\n" {
 		t.Errorf("added is %q", added)
 	}
 	bundle().Expect(t, cli.ExitUsage, "already exists")
 	if err := os.Remove(out); err != nil {
 		t.Fatal(err)
 	}
+	bundle("--add", clitest.WriteFile(t, "n1.log.gz", "\x1f\x8b\x08")).Expect(t, cli.ExitFailed, "unpack it first")
 	bundle("--add", dir).Expect(t, cli.ExitFailed, "is not a file")
 	if _, err := os.Stat(out); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("half a bundle stayed: %v", err)
