@@ -325,15 +325,13 @@ func clientNode(t *testing.T, c *client.Client, m tried) {
 		t.Errorf("Nodes: %+v", n)
 	}
 	answerOf[[]client.Partition](t, m, "Partitions")(c.Partitions(ctx))
-	var backup bytes.Buffer
-	m.ok(t, "Backup", c.Backup(ctx, true, &backup))
-	if backup.String() != "a backup" {
-		t.Errorf("Backup: %q", backup.String())
-	}
-	backup.Reset()
-	m.ok(t, "BackupEvents", c.BackupEvents(ctx, true, &backup))
-	if backup.String() != "with events" {
-		t.Errorf("BackupEvents: %q", backup.String())
+	answerOf[event.Series](t, m, "PlatformSeries")(c.PlatformSeries(ctx, time.Minute))
+	var backups bytes.Buffer
+	m.ok(t, "Backup", c.Backup(ctx, true, &backups))
+	m.ok(t, "BackupWithoutEvents", c.BackupWithoutEvents(ctx, true, &backups))
+	m.ok(t, "BackupEvents", c.BackupEvents(ctx, true, &backups))
+	if backups.String() != "with events"+"a backup"+"with events" {
+		t.Errorf("the backups are %q", backups.String())
 	}
 	m.ok(t, "DrainNode", c.DrainNode(ctx, "n2"))
 	m.ok(t, "UndrainNode", c.UndrainNode(ctx, "n2"))
@@ -463,7 +461,6 @@ func clientWatch(t *testing.T, c *client.Client, m tried) {
 	answerOf[event.Resent](t, m, "Resend")(c.Resend(ctx, "d1", "e1"))
 	answerOf[int](t, m, "RetryProfile")(c.RetryProfile(ctx, "prof-1"))
 	answerOf[event.Series](t, m, "Series")(c.Series(ctx, "p", time.Minute))
-	answerOf[event.Series](t, m, "PlatformSeries")(c.ForAccount("").PlatformSeries(ctx, time.Minute))
 	answerOf[client.Stats](t, m, "Stats")(c.Stats(ctx, 90*time.Second, client.StatsFilter{Search: "p", Sort: "failing", Size: 5}))
 	var got []string
 	m.ok(t, "Tail", c.Tail(ctx, event.TailFilter{Kind: event.TailAccepted, Channel: "SMS"}, func(b event.TailBatch) error {

@@ -184,20 +184,27 @@ func (c *Client) Digests(ctx context.Context, group, nodeID string) (Digests, er
 // BackupForm is the media type of a backup file.
 const BackupForm = "application/octet-stream"
 
-// Backup streams a backup of the configuration to w, in the format that "belfry backup restore"
-// reads. Secrets in it are encrypted, and the master key is not included. If stale is true, the
-// node backs up its local copy, which works without a quorum.
+// Backup streams a backup to w, in the format that "belfry backup restore" reads. It has the
+// configuration, pending deliveries, dead letters and event IDs. Secrets in it are encrypted, and
+// the master key is not included. If stale is true, the node backs up its local copy, which works
+// without a quorum.
 //
 // An interrupted download returns an error. Only ctx limits the duration: the HTTP client's timeout
 // does not apply.
 //
-// It calls GET /cluster/1/backup and requires the scope admin:cluster.
+// It calls GET /cluster/1/backup and requires the scopes admin:cluster, events:read and
+// admin:accounts.
 func (c *Client) Backup(ctx context.Context, stale bool, w io.Writer) error {
-	return c.export(ctx, "/cluster/1/backup", Read{Stale: stale}.query(), BackupForm, w)
+	return c.export(ctx, "/cluster/1/backup", set(Read{Stale: stale}.query(), "events", "true"), BackupForm, w)
 }
 
-// BackupEvents is like [Client.Backup], but also includes pending deliveries, dead letters and
-// event IDs.
+// BackupEvents is another name for [Client.Backup].
 func (c *Client) BackupEvents(ctx context.Context, stale bool, w io.Writer) error {
-	return c.export(ctx, "/cluster/1/backup", set(Read{Stale: stale}.query(), "events", "true"), BackupForm, w)
+	return c.Backup(ctx, stale, w)
+}
+
+// BackupWithoutEvents is like [Client.Backup], but has only the configuration, and requires only
+// the scope admin:cluster.
+func (c *Client) BackupWithoutEvents(ctx context.Context, stale bool, w io.Writer) error {
+	return c.export(ctx, "/cluster/1/backup", set(Read{Stale: stale}.query(), "events", "false"), BackupForm, w)
 }

@@ -256,7 +256,12 @@ func methods() map[string]method {
 			var b bytes.Buffer
 			err := c.Backup(ctx, true, &b)
 			return b.String(), err
-		}, "GET /cluster/1/backup?consistency=stale", "", "bytes", "bytes"},
+		}, "GET /cluster/1/backup?consistency=stale&events=true", "", "bytes", "bytes"},
+		"BackupWithoutEvents": {func(ctx context.Context, c *Client) (any, error) {
+			var b bytes.Buffer
+			err := c.BackupWithoutEvents(ctx, false, &b)
+			return b.String(), err
+		}, "GET /cluster/1/backup?events=false", "", "bytes", "bytes"},
 		"BackupEvents": {func(ctx context.Context, c *Client) (any, error) {
 			var b bytes.Buffer
 			err := c.BackupEvents(ctx, true, &b)
@@ -429,7 +434,7 @@ func checkHeaders(t *testing.T, name string, m method, s sent) {
 		want["Accept"] = "text/plain"
 	case "ExportEvents", "ExportUsage", "ExportAudit", "ExportAuditIn", "ExportDeletedAudit":
 		want["Accept"] = "text/csv"
-	case "Backup", "BackupEvents":
+	case "Backup", "BackupEvents", "BackupWithoutEvents":
 		want["Accept"] = BackupForm
 	case "ExportDeadLetters":
 		want["Accept"] = "application/x-ndjson"

@@ -96,7 +96,7 @@ func TestDrill_practice(t *testing.T) {
 	second.Stop()
 	third := restore("d3", copied)
 	expectDrill(third)
-	mustCommand(t, third, "backup", "save", "--out", copied+"-config")
+	mustCommand(t, third, "backup", "save", "--events=false", "--out", copied+"-config")
 	third.Stop()
 	fourth := restore("d4", copied+"-config")
 	fourth.Ready()

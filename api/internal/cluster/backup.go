@@ -43,7 +43,7 @@ var eventsBackupScopes = []model.Scope{model.ScopeEventsRead, model.ScopeAdminAc
 func (h *backupHandler) withEvents(r *rest.Request) (func(context.Context, io.Writer) (uint64, error), error) {
 	for _, need := range eventsBackupScopes {
 		if !need.Allows(r.Caller.Scopes) {
-			return nil, model.Errorf(model.CodeForbidden, "events=true requires the scope %s, because the backup then contains the events of all accounts", need)
+			return nil, model.Errorf(model.CodeForbidden, "a backup has the events of all accounts, which requires the scope %s: grant it, or leave them out with events=false (--events=false)", need)
 		}
 	}
 	if h.events == nil {
@@ -75,7 +75,7 @@ func (h *backupHandler) backUp(r *rest.Request) error {
 	}
 	write := h.config.Backup
 	var need []model.Scope
-	if events {
+	if events || !r.Query.Has("events") {
 		need = eventsBackupScopes
 		if write, err = h.withEvents(r); err != nil {
 			return err

@@ -15,6 +15,8 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
+const withoutEvents = apitest.BackupPath + "?events=false"
+
 // breaking fails after what it has written.
 type breaking struct {
 	apitest.FakeBackup
@@ -32,24 +34,24 @@ func (b breaking) Backup(ctx context.Context, w io.Writer) (uint64, error) {
 func TestBackup(t *testing.T) {
 	t.Parallel()
 	h := apitest.New(t, func(o *api.Options) { o.Backup = apitest.FakeBackup{"one ", "two"} })
-	got := apitest.Scenario{Method: "GET", URL: apitest.BackupPath, Key: apitest.KeyAdmin, Status: 200, Headers: map[string]string{
+	got := apitest.Scenario{Method: "GET", URL: withoutEvents, Key: apitest.KeyAdmin, Status: 200, Headers: map[string]string{
 		"Content-Type": apitest.TypeBackup, "Content-Disposition": `attachment; filename="belfry-20261123T100000Z.backup"`, apitest.HeaderStaleness: "",
 	}}.On(t, h)
 	if got != "one two" || h.Cluster.Linearized != 1 {
 		t.Errorf("got %q after %d looks at the leader", got, h.Cluster.Linearized)
 	}
-	if got := h.Must(t, "HEAD", apitest.BackupPath, apitest.KeyAdmin, "", 200); got != "" {
+	if got := h.Must(t, "HEAD", withoutEvents, apitest.KeyAdmin, "", 200); got != "" {
 		t.Errorf("HEAD brings %q", got)
 	}
-	h.Must(t, "GET", apitest.BackupPath, apitest.KeyFull, "", 403)
-	h.Must(t, "GET", apitest.BackupPath+"?group=events", apitest.KeyAdmin, "", 400)
-	h.Must(t, "GET", apitest.BackupPath+"?consistency=old", apitest.KeyAdmin, "", 400)
+	h.Must(t, "GET", withoutEvents, apitest.KeyFull, "", 403)
+	h.Must(t, "GET", withoutEvents+"&group=events", apitest.KeyAdmin, "", 400)
+	h.Must(t, "GET", withoutEvents+"&consistency=old", apitest.KeyAdmin, "", 400)
 	h.Cluster.Err = model.Errorf(model.CodeUnavailable, "there is no leader right now")
-	h.Must(t, "GET", apitest.BackupPath, apitest.KeyAdmin, "", 503)
-	if got := (apitest.Scenario{Method: "GET", URL: apitest.BackupPath + "?consistency=stale", Key: apitest.KeyAdmin, Status: 200, Headers: map[string]string{apitest.HeaderStaleness: "0"}}).On(t, h); got != "one two" {
+	h.Must(t, "GET", withoutEvents, apitest.KeyAdmin, "", 503)
+	if got := (apitest.Scenario{Method: "GET", URL: withoutEvents + "&consistency=stale", Key: apitest.KeyAdmin, Status: 200, Headers: map[string]string{apitest.HeaderStaleness: "0"}}).On(t, h); got != "one two" {
 		t.Errorf("without a quorum got %q", got)
 	}
-	apitest.New(t).Must(t, "GET", apitest.BackupPath, apitest.KeyAdmin, "", 503)
+	apitest.New(t).Must(t, "GET", withoutEvents, apitest.KeyAdmin, "", 503)
 }
 
 // One backup is made at a time; whoever comes meanwhile is told when to come.
@@ -58,11 +60,11 @@ func TestBackup_oneAtATime(t *testing.T) {
 	var h *apitest.Harness
 	h = apitest.New(t, func(o *api.Options) {
 		o.Backup = interruptedBackup(func() {
-			(apitest.Scenario{Method: "GET", URL: apitest.BackupPath, Key: apitest.KeyAdmin, Status: 429, Headers: map[string]string{"Retry-After": "10"}}).On(t, h)
+			(apitest.Scenario{Method: "GET", URL: withoutEvents, Key: apitest.KeyAdmin, Status: 429, Headers: map[string]string{"Retry-After": "10"}}).On(t, h)
 		})
 	})
-	h.Must(t, "GET", apitest.BackupPath, apitest.KeyAdmin, "", 200)
-	h.Must(t, "GET", apitest.BackupPath, apitest.KeyAdmin, "", 200)
+	h.Must(t, "GET", withoutEvents, apitest.KeyAdmin, "", 200)
+	h.Must(t, "GET", withoutEvents, apitest.KeyAdmin, "", 200)
 }
 
 // interruptedBackup is called while a backup is being made.
@@ -80,7 +82,7 @@ func TestBackup_breaks(t *testing.T) {
 	h := apitest.New(t, func(o *api.Options) {
 		o.Backup = breaking{nil, model.Errorf(model.CodeUnavailable, "this node is stopping")}
 	})
-	h.Must(t, "GET", apitest.BackupPath, apitest.KeyAdmin, "", 503)
+	h.Must(t, "GET", withoutEvents, apitest.KeyAdmin, "", 503)
 
 	for name, c := range map[string]struct {
 		b     api.Backup
@@ -96,7 +98,7 @@ func TestBackup_breaks(t *testing.T) {
 			h := apitest.New(t, func(o *api.Options) { o.Backup, o.Limits.BackupBytes = c.b, c.limit })
 			srv := httptest.NewServer(h.Server)
 			defer srv.Close()
-			req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, srv.URL+apitest.BackupPath, http.NoBody)
+			req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, srv.URL+withoutEvents, http.NoBody)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -122,11 +124,11 @@ func TestBackup_breaks(t *testing.T) {
 	}
 }
 
-// A backup with events has those of all accounts, and is of moments that fit together.
+// By default a backup has the events of all accounts, and is of moments that fit together.
 func TestBackup_events(t *testing.T) {
 	t.Parallel()
 	h := apitest.New(t, func(o *api.Options) { o.Backup, o.EventsBackup = apitest.FakeBackup{"one"}, apitest.FakeEventsBackup{} })
-	url := apitest.BackupPath + "?events=true"
+	const url = apitest.BackupPath
 	if got := h.Must(t, "GET", url, apitest.KeyAdmin, "", 200); got != "with events" || h.Cluster.Linearized != 2 {
 		t.Errorf("got %q after %d looks at the leader", got, h.Cluster.Linearized)
 	}
@@ -142,9 +144,10 @@ func TestBackup_events(t *testing.T) {
 		h.AddKey(t, key, model.Key{Account: model.DefaultAccount, Scopes: scopes})
 		h.Must(t, "GET", url, key, "", 403)
 	}
+	h.Must(t, "GET", withoutEvents, "key-that-may-read-no-events", "", 200)
 	h.Cluster.Err = model.Errorf(model.CodeUnavailable, "there is no leader right now")
 	h.Must(t, "GET", url, apitest.KeyAdmin, "", 503)
-	if got := h.Must(t, "GET", url+"&consistency=stale", apitest.KeyAdmin, "", 200); got != "with events" {
+	if got := h.Must(t, "GET", url+"?events=true&consistency=stale", apitest.KeyAdmin, "", 200); got != "with events" {
 		t.Errorf("without a quorum got %q", got)
 	}
 	apitest.New(t, func(o *api.Options) { o.Backup = apitest.FakeBackup{"one"} }).Must(t, "GET", url, apitest.KeyAdmin, "", 503)

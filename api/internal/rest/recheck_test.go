@@ -162,7 +162,7 @@ func TestBackup_rechecked(t *testing.T) {
 				synctest.Wait()
 			})
 		})
-		req, res := httptest.NewRequestWithContext(t.Context(), http.MethodGet, apitest.BackupPath, http.NoBody), httptest.NewRecorder()
+		req, res := httptest.NewRequestWithContext(t.Context(), http.MethodGet, apitest.BackupPath+"?events=false", http.NoBody), httptest.NewRecorder()
 		req.Header.Set("Authorization", "App "+apitest.KeyAdmin)
 		defer func() {
 			if p := recover(); p == nil || res.Body.String() != "early" {

@@ -13,6 +13,11 @@ func backupScreens() []web.Screen {
 }
 
 // backUp sends a backup as a download. Without a quorum it is a backup of this node's state.
+// It has the events if the user may read those of all accounts, as the button says.
 func backUp(v *web.Visit) (*web.Answer, error) {
-	return v.Download("belfry", ".backup", client.BackupForm, func(w io.Writer) error { return v.API.Backup(v.Ctx(), v.Outage != "", w) })
+	save := v.API.BackupWithoutEvents
+	if v.Can(model.ScopeEventsRead) && v.Can(model.ScopeAdminAccounts) {
+		save = v.API.Backup
+	}
+	return v.Download("belfry", ".backup", client.BackupForm, func(w io.Writer) error { return save(v.Ctx(), v.Outage != "", w) })
 }

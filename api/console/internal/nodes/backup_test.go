@@ -18,7 +18,7 @@ func TestBackup_download(t *testing.T) {
 	api := fakeapi.New().Set("GET /cluster/1/backup", fakeapi.Octets("\x00bytes of a backup"))
 	clusterOf(threeNodes()...)(api)
 	c := consoletest.New(t, api)
-	if body := consoletest.Get(t, c, "/cluster").Body.String(); !strings.Contains(body, web.Prefix+"/cluster/backup") || !strings.Contains(body, "Download backup") {
+	if body := consoletest.Get(t, c, "/cluster").Body.String(); !strings.Contains(body, web.Prefix+"/cluster/backup") || !strings.Contains(body, "Download backup</a>") {
 		t.Error("the page of the cluster has no button")
 	}
 	res := consoletest.Get(t, c, "/cluster/backup")
@@ -31,10 +31,19 @@ func TestBackup_download(t *testing.T) {
 		t.Errorf("without a quorum: %d", res.Code)
 	}
 	calls := api.Seen("GET /cluster/1/backup")
-	if len(calls) != 2 || calls[0].Query != "" || calls[1].Query != "consistency=stale" {
+	if len(calls) != 2 || calls[0].Query != "events=true" || calls[1].Query != "consistency=stale&events=true" {
 		t.Errorf("asked by %v", calls)
 	}
 	api.NoQuorum = false
+	api.Caller.Scopes = []model.Scope{model.ScopeAdminCluster}
+	c = consoletest.New(t, api)
+	if body := consoletest.Get(t, c, "/cluster").Body.String(); !strings.Contains(body, "Download backup without events") {
+		t.Error("the button does not say that the events are missing")
+	}
+	consoletest.Get(t, c, "/cluster/backup")
+	if calls := api.Seen("GET /cluster/1/backup"); calls[len(calls)-1].Query != "events=false" {
+		t.Errorf("without the scopes for events, asked by %v", calls)
+	}
 	api.Set("GET /cluster/1/backup", model.Errorf(model.CodeLimit, "this node is already making a backup: try again when it is finished"))
 	if res := consoletest.Get(t, consoletest.New(t, api), "/cluster/backup"); res.Code != http.StatusTooManyRequests || !strings.Contains(res.Body.String(), "already making a backup") {
 		t.Errorf("a refusal is %d\n%s", res.Code, res.Body)

@@ -59,7 +59,7 @@ func TestEventGroups(t *testing.T) {
 	shows("/cluster/1/health", `"group":"events-`, 3)
 	shows("/cluster/1/digests?group=events-2", "sha256", 1)
 	shows("/cluster/1/digests?group=events-3", "no such event group", 1)
-	withEvents, without := c.Must(n, http.MethodGet, "/cluster/1/backup?events=true", nil).Body, c.Must(n, http.MethodGet, "/cluster/1/backup", nil).Body
+	withEvents, without := c.Must(n, http.MethodGet, "/cluster/1/backup?events=true", nil).Body, c.Must(n, http.MethodGet, "/cluster/1/backup?events=false", nil).Body
 
 	c.Restart(0)
 	whole()

@@ -28,7 +28,7 @@ func TestRestore(t *testing.T) {
 	signing := c.SigningSecret(old, ofProfile)
 	c.Must(old, http.MethodPost, ofAccount+"/rotate", fields{"secretKey": suppliedSecret})
 	file := filepath.Join(t.TempDir(), "one.backup")
-	if err := os.WriteFile(file, c.Must(old, http.MethodGet, "/cluster/1/backup", nil).Body, 0o600); err != nil {
+	if err := os.WriteFile(file, c.Must(old, http.MethodGet, "/cluster/1/backup?events=false", nil).Body, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	c.Must(old, http.MethodDelete, "/subscriptions/1/subscription/SMS/dlr", nil) // by mistake
@@ -78,6 +78,7 @@ func TestRestore(t *testing.T) {
 	second := config.Default()
 	second.ShutdownDelay = 0
 	second.NodeID, second.DataDir, second.APIAddr, second.PeerAddr = "m2", filepath.Join(t.TempDir(), "m2"), "127.0.0.1:0", "127.0.0.1:0"
+	second.RequireHTTPS = cfg.RequireHTTPS
 	second.Dev, second.AdminKey, second.Join = true, cfg.AdminKey, []string{n.PeerAddr()}
 	c.Nodes = append(c.Nodes, c.Start(second))
 	c.WaitVoters(2)
@@ -108,7 +109,7 @@ func TestBackupEvents_node(t *testing.T) {
 	}
 	c.Must(old, http.MethodPost, "/events/1/events", []any{nodetest.SMSReport("e3"), nodetest.SMSReport("e4")}) // they share a request
 	file := filepath.Join(t.TempDir(), "one.backup")
-	if err := os.WriteFile(file, c.Must(old, http.MethodGet, "/cluster/1/backup?events=true", nil).Body, 0o600); err != nil {
+	if err := os.WriteFile(file, c.Must(old, http.MethodGet, "/cluster/1/backup", nil).Body, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	c.Stop(old)

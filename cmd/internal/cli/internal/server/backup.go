@@ -27,7 +27,7 @@ func BackupCommand(o *cmdutil.Options) *cobra.Command {
 		Long: "A backup is a snapshot of all accounts, API keys, users, subscriptions, profiles, authentication\n" +
 			"settings, certificates and audit logs. Secrets stay encrypted. To read them you need the master key\n" +
 			"file, which is not part of the backup.\n\n" +
-			"Pending deliveries, dead letters and event IDs are included only with \"save --events\".\n\n" +
+			"It also has the pending deliveries, dead letters and event IDs, unless you use \"save --events=false\".\n\n" +
 			"For scheduled backups, start the nodes with --backup-to.",
 		Example: cmdutil.Examples("belfry backup save --out backups/", "belfry backup verify backups/"),
 	}, saveCommand(o), checkCommand(o), restoreCommand(o))
@@ -43,7 +43,8 @@ func saveCommand(o *cmdutil.Options) *cobra.Command {
 		Long: "Download a backup from any node. The file is created only if the backup is complete and verified.\n" +
 			"In a directory, or below a prefix that ends in a slash, it gets a name with date and time.\n" +
 			"A bucket's credentials, region and endpoint come from the AWS variables, files or role.\n\n" +
-			"Requires an API key with the admin:cluster scope, from " + cmdutil.EnvAPIKey + " or --key-file.",
+			"Requires an API key with the admin:cluster scope, from " + cmdutil.EnvAPIKey + " or --key-file. The events\n" +
+			"also require events:read and admin:accounts.",
 		Example: "  belfry backup save --out belfry-$(date +%F).backup\n  belfry backup save --out s3://my-bucket/belfry/",
 		Args:    cmdutil.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -60,8 +61,8 @@ func saveCommand(o *cmdutil.Options) *cobra.Command {
 			}
 			defer place.Close()
 			download := c.Backup
-			if events {
-				download = c.BackupEvents
+			if !events {
+				download = c.BackupWithoutEvents
 			}
 			var contents cmdutil.Contents
 			where, err := place.Save(cmd.Context(), backup.Source{
@@ -86,7 +87,7 @@ func saveCommand(o *cmdutil.Options) *cobra.Command {
 	}
 	r.Register(cmd.Flags())
 	cmd.Flags().StringVar(&out, "out", "", "`FILE` or s3://BUCKET/KEY to write, which must not exist; or a directory or s3://BUCKET/PREFIX/")
-	cmd.Flags().BoolVar(&events, "events", false, "include pending deliveries, dead letters and event IDs; requires the events:read and admin:accounts scopes")
+	cmd.Flags().BoolVar(&events, "events", true, "include pending deliveries, dead letters and event IDs; --events=false leaves them out")
 	cmd.Flags().BoolVar(&stale, "stale", false, "back up this node's state even without a quorum")
 	return cmd
 }
@@ -167,22 +168,28 @@ func checkCommand(o *cmdutil.Options) *cobra.Command {
 
 func restoreCommand(o *cmdutil.Options) *cobra.Command {
 	var r cmdutil.RestoreOptions
+	var yes bool
 	cmd := &cobra.Command{
 		Use:   "restore",
 		Short: "Create the first node of a new cluster from a backup",
 		Long: "Verify a backup and restore it into an empty data directory. Then start the node with the same\n" +
-			"--node-id and --data-dir, with --bootstrap, and with the master key file of the old cluster. Other\n" +
-			"nodes can then join it.\n\n" +
+			"--node-id and --data-dir, with --bootstrap, and with the master key file of the old cluster. Remove\n" +
+			"--bootstrap again when other nodes join it.\n\n" +
 			"If the backup has no events, the new cluster starts with no pending deliveries. If it has events,\n" +
 			"those delivered after the backup was taken are delivered again.\n\n" +
 			"To practise, add --drill. Without it, the new cluster sends events to your customers and uses up\n" +
-			"their refresh tokens.",
+			"their refresh tokens, so on a terminal the command asks whether the old one is stopped for good.",
 		Example: "  belfry backup restore --file belfry.backup --node-id n1 --data-dir /var/lib/belfry --peer-addr 10.0.0.1:8700 --master-key-file /etc/belfry/master.keys",
 		Args:    cmdutil.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			for _, f := range []struct{ name, value string }{{"file", r.Backup}, {"node-id", r.NodeID}, {"data-dir", r.DataDir}, {"peer-addr", r.PeerAddress}} {
 				if f.value == "" {
 					return cmdutil.Usagef("--%s is required", f.name)
+				}
+			}
+			if o.Terminal && !r.Drill && !yes {
+				if err := confirmStopped(cmd.Context(), o); err != nil {
+					return err
 				}
 			}
 			found, c, err := readBackup(cmd.Context(), o, "--file", r.Backup, func(path string) (cmdutil.Contents, error) {
@@ -216,7 +223,17 @@ func restoreCommand(o *cmdutil.Options) *cobra.Command {
 	f.StringVar(&r.PeerAddress, "peer-addr", "", "`HOST:PORT` at which other nodes will reach the node")
 	f.StringVar(&r.MasterKeyFile, "master-key-file", "", "master key `FILE` of the new node; the restore fails if it cannot decrypt the backup's secrets")
 	f.BoolVar(&r.Drill, "drill", false, "create a practice cluster that never connects to webhooks, token endpoints, the archive or the backup store; cannot be undone")
+	f.BoolVar(&yes, "yes", false, "confirm that the old cluster is stopped for good, without a prompt")
 	return cmd
+}
+
+// confirmStopped asks before a restore creates a cluster that delivers.
+func confirmStopped(ctx context.Context, o *cmdutil.Options) error {
+	answer, err := o.Ask(ctx, "The new cluster will send events to your customers and use up their refresh tokens.\nIs the old cluster stopped for good? (yes/no) ", false)
+	if err != nil || answer != "yes" && answer != "y" {
+		return errors.New("nothing was restored: stop the old cluster first, or practise with --drill")
+	}
+	return nil
 }
 
 // progressWriter shows how much was written.
