@@ -173,6 +173,13 @@ func TestSet_places(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", pointer, got, want)
 		}
 	}
+	signed := newSet(map[string]string{"SET": "s"})
+	if err := signed.Add("s.yaml", []byte("profiles:\n- {profileId: a, signing: {secret: {env: UNSET}}}\n- {profileId: b, signing: {secret: {env: SET}}}")); err != nil {
+		t.Fatal(err)
+	}
+	if got := signed.Explain("/profiles/0/signing/secret", "x") + "; " + signed.Explain("/profiles/1/signing/secret", "x"); got != "s.yaml:2: profile a: env UNSET is not set, so signing.secret x; s.yaml:3: profile b: signing.secret x" {
+		t.Error(got)
+	}
 	if got := s.Explain("/profiles/1/profileId", "is there twice: see profiles[0]"); got != "c.yaml:2: profile b: profileId is there twice: see a.yaml:2" {
 		t.Error(got)
 	}

@@ -257,7 +257,10 @@ func (s *Set) Explain(pointer, message string) string {
 	n, member := o.locate(parts[2:])
 	if member != "" {
 		message = member + " " + message
-		if kind, to, ok := reference(n, []string{member}); ok && slices.Contains(s.unset, kind+" "+to) {
+		switch kind, to, ok := reference(n, []string{member}); {
+		case ok && signingSecret(parts) && o.shown(member, "") == "": // the node's message has the remedies
+			message = fmt.Sprintf("%s %s is not set, so %s", kind, to, message)
+		case ok && slices.Contains(s.unset, kind+" "+to):
 			message = fmt.Sprintf("%s is required, but %s %s is not set", member, kind, to)
 		}
 	}

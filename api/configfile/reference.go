@@ -54,7 +54,7 @@ func (r *reader) refer(n *yaml.Node, path []string, kind, to string) (any, error
 		return nil, r.file.at(n, "%s: %s %s is not set or does not exist", member, kind, to)
 	case !secret(path):
 	case !found || len(b) == 0:
-		if !r.masks || !signingSecret(path) { // every export has these, and the node warns where one is needed
+		if !r.masks || !signingSecret(path) { // every export has these, and the node fails where one is needed
 			r.s.unset = append(r.s.unset, kind+" "+to)
 		}
 		if !r.masks || len(path) == 1 { // a certificate has no masks

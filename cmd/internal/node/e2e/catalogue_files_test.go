@@ -68,7 +68,7 @@ func (s shell) moved() {
 	s.t.Helper()
 	exported, other := s.run("export", 0), newShell(s.t)
 	s.apply(exported, 0, "no differences")
-	other.apply(exported, 0)
+	other.apply(s.run("export --signing-secrets", 0), 0)
 	if diff := cmp.Diff(exported, other.run("export", 0)); diff != "" {
 		s.t.Errorf("%.2000s", diff)
 	}

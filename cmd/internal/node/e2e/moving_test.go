@@ -72,7 +72,7 @@ func TestMoving_byExport(t *testing.T) {
 	from, to := newShell(t), newShell(t)
 	from.apply(movingFile+"defaults: {routing: BEST}", 0, "~ routing\n    routing: \"ALL\" → \"BEST\"")
 	from.moved()
-	to.apply(from.run("export", 0, "\nrouting: BEST", "  routing: BEST", `"007"`, `subscriptionGroupId: "1"`), 0)
+	to.apply(from.run("export --signing-secrets", 0, "\nrouting: BEST", "  routing: BEST", `"007"`, `subscriptionGroupId: "1"`), 0)
 	to.ages("[{m} {a} {z}]")
 	to.apply("routing: best", 1, "f.yaml:1: routing must be ALL or BEST")
 	to.apply(strings.Replace(movingFile, "bills", "new", 1), 1, "sent is archived")
@@ -81,7 +81,7 @@ func TestMoving_byExport(t *testing.T) {
 
 	// Customers move after the catalogue, into accounts that have the default.
 	shop := to.customer("shop")
-	shop.apply(from.run("export --catalogue=false", 0), 0)
+	shop.apply(from.run("export --catalogue=false --signing-secrets", 0), 0)
 	from.apply("routing: ALL", 0)
 	shop.apply(from.run("export --catalogue=false", 0, "routing: ALL"), 1, "belfry update account shop --routing ALL")
 	to.run("apply --account shop --file ~/f.yaml", 0, `"BEST" → "ALL"`)

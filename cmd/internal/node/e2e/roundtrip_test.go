@@ -14,6 +14,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -378,6 +379,8 @@ func (a tripAccount) temporary(o tripObject) bool {
 	return object["temporary"] == true
 }
 
+var signingReference = regexp.MustCompile(`\bsecret: \{env: (\w+)\}`)
+
 func tripByApply(a tripAccount) {
 	dir, text := a.t.TempDir(), a.belfry("", nil, "export")
 	file := filepath.Join(dir, "all.yaml")
@@ -394,6 +397,15 @@ func tripByApply(a tripAccount) {
 			env = append(env, referenced(s, a.want[fmt.Sprint(k.list, "/", s[k.id])])...)
 		}
 	}
+	// A new profile gets a generated secret only if the file names none.
+	text = signingReference.ReplaceAllStringFunc(text, func(field string) string {
+		name := signingReference.FindStringSubmatch(field)[1]
+		if slices.ContainsFunc(env, func(set string) bool { return strings.HasPrefix(set, name+"=") }) {
+			return field
+		}
+		return ""
+	})
+	a.ok(os.WriteFile(file, []byte(text), 0o600))
 	copies := a.account(a.t)
 	copies.belfry("", env, "apply", "--file", file)
 	a.tripWorld = &tripWorld{derived: a.derived, objects: slices.DeleteFunc(slices.Clone(a.objects), a.temporary)}

@@ -198,7 +198,7 @@ func TestSigning_schemeWithoutOverlapWarns(t *testing.T) {
 	}
 }
 
-// An export changes nothing on its own cluster, and says nothing there. Elsewhere it warns, or brings
+// An export changes nothing on its own cluster, and says nothing there. Elsewhere it fails, or brings
 // the secrets with it.
 func TestSigning_moved(t *testing.T) {
 	t.Parallel()
@@ -212,7 +212,8 @@ func TestSigning_moved(t *testing.T) {
 	for _, file := range []string{references, values} {
 		home.apply(file, 0, "no differences", "!warning", "!not set")
 	}
-	shellOf(warned).apply(references, 0, "profile generated: signing.secret has no value", "profile supplied: signing.secret has no value")
+	shellOf(warned).apply(references, 1, "profile generated: env GENERATED_SIGNING_SECRET is not set", "env SUPPLIED_SIGNING_SECRET is not set", "--signing-secrets", "!warning")
+	warned.create("supplied", fields{"scheme": "stripe"}, nil)
 	shellOf(warned).apply(values, 0, "signing.secret: changed", "profile supplied: the signing secret is replaced", "!whsec_")
 	shellOf(to).apply(values, 0, "!warning")
 	to.hook = from.hook

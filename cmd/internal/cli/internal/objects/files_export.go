@@ -22,7 +22,8 @@ func ExportCommand(o *cmdutil.Options) *cobra.Command {
 		Short: "Export the account's configuration as YAML",
 		Long: "Print the account's authentication settings, certificates, profiles and subscriptions as YAML, for\n" +
 			"use with \"belfry diff\" and \"belfry apply\". Secrets are exported as references, such as {env:\n" +
-			"SHOP_SECRET_KEY}. If the variable is not set when you apply the file, the stored secret is kept.\n\n" +
+			"SHOP_SECRET_KEY}. If the variable is not set when you apply the file, the stored secret is kept.\n" +
+			"A new object needs the value, so use --signing-secrets to move profiles to another cluster.\n\n" +
 			"With the admin:accounts scope and without --account, the platform's channels and defaults are\n" +
 			"included.",
 		Example: "  belfry export > shop.yaml",

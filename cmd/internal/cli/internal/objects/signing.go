@@ -12,7 +12,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// exportSigning gives every profile whose signing secret is in use the mask, which is written as a
+// exportSigning gives every profile the mask as its signing secret, which is written as a
 // reference, or with values the secret itself. The node records each one that it shows.
 func exportSigning(ctx context.Context, o *cmdutil.Options, c *client.Client, objects *configfile.Objects, values bool) error {
 	if values {
@@ -25,17 +25,9 @@ func exportSigning(ctx context.Context, o *cmdutil.Options, c *client.Client, ob
 		}
 		fmt.Fprintln(o.Stderr, "belfry: note: the account's own secret is not exported: if you post events with a webhook.url, move it as docs/reference/signing.md describes")
 	}
-	hmac := map[string]bool{}
-	for _, s := range objects.Security {
-		hmac[s.AuthID] = s.Type == string(model.CredentialsHMAC)
-	}
 	for i := range objects.Profiles {
 		p := &objects.Profiles[i]
 		signing := *cmp.Or(p.Signing, &client.ProfileSigning{})
-		own := signing.Secret != "" || model.SigningOwner{Signature: model.SigningScheme{Scheme: signing.Scheme, Header: signing.Header}}.OwnSigning()
-		if !own && p.Security != nil && hmac[p.Security.AuthID] && p.Delivery != model.DeliveryPull {
-			continue // the key of its authentication settings signs
-		}
 		p.Signing, signing.Secret = &signing, model.SecretMask
 		if !values {
 			continue
