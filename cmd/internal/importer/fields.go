@@ -84,7 +84,7 @@ var profiles = &kind{
 		"profileId": 0, "delivery": extension, "temporary": extension, "webhook.notifyUrl": 0, "webhook.contentType": defaulted, "security.authId": 0, "clientCertificateId": 0,
 		"enabledSSLProtocols": unordered, "headers.*": sensitive, "transform": extension,
 		"retry": extension, "ordering": extension, "enabled": extension, "paused": extension, "caCertificates": extension,
-		"computedHeaders.*": extension, "signing.scheme": extension, "signing.header": extension, "signing.secret": sensitive | masked | belfryOnly,
+		"computedHeaders.*": sensitive | extension, "signing.scheme": extension, "signing.header": extension, "signing.secret": sensitive | masked | belfryOnly,
 		"disabledReason": readOnly, "disabledBy": readOnly, "disabledAt": readOnly, "clientCertificateProblem": readOnly,
 	}),
 }

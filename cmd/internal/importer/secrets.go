@@ -116,7 +116,7 @@ func (m *importer) reveal(k *kind, id string, wanted, current map[string]any) []
 		hidden[name] = wanted[name] == nil
 	}
 	for name, value := range wanted {
-		if t, _, _ := k.find(name); t&sensitive != 0 && isMask(value) && (t&masked != 0 || !m.fromBelfry) {
+		if t, _, _ := k.find(name); t&sensitive != 0 && isMask(value) && (t&masked != 0 || !m.fromBelfry || value == model.SecretMask) {
 			hidden[name] = true
 		}
 	}
