@@ -22,7 +22,8 @@ type Event struct {
 	// generated.
 	EventID string `json:"eventId,omitempty"`
 	// AccountID is the account to which the event belongs, or empty for the client's account.
-	// Naming another account requires the scope admin:events.
+	// Naming another account requires the scope admin:events. To have a missing ID rejected, publish
+	// through [Client.ForAccount] instead.
 	AccountID string `json:"accountId,omitempty"`
 	// Channel is the name of the channel, such as "SMS". It may be empty if exactly one of the
 	// platform's own channels has the event type.
@@ -66,7 +67,7 @@ type Receipts struct {
 
 // Publish posts up to 1,000 events in one request and returns their receipts in the same order. One
 // invalid event rejects them all. When it succeeds, the events' deliveries are on the disks of a
-// quorum. Check each receipt's Conflict if you choose the IDs.
+// quorum. If an ID belongs to another event, it fails with [model.CodeConflict] and accepts nothing.
 //
 // If the response is lost, the request is repeated only if every event has an EventID. Otherwise
 // the error has the code [model.CodeUnknownOutcome]. A [Publisher] adds IDs, batching and retries.

@@ -24,15 +24,18 @@ var ownRoutes = []string{"/subscriptions/", configurationPath, "/accounts/1/cert
 //
 // The copy rejects calls for subscriptions, profiles, authentication settings and certificates,
 // because they would apply to the credentials' own account. It also rejects [Client.PublishRaw].
-// Use [Client.AsAccount] for these.
+// Use [Client.AsAccount] for these. If id is empty, the copy rejects every call.
 func (c *Client) ForAccount(id string) *Client {
+	if id == "" {
+		return c.AsAccount(id)
+	}
 	return &Client{bases: c.bases, auth: c.auth, http: c.http, identity: c.identity, retry: c.retry, onWarning: c.onWarning, account: id}
 }
 
 // AsAccount returns a copy of the client that makes its calls in the account id, with the scopes of
 // its own credentials. These need the scope admin:accounts, or admin:events for event operations
 // alone. The access is recorded in that account's audit log. A call or event that names yet another
-// account is rejected.
+// account is rejected, and so is every call if id is empty.
 func (c *Client) AsAccount(id string) *Client {
 	return &Client{bases: c.bases, auth: c.auth, http: c.http, identity: c.identity, retry: c.retry, onWarning: c.onWarning, as: []string{id}}
 }
@@ -55,6 +58,8 @@ func (c *Client) switchAccount(req *http.Request, path string) {
 // about has a call name the account that it is about.
 func (c *Client) about(k *call) error {
 	switch {
+	case slices.Contains(c.as, ""):
+		return model.Errorf(model.CodeInvalid, "the account is empty: give ForAccount or AsAccount an ID, or use the client itself for the credentials' own account")
 	case c.account == "" || k.named:
 		return nil
 	case slices.ContainsFunc(ownRoutes, func(p string) bool { return strings.HasPrefix(k.path, p) }):

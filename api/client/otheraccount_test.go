@@ -40,6 +40,23 @@ func TestAccount_holdsForEveryCall(t *testing.T) {
 	}
 }
 
+// An empty account is never the credentials' own.
+func TestAccount_empty(t *testing.T) {
+	t.Parallel()
+	c, s := newScripted(t, Retry{}, nil)
+	for _, empty := range []*Client{c.ForAccount(""), c.AsAccount("")} {
+		_, published := empty.Publish(t.Context(), Event{Channel: "SMS", Event: "DELIVERY"})
+		for _, err := range []error{published, empty.Do(t.Context(), http.MethodPost, erasuresPath, nil, nil), empty.DeleteProfile(t.Context(), "p")} {
+			if model.CodeOf(err) != model.CodeInvalid {
+				t.Errorf("not refused: %v", err)
+			}
+		}
+	}
+	if len(s.seen) > 0 {
+		t.Errorf("sent %v", s.seen)
+	}
+}
+
 func TestPublisher_asAccount(t *testing.T) {
 	t.Parallel()
 	c, s := newScripted(t, Retry{}, []reply{{status: http.StatusAccepted, body: `{"events":[{"eventId":"e","status":"ACCEPTED"}]}`}})

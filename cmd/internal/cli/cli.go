@@ -107,6 +107,6 @@ func command(o *Options) *cobra.Command {
 	addCommands(root, o)
 	cmdutil.CompleteRemoteFlags(o, root)
 	flagrules.Prepare(root)
-	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error { return o.CheckFlags(cmd) }
+	root.PersistentPreRunE = o.CheckFlags
 	return root
 }

@@ -23,7 +23,7 @@ class Event(_RequiredOfEvent, total=False):
     eventId: str
     """Makes a repeat safe. Set your own if you may post the event again after a restart."""
     accountId: str
-    """The customer. By default, the event belongs to the key's account."""
+    """The customer. Omit it for the key's own account: an empty string or None is rejected."""
     channel: str
     """May be omitted if exactly one of your own channels has the event type."""
     occurredAt: str

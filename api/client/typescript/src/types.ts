@@ -8,7 +8,7 @@ export interface Event {
   payload: object;
   /** Makes a repeat safe. Set your own if you may post the event again after a restart. */
   eventId?: string;
-  /** The customer. By default, the event belongs to the key's account. */
+  /** The customer. Omit it for the key's own account: an empty string or null is rejected. */
   accountId?: string;
   /** May be omitted if exactly one of your own channels has the event type. */
   channel?: string;

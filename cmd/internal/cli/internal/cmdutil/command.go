@@ -15,8 +15,14 @@ import (
 // ServeName is the name of the command that runs a node.
 const ServeName = "serve"
 
-// CheckFlags applies the rules for all flags before a command runs.
-func (o *Options) CheckFlags(cmd *cobra.Command) error {
+// CheckFlags applies the rules for all flags and arguments before a command runs.
+func (o *Options) CheckFlags(cmd *cobra.Command, args []string) error {
+	if err := flagrules.CheckEmpty(cmd, args); err != nil {
+		return UsageError{Err: err}
+	}
+	if err := o.checkVariables(cmd); err != nil {
+		return err
+	}
 	warnings, err := flagrules.Check(cmd)
 	if err != nil {
 		return UsageError{Err: err}
@@ -27,6 +33,18 @@ func (o *Options) CheckFlags(cmd *cobra.Command) error {
 	}
 	for _, text := range warnings {
 		o.Warn(text)
+	}
+	return nil
+}
+
+// checkVariables refuses an empty variable that chooses the cluster or the key, unless its flag is given.
+// Otherwise the command would act in the current context.
+func (o *Options) checkVariables(cmd *cobra.Command) error {
+	for _, x := range []struct{ env, flag string }{{EnvURL, "url"}, {envContext, "context"}, {EnvAPIKey, "key-file"}} {
+		value, set := o.lookupEnv(x.env)
+		if f := cmd.Flag(x.flag); f != nil && !f.Changed && set && flagrules.Blank(value) {
+			return Usagef("%s is set but empty: set %[1]s to a value, or unset it", x.env)
+		}
 	}
 	return nil
 }

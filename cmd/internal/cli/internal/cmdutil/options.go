@@ -84,13 +84,17 @@ func (o *Options) SetDefaults() {
 
 // Getenv returns a variable of Environ. If it is listed twice, the last value counts.
 func (o *Options) Getenv(name string) string {
-	v := ""
+	value, _ := o.lookupEnv(name)
+	return value
+}
+
+func (o *Options) lookupEnv(name string) (value string, set bool) {
 	for _, e := range o.Environ {
-		if k, val, ok := strings.Cut(e, "="); ok && k == name {
-			v = val
+		if k, v, ok := strings.Cut(e, "="); ok && k == name {
+			value, set = v, true
 		}
 	}
-	return v
+	return value, set
 }
 
 // VersionLine returns the line that "belfry version" prints.

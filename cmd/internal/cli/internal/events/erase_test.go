@@ -34,7 +34,7 @@ func TestErase(t *testing.T) {
 		{"erase --before soon --yes", "", nil, cli.ExitUsage, "", "--before must be a time"},
 		{"erase --search - --dry-run", term + "\n", []string{`{"events":1}`}, cli.ExitOK, start + `?dryRun=true{"search":"` + term + `"}`, "1 event would be erased"},
 		{"erase --value cus_Q81xT1 --event-id e --yes", "", nil, cli.ExitUsage, "", "exactly one of"},
-		{"erase --search= --yes", "", nil, cli.ExitUsage, "", "exactly one of"},
+		{"erase --search= --yes", "", nil, cli.ExitUsage, "", "--search is empty"},
 		{"erase --value-file -", "", nil, cli.ExitUsage, "", "use --yes or --dry-run"},
 		{"erase --search-file - --yes", term + "\n" + term + "x", nil, cli.ExitFailed, "", "standard input line 2 must be a complete"},
 		{"erase --search-file - --yes", "\n", nil, cli.ExitFailed, "", "has no terms"},

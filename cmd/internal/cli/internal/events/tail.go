@@ -52,11 +52,10 @@ func TailCommand(o *cmdutil.Options) *cobra.Command {
 	fs.BoolVar(&asJSON, "json", false, "print one JSON object per line; the same as --output json")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		f.Kind, f.Status = event.TailKind(kind), event.Status(status)
-		c, err := r.Client(o)
+		c, err := r.ClientFor(o, "/events/")
 		if err != nil {
 			return err
 		}
-		c = c.ForAccount(r.Account)
 		show := func(e *event.TailEntry) (string, error) { return showEntry(&r, e) }
 		switch {
 		case asJSON || r.Output == cmdutil.OutputJSON:

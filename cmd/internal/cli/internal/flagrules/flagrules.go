@@ -1,5 +1,5 @@
 // Package flagrules holds the rules that apply to the flags of every command: durations take days,
-// and a repeated flag, a comma or "-" as a file is never silently taken for something else.
+// and an empty value, a repeated flag, a comma or "-" as a file is never silently taken for something else.
 package flagrules
 
 import (
@@ -30,7 +30,7 @@ var (
 )
 
 // Prepare wraps the flags of cmd and of all commands below it, so that durations accept days and [Check]
-// can detect repeated flags.
+// and [CheckEmpty] can detect repeated flags and empty values.
 func Prepare(cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
 		Prepare(sub)
@@ -40,14 +40,17 @@ func Prepare(cmd *cobra.Command) {
 }
 
 func prepare(f *pflag.Flag) {
-	_, list := f.Value.(pflag.SliceValue)
+	items, list := f.Value.(pflag.SliceValue)
 	if strings.HasPrefix(f.Value.Type(), "duration") {
 		f.Value = durationValue{f.Value}
 		if f.DefValue == "0s" {
 			f.DefValue = "0" // or the help would show it as a default
 		}
 	}
-	if !list && f.Annotations[config.ListAnnotation] == nil {
+	switch {
+	case list:
+		f.Value = &listValue{Value: f.Value, SliceValue: items}
+	case f.Annotations[config.ListAnnotation] == nil:
 		f.Value = &singleValue{Value: f.Value}
 	}
 }
@@ -85,13 +88,9 @@ func (v *singleValue) Set(text string) error {
 func Check(cmd *cobra.Command) (warnings []string, _ error) {
 	var flags []*pflag.Flag
 	cmd.Flags().VisitAll(func(f *pflag.Flag) { flags = append(flags, f) })
-	top := cmd
-	for top.HasParent() && top.Parent().HasParent() {
-		top = top.Parent()
-	}
 	for _, f := range flags {
 		if v, ok := f.Value.(*singleValue); ok && len(v.given) > 1 {
-			if slices.Contains(onlyOnce[top.Name()], f.Name) {
+			if slices.Contains(onlyOnce[topName(cmd)], f.Name) {
 				return nil, fmt.Errorf("--%s was given more than once, but takes one value: run the command once for each", f.Name)
 			}
 			warnings = append(warnings, "--"+f.Name+" was given more than once: only the last value is used")
@@ -100,7 +99,15 @@ func Check(cmd *cobra.Command) (warnings []string, _ error) {
 			warnings = append(warnings, "--"+f.Name+" "+text)
 		}
 	}
-	return warnings, checkDashes(flags, top.Name() == "context")
+	return warnings, checkDashes(flags, topName(cmd) == "context")
+}
+
+// topName returns the first word of a command.
+func topName(cmd *cobra.Command) string {
+	for cmd.HasParent() && cmd.Parent().HasParent() {
+		cmd = cmd.Parent()
+	}
+	return cmd.Name()
 }
 
 func commaWarning(f *pflag.Flag) string {

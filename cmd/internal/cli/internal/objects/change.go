@@ -14,6 +14,7 @@ import (
 	"example.com/belfry/api/configfile"
 	"example.com/belfry/cmd/internal/apiobject"
 	"example.com/belfry/cmd/internal/cli/internal/cmdutil"
+	"example.com/belfry/cmd/internal/cli/internal/flagrules"
 	"example.com/belfry/fsm/model"
 )
 
@@ -90,8 +91,10 @@ func (x *objects) read(cmd *cobra.Command, file string, stored bool) (map[string
 		}
 	}
 	// A key or user is of the account that its file names, unless --account puts it into another.
-	if account, ok := object["accountId"].(string); ok && x.r.Account == "" && strings.Contains(x.k.path, "{account}") {
-		x.r.Account = account
+	if account, ok := object["accountId"]; ok && x.r.Account == "" && strings.Contains(x.k.path, "{account}") {
+		if x.r.Account, _ = account.(string); flagrules.Blank(x.r.Account) {
+			return nil, cmdutil.Usagef("--file: accountId is empty: give it a value, or omit it for the API key's own account")
+		}
 	}
 	for _, name := range append([]string{"createdAt", "updatedAt"}, x.k.fixed...) {
 		delete(object, name)

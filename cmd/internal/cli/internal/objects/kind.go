@@ -83,7 +83,7 @@ func kinds() []*kind {
 				{Flag: "group", Field: "subscriptionGroupId", Help: "filter by group `ID`"},
 			},
 			members: []Option{
-				{Flag: "name", Field: "name", Help: "display name"},
+				{Flag: "name", Field: "name", Clears: true, Help: "display name"},
 				{Flag: "event", Field: "events", Form: FormTexts, Help: "event to deliver, such as DELIVERY or invoice.*; can be repeated; omit for all events"},
 				{Flag: "profile", Field: "profile.profileId", Help: "`ID` of the profile to deliver events to", IDsOf: "profile"},
 				{Flag: "resource", Field: "resources", Form: FormTexts, Help: "deliver only events of this resource; can be repeated"},
@@ -109,11 +109,11 @@ func kinds() []*kind {
 				{Flag: "security", Field: "security.authId", Help: "`ID` of the authentication settings to use", IDsOf: "security"},
 				{Flag: "certificate", Field: "clientCertificateId", Help: "`ID` of the client certificate to use", IDsOf: "certificate"},
 				{Flag: "rate-limit", Field: "rateLimit", Form: FormNumber, Help: "maximum requests per second"},
-				{Flag: "transform", Field: "transform", Help: "CEL expression that builds the payload to send"},
+				{Flag: "transform", Field: "transform", Clears: true, Help: "CEL expression that builds the payload to send"},
 				{Flag: "ordering", Field: "ordering", Help: "delivery order: NONE, KEY or STRICT", Values: func() []string { return []string{"NONE", "KEY", "STRICT"} }},
 				{Flag: "enabled", Field: "enabled", Form: FormBool, Help: "enable deliveries; with --enabled=false, new events are skipped (see --paused, and the command recover-events)"},
 				{Flag: "paused", Field: "paused", Form: FormBool, Help: "pause deliveries and keep events pending; --paused=false resumes them"},
-				{Flag: "description", Field: "description", Help: "what the profile is for"},
+				{Flag: "description", Field: "description", Clears: true, Help: "what the profile is for"},
 				{Flag: "content-type", Field: "webhook.contentType", Help: "content `TYPE` of requests, such as application/x-www-form-urlencoded"},
 				{Flag: "form-style", Field: "formStyle", Help: "`STYLE` of forms: BRACKETS, REPEATED or JSON", Values: scheme.FormStyles},
 				{Flag: "envelope", Field: "envelope", Help: "RESULTS, or NONE to send batched events one by one without the results array", Values: func() []string { return []string{"RESULTS", "NONE"} }},
@@ -158,7 +158,7 @@ func kinds() []*kind {
 			path: "/accounts/1/accounts", id: "accountId",
 			columns: []column{{"ACCOUNT", "accountId"}, {"NAME", "name"}, {"DISABLED", "disabled"}, {"CREATED", "createdAt"}},
 			members: []Option{
-				{Flag: "name", Field: "name", Help: "display name"},
+				{Flag: "name", Field: "name", Clears: true, Help: "display name"},
 				disabled,
 				{Flag: "routing", Field: "routing", Help: "which matching subscriptions without a group get an event: ALL, or the BEST one"},
 				{Flag: "payload-retention", Field: "payloadRetentionSeconds", Form: FormRetention, Help: "`DURATION` for which the history keeps payloads, such as 24h; until-delivered; or default, for as long as their events"},
@@ -240,11 +240,11 @@ func kindByName(name string) *kind {
 // requestOptions are members of a profile that have platform defaults.
 func requestOptions() []Option {
 	return []Option{
-		{Flag: "signing-scheme", Field: "signing.scheme", Help: "signing `SCHEME`: " + strings.Join(scheme.Names(), ", "), Values: scheme.Names},
-		{Flag: "signing-header", Field: "signing.header", Help: "another `NAME` for the scheme's signature header"},
-		{Flag: "retry-policy", Field: "retry.policy", Help: "retry `POLICY`: infobip or standard; set a custom schedule with --file", Values: func() []string { return []string{"infobip", "standard"} }},
-		{Flag: "user-agent", Field: "userAgent", Help: "User-Agent header of requests"},
-		{Flag: "header-prefix", Field: "headerPrefix", Help: "`PREFIX` to use instead of Belfry- in header names, or NONE to omit those headers"},
+		{Flag: "signing-scheme", Field: "signing.scheme", Clears: true, Help: "signing `SCHEME`: " + strings.Join(scheme.Names(), ", "), Values: scheme.Names},
+		{Flag: "signing-header", Field: "signing.header", Clears: true, Help: "another `NAME` for the scheme's signature header"},
+		{Flag: "retry-policy", Field: "retry.policy", Clears: true, Help: "retry `POLICY`: infobip or standard; set a custom schedule with --file", Values: func() []string { return []string{"infobip", "standard"} }},
+		{Flag: "user-agent", Field: "userAgent", Clears: true, Help: "User-Agent header of requests"},
+		{Flag: "header-prefix", Field: "headerPrefix", Clears: true, Help: "`PREFIX` to use instead of Belfry- in header names, or NONE to omit those headers"},
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"example.com/belfry/cmd/internal/apiobject"
 	"example.com/belfry/cmd/internal/cli/internal/cmdutil"
+	"example.com/belfry/cmd/internal/cli/internal/flagrules"
 	"example.com/belfry/config"
 )
 
@@ -38,6 +39,8 @@ type Option struct {
 	Field string
 	// Form says how the value is written.
 	Form Form
+	// Clears says that an empty value clears the field. Otherwise it is refused.
+	Clears bool
 	// IDsOf names the kind of objects whose IDs the flag takes, for completion.
 	IDsOf string
 	// Values returns the values that the flag can have, for completion.
@@ -59,6 +62,9 @@ func RegisterOptions(o *cmdutil.Options, r *cmdutil.Remote, cmd *cobra.Command, 
 			f.Bool(x.Flag, false, x.Help)
 		default:
 			f.String(x.Flag, "", x.Help)
+		}
+		if x.Clears {
+			flagrules.AllowEmpty(f, x.Flag)
 		}
 		complete := cobra.NoFileCompletions
 		switch {

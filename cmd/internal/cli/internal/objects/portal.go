@@ -47,9 +47,6 @@ func portalLinkCommand(o *cmdutil.Options, r *cmdutil.Remote) *cobra.Command {
 		if want.ExpiresInSeconds = int(*life / time.Second); want.ExpiresInSeconds < 1 {
 			return cmdutil.Usagef("--expires-in must be at least 1s, got %s", *life)
 		}
-		if f.Changed("scope") && len(*scopes) == 0 {
-			return cmdutil.Usagef("--scope is empty: specify a scope, or omit the flag to use the default scopes")
-		}
 		for _, s := range *scopes {
 			want.Scopes = append(want.Scopes, model.Scope(s))
 		}
