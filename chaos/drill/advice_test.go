@@ -229,11 +229,7 @@ func TestDrill_adviceAlone(t *testing.T) {
 			s.Wait("events are pending", func() bool { return pending.Accepted() > 5 })
 			pending.Pause()
 			o := operator{t: t, backup: filepath.Join(s.Dir(), "one.backup")}
-			save := []string{"backup", "save", "--out", o.backup}
-			if c.events {
-				save = append(save, "--events")
-			}
-			mustCommand(t, n, save...)
+			mustCommand(t, n, "backup", "save", "--out", o.backup, "--events="+strconv.FormatBool(c.events))
 			if c.moves {
 				n.Peer = s.Address()
 			}
