@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strconv"
 	"strings"
 	"syscall"
@@ -35,12 +34,16 @@ func (c *tokenCluster) serve(t *testing.T, i int, more ...string) running {
 	return start(t, c.dir, append(c.env, "BELFRY_EGRESS_ALLOW=127.0.0.0/8", "BELFRY_SHUTDOWN_DELAY=0s"), append([]string{"serve", "--node-id", id, "--data-dir", id, "--api-addr", c.api(i), "--peer-addr", c.peer(i)}, more...)...)
 }
 
-// first starts the first node and notes the key that it shows.
+// first starts the first node and notes the key that it writes.
 func (c *tokenCluster) first(t *testing.T, more ...string) running {
 	t.Helper()
 	n := c.serve(t, 1, append([]string{"--bootstrap", "--auto-tls"}, more...)...)
 	n.waitFor(t, "Keep a copy separate from the backups")
-	c.env = append(c.env, "BELFRY_API_KEY="+regexp.MustCompile(`blf_\S+`).FindString(n.out.String()))
+	key, err := os.ReadFile(filepath.Join(c.dir, "n1", "admin.key"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.env = append(c.env, "BELFRY_API_KEY="+strings.TrimSpace(string(key)))
 	return n
 }
 
