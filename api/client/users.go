@@ -33,7 +33,7 @@ type User struct {
 type NewUser struct {
 	// Username is the name to sign in with. It must be unique across all accounts.
 	Username string `json:"username"`
-	// Password has 12 to 128 characters.
+	// Password has 15 to 128 characters, and is neither the username nor a repetition.
 	Password string `json:"password"`
 	// Scopes lists the user's permissions. A caller without admin:accounts can grant only scopes
 	// that it holds.
@@ -45,7 +45,7 @@ type NewUser struct {
 // UserUpdate is a partial update of a [User]. A field left at zero is unchanged, and [model.Some]
 // sets it.
 type UserUpdate struct {
-	// Password sets a new password of 12 to 128 characters.
+	// Password sets a new password, by the rules of NewUser.Password.
 	Password model.Opt[string] `json:"password,omitzero"`
 	// Scopes replaces the permissions.
 	Scopes model.Opt[[]model.Scope] `json:"scopes,omitzero"`

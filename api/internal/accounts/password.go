@@ -2,12 +2,41 @@ package accounts
 
 import (
 	"net/http"
+	"slices"
+	"strings"
 
 	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/fsm/model"
 )
 
 const passwordPath = "/auth/1/password"
+
+// Limits of new passwords, in characters.
+const minPasswordLength, maxPasswordLength = 15, 128
+
+// checkNewPassword refuses a password that is short or easy to guess. Stored ones are not checked.
+func checkNewPassword(v *model.Violations, field, username string, p model.Secret) {
+	plain := strings.ToLower(strings.TrimSpace(p.Reveal()))
+	switch msg := model.CheckText(p.Reveal(), minPasswordLength, maxPasswordLength); {
+	case msg != "":
+		v.Add(field, "%s", msg)
+	case plain == strings.ToLower(strings.TrimSpace(username)):
+		v.Add(field, "must not be the username: choose another, such as four unrelated words")
+	case isRepetition([]rune(plain)):
+		v.Add(field, "must not be a repetition of a shorter text: choose another, such as four unrelated words")
+	}
+}
+
+// isRepetition reports whether s is its first half, or a shorter beginning, over and over. The last
+// round may be cut off.
+func isRepetition(s []rune) bool {
+	for period := 1; period <= (len(s)+1)/2; period++ {
+		if slices.Equal(s[period:], s[:len(s)-period]) {
+			return true
+		}
+	}
+	return len(s) == 0
+}
 
 // The route is public like that of signing in: the password in the body proves who
 // asks.
@@ -29,7 +58,7 @@ func (h *sessionHandler) changePassword(r *rest.Request) error {
 		return err
 	}
 	var v model.Violations
-	checkNewPassword(&v, "newPassword", in.NewPassword)
+	checkNewPassword(&v, "newPassword", in.Username, in.NewPassword)
 	if in.NewPassword.Reveal() == in.Password.Reveal() {
 		v.Add("newPassword", "must differ from the current password")
 	}

@@ -2,8 +2,10 @@ package accounts_test
 
 import (
 	"encoding/json"
+	"strings"
 	"testing"
 
+	"example.com/belfry/api"
 	"example.com/belfry/api/internal/accounts"
 	"example.com/belfry/api/internal/apitest"
 	"example.com/belfry/fsm/model"
@@ -50,4 +52,32 @@ func TestPassword_own(t *testing.T) {
 	if err != nil || len(records.Items) != 1 || records.Items[0].Actor != "user:eve" || records.Items[0].ActorFrom == "" {
 		t.Errorf("the audit log has %+v, %v", records.Items, err)
 	}
+}
+
+// A new password is neither short, nor the name, nor a repetition, however it is set. A stored one works.
+func TestPassword_easyToGuess(t *testing.T) {
+	t.Parallel()
+	const name, stored = "admin@example.com", "aaaaaaaaaaaa"
+	h := apitest.New(t)
+	if _, err := h.Config.CreateUser(t.Context(), model.Actor{Name: "system"}, model.User{Account: apitest.Acme, Username: name, PasswordHash: api.HashPassword(stored)}); err != nil {
+		t.Fatal(err)
+	}
+	for password, why := range map[string]string{
+		"password1234": "between 15", "äöüßéèêñçåøæœð": "between 15", name: "username", "Admin@Example.com ": "username",
+		"aaaaaaaaaaaaaaa": "repetition", "abcabcabcabcabca": "repetition", "passwordPassword": "repetition", "password password": "repetition",
+		"üüüüüüüüüüüüüüü": "repetition", "               ": "repetition",
+	} {
+		for _, way := range []struct{ method, url, body, field string }{
+			{"POST", apitest.AcmeUsers, `{"username":"` + name + `","scopes":[],`, "password"},
+			{"PUT", apitest.AcmeUsers + "/" + name, `{`, "password"},
+			{"PUT", "/auth/1/password", `{"username":"` + name + `","password":"` + stored + `",`, "newPassword"},
+		} {
+			_, at := apitest.RefusalOf(t, h.Must(t, way.method, way.url, apitest.KeyFull, way.body+`"`+way.field+`":"`+password+`"}`, 400))
+			if !strings.Contains(at["/"+way.field], why) {
+				t.Errorf("%s %s with %q: %v, want %q", way.method, way.url, password, at, why)
+			}
+		}
+	}
+	h.Must(t, "PUT", apitest.AcmeUsers+"/"+name, apitest.KeyFull, `{"scopes":[]}`, 200)
+	h.Must(t, "PUT", "/auth/1/password", "", `{"username":"`+name+`","password":"`+stored+`","newPassword":"one horse, two horses"}`, 200)
 }

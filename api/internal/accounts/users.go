@@ -10,9 +10,6 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// Limits of new passwords, in characters.
-const minPasswordLength, maxPasswordLength = 12, 128
-
 // userHandler serves users.
 type userHandler struct {
 	reader ConfigReader
@@ -42,12 +39,6 @@ func checkUsername(v *model.Violations, name string) {
 	}
 }
 
-func checkNewPassword(v *model.Violations, field string, p model.Secret) {
-	if msg := model.CheckText(p.Reveal(), minPasswordLength, maxPasswordLength); msg != "" {
-		v.Add(field, "%s", msg)
-	}
-}
-
 func (h *userHandler) createUser(r *rest.Request) error {
 	account := r.Caller.Account
 	var in userIn
@@ -57,7 +48,7 @@ func (h *userHandler) createUser(r *rest.Request) error {
 	}
 	var v model.Violations
 	checkUsername(&v, in.Username)
-	checkNewPassword(&v, "password", in.Password)
+	checkNewPassword(&v, "password", in.Username, in.Password)
 	u := model.User{Account: account, Username: in.Username, Disabled: in.Disabled}
 	if u.Scopes, err = grant(&r.Caller, in.Scopes, &v); err != nil {
 		return err
@@ -110,7 +101,7 @@ func (h *userHandler) updateUser(r *rest.Request) error {
 	case in.Password.Null:
 		v.Add("password", "must not be null")
 	case in.Password.Set:
-		checkNewPassword(&v, "password", in.Password.Value)
+		checkNewPassword(&v, "password", u.Username, in.Password.Value)
 		before = nil // whoever sets the password becomes that user
 	}
 	if p.Scopes, err = grantChange(&r.Caller, in.Scopes, &after, &v); err != nil {

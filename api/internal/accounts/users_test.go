@@ -64,7 +64,7 @@ func TestUser_life(t *testing.T) {
 func TestUser_limits(t *testing.T) {
 	t.Parallel()
 	h := apitest.New(t)
-	text := func(n int) string { return strings.Repeat("ü", n) }
+	text := func(n int) string { return strings.Repeat("ü", n-1) + "é" }
 	h.Must(t, "POST", apitest.AcmeUsers, apitest.KeyFull, `{"username":"`+text(model.MaxTextLength)+`","password":"`+text(accounts.MaxPasswordLength)+`","scopes":[]}`, 201)
 	h.Must(t, "POST", apitest.AcmeUsers, apitest.KeyFull, `{"username":"u","password":"`+text(accounts.MinPasswordLength)+`","scopes":[]}`, 201)
 	h.With(t, apitest.BasicOf("u", text(accounts.MinPasswordLength)), 403)

@@ -58,7 +58,7 @@ func keyFixtures() []consoletest.Fixture {
 func userFixtures() []consoletest.Fixture {
 	one := fakeapi.AccessOf("ana", 3)
 	return append(accessFixturesOf("/users", "No users yet", "billing-0", "disabled", "subscriptions:manage"),
-		consoletest.Fixture{Screen: "/new-user", Path: "/new-user", Kind: "one", Want: []string{"12 to 128 characters"}},
+		consoletest.Fixture{Screen: "/new-user", Path: "/new-user", Kind: "one", Want: []string{"15 to 128 characters"}},
 		consoletest.Fixture{Screen: "/users/{user}", Path: "/users/ana", Kind: "one", API: one, Want: []string{"ana", ">you<", "events:read"}},
 		consoletest.Fixture{Screen: "/users/{user}/edit", Path: "/users/ana/edit", Kind: "one", API: one, Want: []string{"This is your own user"}},
 		consoletest.Fixture{Screen: "/users/{user}/password", Path: "/users/ana/password", Kind: "one", API: one, Want: []string{"Confirm new password"}},
