@@ -64,7 +64,7 @@ func TestPublish_severalAccounts(t *testing.T) {
 			t.Errorf("once more: %s, want %s", got, want)
 		}
 		es := append(mixed(`{"of":"another"}`), sms("DELIVERY", "3", `{}`))
-		if got, want := d.must(es...), "DUPLICATE/1 DUPLICATE/2! DUPLICATE/1 ACCEPTED/0 ACCEPTED/1"; got != want {
+		if got, want := d.leniently(es...), "DUPLICATE/1 DUPLICATE/2! DUPLICATE/1 ACCEPTED/0 ACCEPTED/1"; got != want {
 			t.Errorf("with a conflict: %s, want %s", got, want)
 		}
 		if want := map[string]int{"acme": 3, "bank": 1, "shop": 3}; !maps.Equal(taken, want) {

@@ -2,11 +2,47 @@ package publish
 
 import (
 	"context"
+	"strconv"
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
+
+// conflict returns the refusal of a request that is accepted whole or not at all, if some of its
+// receipts say Conflict.
+func (q *matched) conflict() error {
+	var fields []model.FieldError
+	for i := range q.receipts {
+		if q.propose.atomic && q.receipts[i].Conflict {
+			fields = append(fields, model.FieldError{Field: "/" + strconv.Itoa(i) + "/eventId", Message: "belongs to another event"})
+		}
+	}
+	if fields == nil {
+		return nil
+	}
+	return &model.Error{Code: model.CodeConflict, Message: "an event has the id of another", Fields: fields}
+}
+
+// foreseeConflicts marks the events whose ids this node knows as those of other events. It is for a
+// request to several groups, of which one would accept its part while another refuses.
+func (p *Publisher) foreseeConflicts(ctx context.Context, q *matched, whole *proposal) error {
+	now := p.opts.Now()
+	for j := range whole.events {
+		e := &whole.events[j].Event
+		if !e.GivenID {
+			continue
+		}
+		if digest, _, known := p.opts.Groups.RememberedBefore(model.MaxEventGroups, e.Account, e.ID, now); known {
+			same, err := p.sameEvent(ctx, e, digest)
+			if err != nil {
+				return err
+			}
+			q.receipts[whole.at[j]].Conflict = !same
+		}
+	}
+	return nil
+}
 
 // reconsider looks at the conflicts of a proposal that was refused, and adds what
 // is to be proposed again to next.
@@ -16,7 +52,7 @@ import (
 // build, and all nodes below feature level 2, make them of the payload as it was
 // spelled. So this node, whose outbox has the digest by now, looks whether it
 // may be one of the same event and proposes the request again: with that digest,
-// and without the events that are in conflict.
+// and without the events that are in conflict, unless those fail the request.
 func (p *Publisher) reconsider(ctx context.Context, q *matched, s *proposal, results []outbox.Result, next *proposal) error {
 	for j, r := range results {
 		a := &s.events[j]

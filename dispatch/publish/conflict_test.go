@@ -3,9 +3,13 @@ package publish
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus/testutil"
+
+	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
@@ -48,7 +52,7 @@ func TestPublish_sameEvent(t *testing.T) { //nolint:tparallel // atDesk does
 				raise(c.early)
 				check := func(want string, es ...*event.Event) {
 					d.t.Helper()
-					if got := d.must(es...); got != want {
+					if got := d.leniently(es...); got != want {
 						d.t.Errorf("%s, want %s", got, want)
 					}
 				}
@@ -96,5 +100,68 @@ func TestPublisher_Repeats(t *testing.T) {
 				d.t.Errorf("%s of %s with %s: want %t", e.ID, e.Account, e.Payload, want)
 			}
 		}
+	})
+}
+
+// wantConflict checks that a request is refused for the events at the given positions.
+func (d *desk) wantConflict(at string, es ...*event.Event) {
+	d.t.Helper()
+	_, err := d.publish(es...)
+	e, ok := errors.AsType[*model.Error](err)
+	if !ok || e.Code != model.CodeConflict {
+		d.t.Fatalf("error %v, want a conflict", err)
+	}
+	var got []string
+	for _, v := range e.Violations() {
+		got = append(got, v.Field)
+	}
+	if strings.Join(got, " ") != at {
+		d.t.Errorf("conflicts at %v, want %s", got, at)
+	}
+}
+
+// INV publish-request-atomic: a conflict fails the other events too, however often the request is repeated.
+func TestPublish_conflictAcceptsNothing(t *testing.T) {
+	accepted := 0
+	atDesk(t, func(d *desk) {
+		d.subscribe("s1", "p1")
+		d.opts.Accepted = func(_ string, n int) { accepted += n }
+	}, func(d *desk) {
+		d.must(sms("DELIVERY", "a", `1`), sms("DELIVERY", "b", `1`))
+		for range 2 {
+			d.wantConflict("/1/eventId /4/eventId", sms("DELIVERY", "", `1`), sms("DELIVERY", "a", `2`), sms("DELIVERY", "new", `1`), sms("SEEN", "", `1`), sms("SEEN", "b", `1`))
+		}
+		d.wantConflict("/1/eventId", sms("DELIVERY", "x", `1`), sms("DELIVERY", "x", `2`))
+		d.wantConflict("/1/eventId", sms("SEEN", "x", `1`), sms("SEEN", "x", `2`))
+		if n := d.store.Stats().Pending; n != 2 || accepted != 2 {
+			d.t.Errorf("%d deliveries are pending and %d events accepted, want 2 and 2", n, accepted)
+		}
+		if n := testutil.ToFloat64(d.p.metrics.events.WithLabelValues(outcomeConflict)); n != 6 {
+			d.t.Errorf("counted %v conflicts, want 6", n)
+		}
+		d.wantReceipts("DUPLICATE/1 ACCEPTED/1 ACCEPTED/1", sms("DELIVERY", "a", `1`), sms("DELIVERY", "new", `1`), sms("DELIVERY", "x", `2`))
+	})
+}
+
+// INV publish-request-atomic: that holds for the events of other event groups, and for ids in a group
+// that the account has left.
+func TestPublish_conflictAcrossGroups(t *testing.T) {
+	inGroups(t, func(d *desk, gs *dispatchtest.Groups) {
+		d.must(delivery("acme", "1"))
+		gs.Grow(4)
+		d.must(delivery("acme", "2"))
+		if gs.Home("acme") == gs.Home("bolt") {
+			d.t.Fatal("the accounts share a group")
+		}
+		d.wantConflict("/1/eventId", delivery("acme", ""), sms("DELIVERY", "1", `{"a":1}`))
+		d.wantConflict("/1/eventId", delivery("bolt", ""), sms("DELIVERY", "2", `{"a":1}`))
+		pending := 0
+		for _, s := range gs.Stores() {
+			pending += s.Pending()
+		}
+		if pending != 2 {
+			d.t.Errorf("%d deliveries are pending, want 2", pending)
+		}
+		d.wantReceipts("ACCEPTED/1 DUPLICATE/1", delivery("bolt", ""), delivery("acme", "2"))
 	})
 }

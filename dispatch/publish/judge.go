@@ -1,6 +1,7 @@
 package publish
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -16,8 +17,8 @@ const maxJudgements = 5
 // judge has the event groups decide a request, and fills in its receipts.
 //
 // INV publish-request-atomic: all events of one account in a request are accepted or none,
-// except for those whose id belongs to another event. With one event group that holds for the
-// whole request.
+// except for those of PublishInParts whose id belongs to another event. With one event group that holds
+// for the whole request.
 //
 // INV publish-partial-is-unknown: once a part of a request may be stored, its only error is
 // CodeUnknownOutcome.
@@ -52,6 +53,12 @@ func (p *Publisher) round(ctx context.Context, q *matched, whole *proposal) (res
 			return nil, err
 		}
 	}
+	if q.propose.atomic && len(parts) > 1 {
+		err = p.foreseeConflicts(ctx, q, whole)
+	}
+	if err := cmp.Or(err, q.conflict()); err != nil {
+		return nil, err
+	}
 	if err := p.enqueue(parts); err != nil {
 		return nil, err
 	}
@@ -74,7 +81,7 @@ func (p *Publisher) round(ctx context.Context, q *matched, whole *proposal) (res
 			err = a.err
 		}
 	}
-	return rest, err
+	return rest, cmp.Or(err, q.conflict())
 }
 
 // route splits events by the event groups of their accounts. It answers those itself whose

@@ -1,6 +1,7 @@
 package publish
 
 import (
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -28,7 +29,11 @@ func inGroups(t *testing.T, f func(d *desk, gs *dispatchtest.Groups)) {
 
 func (d *desk) wantReceipts(want string, es ...*event.Event) {
 	d.t.Helper()
-	if got := d.must(es...); got != want {
+	publish := d.must
+	if strings.Contains(want, "!") {
+		publish = d.leniently
+	}
+	if got := publish(es...); got != want {
 		d.t.Errorf("receipts %s, want %s", got, want)
 	}
 }

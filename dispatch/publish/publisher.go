@@ -238,6 +238,7 @@ type proposal struct {
 	overflow    int // number of deliveries that overflow
 	configIndex uint64
 	since       time.Time
+	atomic      bool        // of a request's first proposal: a conflict fails the request
 	done        chan answer // buffered for the one answer
 }
 
@@ -276,11 +277,11 @@ func New(o Options) (*Publisher, error) {
 	return p, nil
 }
 
-// Publish accepts all events or none, except for those whose id, given by the
-// client, is known in its account with other content: their receipts say
-// Conflict. The events may belong to several accounts. It returns receipts in
+// Publish accepts all events or none. They may belong to several accounts. It returns receipts in
 // the order of es, once the deliveries are on the disks of a quorum. Errors are
-// *model.Error. CodeTooLarge: over MaxTargets or MaxRequestBytes. CodeLimit: too many events
+// *model.Error. CodeConflict: an id given by the client belongs to another event of its account, known
+// or earlier in es; the violations name each "/<i>/eventId", and only those events are counted.
+// CodeTooLarge: over MaxTargets or MaxRequestBytes. CodeLimit: too many events
 // are in flight, pending or per second; with several accounts Field is
 // "/<i>/accountId", the first event of the account at its limit.
 // CodeUnavailable: nothing was accepted. CodeUnknownOutcome: the events may
@@ -294,7 +295,8 @@ func (p *Publisher) Publish(ctx context.Context, es []*event.Event) ([]event.Rec
 // PublishInParts is Publish for a caller that cannot split its events. In place of CodeTooLarge they
 // are accepted in several parts, in their order. If a part fails after an earlier one was accepted,
 // the error is CodeUnknownOutcome. An account that is refused because of its filters fails the events
-// of the others too, unless all of those have an id given by the client.
+// of the others too, unless all of those have an id given by the client. In place of
+// CodeConflict, the receipts of such events say Conflict, and the others are accepted.
 func (p *Publisher) PublishInParts(ctx context.Context, es []*event.Event) ([]event.Receipt, error) {
 	return p.publishPart(ctx, es, &parts{})
 }
@@ -352,7 +354,11 @@ func (p *Publisher) publishPart(ctx context.Context, es []*event.Event, of *part
 	refused := len(es) - len(s.events)
 	es = s.events
 	p.metrics.seconds.Observe(time.Since(begin).Seconds())
-	p.metrics.count(len(es), receipts, deliveries, err)
+	counted := len(es)
+	if e, ok := errors.AsType[*model.Error](err); ok && e.Code == model.CodeConflict {
+		counted = len(e.Violations())
+	}
+	p.metrics.count(counted, receipts, deliveries, err)
 	if err == nil {
 		p.showTail(es, receipts)
 		p.keepUnmatched(&s, receipts)
@@ -469,6 +475,10 @@ func (p *Publisher) publish(ctx context.Context, s *sifted, of *parts) ([]event.
 	defer cancel()
 	q, err := p.match(s, level)
 	if err != nil {
+		return nil, 0, err
+	}
+	q.propose.atomic = of == nil
+	if err := q.conflict(); err != nil { // among its own events
 		return nil, 0, err
 	}
 	if !strict && len(q.propose.events) > 0 {

@@ -159,11 +159,21 @@ func (d *desk) publish(es ...*event.Event) ([]event.Receipt, error) {
 	return d.p.Publish(context.Background(), es)
 }
 
-// must publishes and shows the receipts as "STATUS/deliveries", with "!" where
-// they say conflict.
+// must publishes and shows the receipts as "STATUS/deliveries".
 func (d *desk) must(es ...*event.Event) string {
 	d.t.Helper()
-	rs, err := d.publish(es...)
+	return d.shown(d.p.Publish, es)
+}
+
+// leniently is must for PublishInParts, with "!" where a receipt says conflict.
+func (d *desk) leniently(es ...*event.Event) string {
+	d.t.Helper()
+	return d.shown(d.p.PublishInParts, es)
+}
+
+func (d *desk) shown(publish func(context.Context, []*event.Event) ([]event.Receipt, error), es []*event.Event) string {
+	d.t.Helper()
+	rs, err := publish(context.Background(), es)
 	if err != nil {
 		d.t.Fatal(err)
 	}
@@ -280,7 +290,7 @@ func TestPublish_unmatched(t *testing.T) {
 		if got := d.must(sms("DELIVERY", "b", `1`)); got != "DUPLICATE/1" {
 			t.Errorf("repeated: %s", got)
 		}
-		if got := d.must(sms("SEEN", "c", `1`), sms("DELIVERY", "b", `2`)); got != "ACCEPTED/0 DUPLICATE/1!" {
+		if got := d.leniently(sms("SEEN", "c", `1`), sms("DELIVERY", "b", `2`)); got != "ACCEPTED/0 DUPLICATE/1!" {
 			t.Errorf("in conflict: %s", got)
 		}
 		if n := len(d.proposed()); n != 3 {
@@ -303,11 +313,11 @@ func TestPublish_duplicates(t *testing.T) {
 		if got := d.must(a, sms("DELIVERY", "c", `1`), a); got != "DUPLICATE/1 ACCEPTED/1 DUPLICATE/1" {
 			t.Errorf("in two requests: %s", got)
 		}
-		if got := d.must(sms("DELIVERY", "x", `1`), b, sms("DELIVERY", "x", `2`)); got != "ACCEPTED/1 DUPLICATE/1 DUPLICATE/1!" {
+		if got := d.leniently(sms("DELIVERY", "x", `1`), b, sms("DELIVERY", "x", `2`)); got != "ACCEPTED/1 DUPLICATE/1 DUPLICATE/1!" {
 			t.Errorf("in conflict with each other: %s", got)
 		}
 		// INV publish-request-atomic: conflicts do not refuse the others.
-		if got := d.must(sms("DELIVERY", "new", `1`), sms("DELIVERY", "a", `other`), sms("DELIVERY", "b", `other`)); got != "ACCEPTED/1 DUPLICATE/1! DUPLICATE/1!" {
+		if got := d.leniently(sms("DELIVERY", "new", `1`), sms("DELIVERY", "a", `other`), sms("DELIVERY", "b", `other`)); got != "ACCEPTED/1 DUPLICATE/1! DUPLICATE/1!" {
 			t.Errorf("in conflict with earlier ones: %s", got)
 		}
 		if got := d.must(sms("DELIVERY", "new", `1`)); got != "DUPLICATE/1" {

@@ -1,9 +1,12 @@
 package apitest
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"net/http/httptest"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -27,6 +30,15 @@ type FakeEvents struct {
 
 // Publish implements api.Events.
 func (f *FakeEvents) Publish(ctx context.Context, es []*event.Event) ([]event.Receipt, error) {
+	return f.publish(ctx, es, true)
+}
+
+// PublishInParts is that of api.Batches.
+func (f *FakeEvents) PublishInParts(ctx context.Context, es []*event.Event) ([]event.Receipt, error) {
+	return f.publish(ctx, es, false)
+}
+
+func (f *FakeEvents) publish(ctx context.Context, es []*event.Event, atomic bool) ([]event.Receipt, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if _, bounded := ctx.Deadline(); !bounded {
@@ -35,15 +47,24 @@ func (f *FakeEvents) Publish(ctx context.Context, es []*event.Event) ([]event.Re
 	if f.Fail != nil {
 		return nil, f.Fail
 	}
-	out := make([]event.Receipt, len(es))
+	out, added := make([]event.Receipt, len(es)), map[string]*event.Event{}
+	var conflicts []model.FieldError
 	for i, e := range es {
+		key := JoinPath(e.Account, e.ID)
 		out[i] = event.Receipt{EventID: e.ID, Status: event.Accepted}
-		if first := f.Events[JoinPath(e.Account, e.ID)]; first != nil {
+		if first := cmp.Or(f.Events[key], added[key]); first != nil {
 			out[i].Status, out[i].Conflict = event.Duplicate, event.Identity(first) != event.Identity(e)
-			continue
+		} else {
+			added[key] = e
 		}
-		f.Events[JoinPath(e.Account, e.ID)] = e
+		if out[i].Conflict {
+			conflicts = append(conflicts, model.FieldError{Field: "/" + strconv.Itoa(i) + "/eventId"})
+		}
 	}
+	if atomic && conflicts != nil {
+		return nil, &model.Error{Code: model.CodeConflict, Fields: conflicts}
+	}
+	maps.Copy(f.Events, added)
 	return out, nil
 }
 

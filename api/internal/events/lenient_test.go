@@ -29,10 +29,6 @@ type fakeBatches struct {
 	shown             []string
 }
 
-func (f *fakeBatches) PublishInParts(ctx context.Context, es []*event.Event) ([]event.Receipt, error) {
-	return f.Publish(ctx, es)
-}
-
 func (f *fakeBatches) Count(rejected, refused int) { f.rejected += rejected; f.refused += refused }
 
 func (f *fakeBatches) Rejected(r event.Rejection) {
@@ -323,10 +319,8 @@ func TestRejections_strict(t *testing.T) {
 
 	h.Publish(t, apitest.TypeJSON, smsWith(`"eventId":"e"`), 202)
 	h.Publish(t, apitest.TypeJSON, smsWith(`"eventId":"e","user":"u"`), 409)
-	if got := h.Publish(t, apitest.TypeJSON, "["+smsWith(`"eventId":"e","user":"u"`)+"]", 202); !strings.Contains(got, `"status":"DUPLICATE","deliveries":0,"conflict":true}`) {
-		t.Errorf("a conflict in a list: %s", got)
-	}
-	b.want(t, 0, 0, "acme: 1, the field eventId", "acme: 1, the field eventId")
+	h.Publish(t, apitest.TypeJSON, "["+apitest.SmallestEvent+","+smsWith(`"eventId":"e","user":"u"`)+"]", 409)
+	b.want(t, 0, 1, "acme: 1, the field eventId", "acme: 1, the field eventId", "acme: 1, the event "+rest.RejectedWithOthers)
 
 	const failed = "acme: 1, the event was in a request that failed: "
 	h.Publish(t, apitest.TypeJSON, "["+apitest.SmallestEvent+",", 400)

@@ -88,8 +88,7 @@ func (t *intakeTurn) leave() {
 }
 
 // publishEvents accepts one event, an array of events, or one event on each line. A strict post is accepted as
-// a whole or not at all, except for events in a list whose id belongs to another event. A lenient post accepts
-// all of its valid events, or none.
+// a whole or not at all. A lenient post accepts all of its valid events, or none.
 func (h *eventHandler) publishEvents(r *rest.Request) error {
 	adopt := func([]*event.Event) {}
 	if h.tracer != nil {
@@ -104,20 +103,23 @@ func (h *eventHandler) publishEvents(r *rest.Request) error {
 	r.Posted = in.Valid()
 	adopt(r.Posted)
 	receipts, err := h.publish(r, r.Posted)
+	if e, ok := errors.AsType[*model.Error](err); ok && e.Code == model.CodeConflict && !r.Post.Lenient {
+		err = in.RejectConflicts(e)
+		r.ReportRejections(in.Batch, 0, len(in.Events)-len(in.Faults)) // the publisher has counted conflicts
+		return err
+	}
 	if err != nil {
 		r.Posted = in.InPlace()
 		return in.Repoint(in.Place(err))
 	}
 	turn.count(receipts)
 	rejected := len(in.Faults) // the publisher has counted conflicts
-	receipts = in.Settle(receipts, r.Post.Lenient)
+	receipts = in.Settle(receipts)
 	if len(in.Faults) > 0 {
 		r.ReportRejections(in.Batch, rejected, 0)
 	}
 	if r.Post.Lenient {
 		r.Header()[rest.HeaderPreferenceApplied] = []string{rest.ParamHandling + "=" + rest.HandlingLenient}
-	} else if in.Single && len(in.Faults) > 0 {
-		return in.Repoint(&model.Error{Code: model.CodeConflict, Field: "/0/eventId", Message: submission.UsedID})
 	}
 	return r.JSON(http.StatusAccepted, client.Receipts{Events: rest.NonNil(receipts)})
 }

@@ -302,19 +302,19 @@ func TestPublish_conflict(t *testing.T) {
 	h.Publish(t, apitest.TypeJSON, e("a", `{"m":2.0,"n":1}`), 202)
 	h.Publish(t, apitest.TypeCloudEvent, cloud(`{"n":1}`), 202)
 	for at, body := range map[string]string{
-		"/eventId": h.Publish(t, apitest.TypeJSON, e("a", `{"n":2}`), 409),
-		"/id":      h.Publish(t, apitest.TypeCloudEvent, cloud(`{"n":2}`), 409),
+		"/eventId":   h.Publish(t, apitest.TypeJSON, e("a", `{"n":2}`), 409),
+		"/id":        h.Publish(t, apitest.TypeCloudEvent, cloud(`{"n":2}`), 409),
+		"/0/eventId": h.Publish(t, apitest.TypeJSON, "["+e("a", `{"n":2}`)+"]", 409),
+		"/1/eventId": h.Publish(t, apitest.TypeNDJSON, e("b", `{}`)+"\n"+e("a", `{"n":2}`), 409),
+		"/2/eventId": h.Publish(t, apitest.TypeJSON, "["+e("b", `{}`)+","+e("c", `{}`)+","+e("c", `{"n":2}`)+"]", 409),
+		"/0/id":      h.Publish(t, apitest.TypeCloudBatch, "["+cloud(`{"n":2}`)+"]", 409),
 	} {
 		if p, fields := apitest.RefusalOf(t, body); p.Code != model.CodeConflict || fields[at] == "" {
 			t.Errorf("%s: %s", at, body)
 		}
 	}
-	const refused = `{"eventId":"a","status":"DUPLICATE","deliveries":0,"conflict":true}`
-	if got, want := h.Publish(t, apitest.TypeJSON, "["+e("a", `{"n":2}`)+"]", 202), `{"events":[`+refused+`]}`; strings.TrimSpace(got) != want {
-		t.Errorf("an array of one: %s", got)
-	}
-	if got, want := h.Publish(t, apitest.TypeNDJSON, e("a", `{"n":2}`)+"\n"+e("b", `{}`), 202), `{"events":[`+refused+`,{"eventId":"b","status":"ACCEPTED","deliveries":0}]}`; strings.TrimSpace(got) != want {
-		t.Errorf("lines: %s", got)
+	if got := h.Publish(t, apitest.TypeJSON, "["+e("b", `{}`)+"]", 202); !strings.Contains(got, "ACCEPTED") {
+		t.Errorf("an event of the refused requests: %s", got)
 	}
 }
 

@@ -75,9 +75,29 @@ func (in *Post) Failure() error {
 // UsedID is why an event is rejected whose id belongs to another one.
 const UsedID = "was already used for an event with different content"
 
+// RejectConflicts rejects the events of a strict post that the publisher's refusal points to, and returns
+// the error of the request.
+func (in *Post) RejectConflicts(refusal *model.Error) error {
+	var fields []model.FieldError
+	for _, f := range refusal.Violations() {
+		if i, _, ok := CutPlace(f.Field); ok && i < len(in.Events) {
+			in.RejectField(i, "/eventId", UsedID)
+			fields = append(fields, model.FieldError{Field: f.Field, Message: UsedID})
+		}
+	}
+	if len(fields) == 0 {
+		return refusal
+	}
+	e := &model.Error{Code: model.CodeConflict, Field: fields[0].Field, Message: UsedID, Fields: fields[1:min(len(fields), model.MaxViolations)]}
+	if !in.Single {
+		e.Message += ", so no event was accepted: give it a new id, or post with the header Prefer: handling=lenient to have the others accepted"
+	}
+	return in.Repoint(e)
+}
+
 // Settle merges the publisher's receipts for the valid events with the rejections, and returns one receipt for
 // each event of the body. An event whose id is in conflict is rejected too.
-func (in *Post) Settle(ofValid []event.Receipt, leniently bool) []event.Receipt {
+func (in *Post) Settle(ofValid []event.Receipt) []event.Receipt {
 	all := ofValid
 	if len(in.Faults) > 0 {
 		all = make([]event.Receipt, len(in.Events))
@@ -93,7 +113,7 @@ func (in *Post) Settle(ofValid []event.Receipt, leniently bool) []event.Receipt 
 		if all[i].Conflict {
 			in.RejectField(i, "/eventId", UsedID)
 		}
-		if f := in.Faults[i]; f != nil && leniently {
+		if f := in.Faults[i]; f != nil {
 			all[i] = event.Receipt{EventID: all[i].EventID, Status: event.Rejected, Conflict: all[i].Conflict, TooLarge: f.TooLarge, Field: f.Pointer, Reason: f.Reason}
 		}
 	}

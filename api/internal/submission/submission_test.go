@@ -18,7 +18,7 @@ func mixed() *Post {
 func TestPost_Settle(t *testing.T) {
 	t.Parallel()
 	good := event.Receipt{EventID: "good", Status: event.Accepted, Deliveries: 1}
-	got := mixed().Settle([]event.Receipt{good, {EventID: "used", Status: event.Duplicate, Conflict: true}}, true)
+	got := mixed().Settle([]event.Receipt{good, {EventID: "used", Status: event.Duplicate, Conflict: true}})
 	want := []event.Receipt{
 		{EventID: "large", Status: event.Rejected, TooLarge: true, Reason: "is too large"},
 		good,

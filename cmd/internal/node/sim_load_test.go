@@ -367,11 +367,8 @@ func (c *simClient) repeat(p *simPost) {
 		return err
 	})
 	switch model.CodeOf(err) { //nolint:exhaustive // nothing else may come
-	case model.CodeUnavailable, model.CodeUnknownOutcome, model.CodeLimit:
+	case model.CodeConflict, model.CodeUnavailable, model.CodeUnknownOutcome, model.CodeLimit:
 	default:
-		if err == nil && receipts[0].Conflict {
-			return
-		}
 		c.l.s.t.Errorf("event %s (%s %s) was taken again with another content by %s: %+v, %v", changed.ID, changed.Channel, changed.Name, n.id, receipts, err)
 	}
 }

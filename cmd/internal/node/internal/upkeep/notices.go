@@ -31,9 +31,10 @@ const (
 	noticePause = 2 * time.Second
 )
 
-// Publisher accepts events.
+// Publisher accepts events, however many deliveries they have. One that was published before with other
+// content does not fail the others.
 type Publisher interface {
-	Publish(ctx context.Context, es []*event.Event) ([]event.Receipt, error)
+	PublishInParts(ctx context.Context, es []*event.Event) ([]event.Receipt, error)
 }
 
 // Notices publishes belfry's notices to accounts as events of the channel
@@ -142,9 +143,9 @@ func (n *Notices) publish(ctx context.Context, p Publisher, x report.Notice) err
 		if err != nil {
 			return err
 		}
-		_, err = p.Publish(ctx, []*event.Event{e})
+		_, err = p.PublishInParts(ctx, []*event.Event{e})
 		switch model.CodeOf(err) { //nolint:exhaustive // everything else will not change by waiting
-		case "", model.CodeConflict: // published before, with another time
+		case "":
 			return nil
 		case model.CodeUnavailable, model.CodeUnknownOutcome, model.CodeLimit:
 		default:

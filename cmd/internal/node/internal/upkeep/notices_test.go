@@ -27,7 +27,7 @@ type scriptedPublisher struct {
 	taken []event.Event
 }
 
-func (p *scriptedPublisher) Publish(_ context.Context, es []*event.Event) ([]event.Receipt, error) {
+func (p *scriptedPublisher) PublishInParts(_ context.Context, es []*event.Event) ([]event.Receipt, error) {
 	p.calls++
 	if len(p.errs) > 0 {
 		err := p.errs[0]
@@ -51,7 +51,6 @@ func TestNotices(t *testing.T) {
 	}{
 		{"taken", nil, 1, 1, 0},
 		{"repeated while nothing is taken", []error{away, model.Errorf(model.CodeUnknownOutcome, "?"), model.Errorf(model.CodeLimit, "full")}, 4, 1, 0},
-		{"told before", []error{model.Errorf(model.CodeConflict, "known")}, 1, 0, 0},
 		{"refused", []error{model.Errorf(model.CodeTooLarge, "too large")}, 1, 0, 1},
 		{"given up after a minute", slices.Repeat([]error{away}, noticeTries), noticeTries, 0, 1},
 		{"one try less", slices.Repeat([]error{away}, noticeTries-1), noticeTries, 1, 0},
@@ -111,7 +110,7 @@ func TestNotices_limit(t *testing.T) {
 // slowPublisher takes ten seconds for an event of the account "slow", and tells the ids that it took.
 type slowPublisher chan string
 
-func (p slowPublisher) Publish(_ context.Context, es []*event.Event) ([]event.Receipt, error) {
+func (p slowPublisher) PublishInParts(_ context.Context, es []*event.Event) ([]event.Receipt, error) {
 	if es[0].Account == "slow" {
 		time.Sleep(10 * time.Second)
 	}

@@ -351,14 +351,8 @@ func (p *Platform) publish(ctx context.Context, l *listener, notices []platformN
 		}
 		es = append(es, e)
 	}
-	for size := platformBatch; len(es) > 0; {
-		n := min(size, len(es))
-		switch err := p.accept(ctx, es[:n]); {
-		case err == nil:
-			es = es[n:]
-		case model.CodeOf(err) == model.CodeTooLarge && n > 1: // a single event always fits
-			size = n / 2
-		default:
+	for batch := range slices.Chunk(es, platformBatch) {
+		if err := p.accept(ctx, batch); err != nil {
 			return fmt.Errorf("account %s: %w", model.AccountOf(l.account), err)
 		}
 	}
@@ -368,6 +362,6 @@ func (p *Platform) publish(ctx context.Context, l *listener, notices []platformN
 func (p *Platform) accept(ctx context.Context, es []*event.Event) error {
 	ctx, cancel := context.WithTimeout(ctx, job.Timeout)
 	defer cancel()
-	_, err := p.publisher.Publish(ctx, es)
+	_, err := p.publisher.PublishInParts(ctx, es)
 	return err
 }

@@ -65,20 +65,20 @@ func noHistory(context.Context, string, string) (event.Record, error) {
 	return event.Record{}, model.Errorf(model.CodeNotFound, "no such event")
 }
 
-// choosyPublisher takes few events at a time, and none for the account that is full.
+// choosyPublisher takes one batch at a time, and none for the account that is full.
 type choosyPublisher struct {
 	mu    sync.Mutex
 	full  string
 	taken map[string][]*event.Event // by account
 }
 
-func (p *choosyPublisher) Publish(_ context.Context, es []*event.Event) ([]event.Receipt, error) {
+func (p *choosyPublisher) PublishInParts(_ context.Context, es []*event.Event) ([]event.Receipt, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch account := es[0].Account; {
 	case account == p.full:
 		return nil, model.Errorf(model.CodeLimit, "full")
-	case len(es) > platformBatch/3:
+	case len(es) > platformBatch:
 		return nil, model.Errorf(model.CodeTooLarge, "too many deliveries")
 	default:
 		p.taken[account] = append(p.taken[account], es...)
