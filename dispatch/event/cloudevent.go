@@ -110,6 +110,14 @@ func (c *cloudEvent) target(name string) (dst *string, extension bool) {
 	}
 }
 
+// takeEmpty takes an attribute without a value as absent, unless it could have named another account.
+func (c *cloudEvent) takeEmpty(name string) *Error {
+	if name == "accountid" && c.anyAccount {
+		return c.fault(name, emptyAccount)
+	}
+	return nil
+}
+
 // takeTrace keeps an attribute that is about the trace. Those never refuse an event.
 func (c *cloudEvent) takeTrace(name, text string) {
 	switch {
@@ -125,8 +133,11 @@ func (c *cloudEvent) takeTrace(name, text string) {
 func (d *decoder) cloudEvent(raw []byte, at string) (*Event, *Error) {
 	c := d.newCloudEvent(at)
 	err := members(raw, at, func(name string, v []byte) (bool, *Error) {
-		if err := c.next(name); err != nil || isNull(v) { // null is absent
+		if err := c.next(name); err != nil {
 			return true, err
+		}
+		if isNull(v) || string(v) == `""` && name == "accountid" {
+			return true, c.takeEmpty(name)
 		}
 		switch name {
 		case "time":

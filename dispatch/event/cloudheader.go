@@ -85,7 +85,7 @@ func (c *cloudEvent) takeHeader(name string, values []string) *Error {
 		return c.fault(name, "is not valid UTF-8")
 	}
 	if text == "" {
-		return nil
+		return c.takeEmpty(name)
 	}
 	if name == "time" {
 		return c.takeTime(text)

@@ -350,6 +350,9 @@ func (d *decoder) event(raw []byte, at string) (*Event, *Error) {
 			if err := textOf(&account, v, where); err != nil {
 				return true, err
 			}
+			if account == "" && d.o.AnyAccount {
+				return true, &Error{Pointer: where, Reason: emptyAccount}
+			}
 			return true, d.takeAccount(e, account, where)
 		case "eventId":
 			return true, e.takeID(v, where)
@@ -374,6 +377,9 @@ func (d *decoder) event(raw []byte, at string) (*Event, *Error) {
 	}
 	return e, nil
 }
+
+// emptyAccount is the refusal of an event that was probably meant for another account than the sender's.
+const emptyAccount = "must not be empty or null: name the event's account, or leave it out to post to that of the request"
 
 // takeAccount gives an event the account that it names, if any.
 func (d *decoder) takeAccount(e *Event, account, at string) *Error {

@@ -352,7 +352,7 @@ func TestDecode_account(t *testing.T) {
 	}{
 		{"not allowed", with(`"b"`), FormJSON, false, "/accountId " + foreign},
 		{"own", with(`"a"`), FormJSON, false, "a "},
-		{"mixed", "[" + with(`"b"`) + "," + own + "," + with("null") + "," + with(`""`) + "]", FormJSON, true, "b a a a "},
+		{"mixed", "[" + with(`"b"`) + "," + own + "]", FormJSON, true, "b a "},
 		{"lines", with(`"b"`) + "\n" + with(`"c"`), FormNDJSON, true, "b c "},
 		{"no text", with("7"), FormJSON, true, "/accountId must be a string"},
 		{"twice", `{"accountId":"b",` + with(`"c"`)[1:], FormJSON, true, "/accountId is given twice"},
@@ -360,10 +360,10 @@ func TestDecode_account(t *testing.T) {
 		{"cloud, not allowed", cloud(`"b"`), FormCloudEvent, false, "/accountid " + foreign},
 		{"cloud, no account of ours", cloud(`"123456789012"`), FormCloudEvent, false, "a "},
 		{"cloud, own", cloud(`"a"`), FormCloudEvent, false, "a "},
-		{"cloud, misnamed", cloud(`null,"account":"b"`), FormCloudEvent, true, "/account is not supported: set the account in the attribute accountid"},
+		{"cloud, misnamed", strings.Replace(cloud(`"b"`), "accountid", "account", 1), FormCloudEvent, true, "/account is not supported: set the account in the attribute accountid"},
 		{"cloud, an extension beside the account", cloud(`"b","account":"c"`), FormCloudEvent, true, "b "},
 		{"cloud, an extension of a customer", cloud(`null,"account":"b"`), FormCloudEvent, false, "a "},
-		{"cloud", "[" + cloud(`"b"`) + "," + cloud("null") + "," + cloud("17") + "]", FormCloudBatch, true, "b a 17 "},
+		{"cloud", "[" + cloud(`"b"`) + "," + cloud(`"a"`) + "," + cloud("17") + "]", FormCloudBatch, true, "b a 17 "},
 		{"cloud, too long", cloud(`"` + strings.Repeat("x", MaxFieldLength+1) + `"`), FormCloudEvent, true, "/accountid must be at most 255 characters long"},
 	} {
 		o := Options{Account: "a", AnyAccount: tc.any, Known: func(string, string) Knowledge { return KnownEvent }, NewID: func() string { return "new" }}

@@ -145,7 +145,12 @@ func TestPublish_accounts(t *testing.T) {
 	if at := post(apitest.TypeCloudEvent, `{"specversion":"1.0","id":"e","source":"s","type":"SMS.DELIVERY","accountid":"gone","data":{}}`, 400); at["/accountid"] == "" {
 		t.Errorf("a CloudEvent: refused with %v", at)
 	}
-	post(apitest.TypeJSON, "["+of(`"acme"`)+","+of(`"other"`)+","+of("null")+","+of(`""`)+"]", 202)
+	for _, empty := range []string{"null", `""`} {
+		if at := post(apitest.TypeJSON, "["+of(`"acme"`)+","+of(empty)+"]", 400); at["/1/accountId"] == "" {
+			t.Errorf("%s: refused with %v", empty, at)
+		}
+	}
+	post(apitest.TypeJSON, "["+of(`"acme"`)+","+of(`"other"`)+","+of(`"default"`)+"]", 202)
 	for _, id := range []string{"acme/x", "other/x", "default/x"} {
 		if plane.Events[id] == nil {
 			t.Errorf("%s was not taken", id)
