@@ -64,7 +64,7 @@ func resendAll(t *testing.T, l *Load, hook *Webhook, n *Node) {
 	var job event.ReplayJob
 	l.s.Wait("the replay is started", func() bool {
 		var err error
-		job, err = c.StartReplay(t.Context(), client.ReplayRequest{Filter: event.DeadFilter{ProfileID: l.name, Status: "DELIVERED"}, Rate: 500})
+		job, err = c.StartReplay(t.Context(), client.ReplayRequest{Filter: event.DeadFilter{ProfileID: l.name, Status: "DELIVERED", From: time.Unix(0, 0)}, Rate: 500})
 		return err == nil
 	})
 	l.s.Wait("the replay has ended", func() bool {

@@ -33,8 +33,8 @@ const (
 type (
 	portalLinkIn struct {
 		ExpiresInSeconds *int      `json:"expiresInSeconds"`
-		Scopes           *[]string `json:"scopes"`
-		ProfileID        string    `json:"profileId"`
+		Scopes           *[]string `json:"scopes" api:"selector"`
+		ProfileID        string    `json:"profileId" api:"selector"`
 		ReturnURL        string    `json:"returnUrl"`
 		CreateAccount    bool      `json:"createAccount"`
 		Embedded         bool      `json:"embedded"`
@@ -167,9 +167,6 @@ func (h *portalHandler) requestedPortalLink(r *rest.Request, in *portalLinkIn) (
 func grantPortal(c *rest.Caller, names *[]string, v *model.Violations) ([]model.Scope, error) {
 	if names == nil {
 		return model.DefaultPortalScopesOf(c.Scopes), v.Err()
-	}
-	if len(*names) == 0 {
-		v.Add("scopes", "must have at least one scope")
 	}
 	for i, name := range *names {
 		if s := model.Scope(name); s.Known() && !slices.Contains(model.PortalScopes(), s) {

@@ -35,7 +35,7 @@ func TestPortal_create(t *testing.T) {
 		{apitest.KeyAdmin, `{"embedded":true,"theme":"dark"}`, 201, `/open?embedded=true&theme=dark&token=`}, // as curl prints it
 		{apitest.KeyAdmin, `{"expiresInSeconds":604801}`, 400, "/expiresInSeconds"},
 		{apitest.KeyAdmin, `{"expiresInSeconds":0}`, 400, "/expiresInSeconds"},
-		{apitest.KeyAdmin, `{"scopes":[]}`, 400, "at least one"},
+		{apitest.KeyAdmin, `{"scopes":[]}`, 400, "must not be empty"},
 		{apitest.KeyAdmin, `{"scopes":["events"]}`, 400, "is not a valid scope"},
 		{apitest.KeyAdmin, `{"scopes":["accounts:manage"]}`, 400, "administrative"},
 		{apitest.KeyAdmin, `{"scopes":["admin:accounts"]}`, 400, "administrative"},

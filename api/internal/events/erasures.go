@@ -56,12 +56,12 @@ func (h *erasureHandler) guard(rows []rest.Route) []rest.Route {
 }
 
 type erasureIn struct {
-	EventID  *string    `json:"eventId"`
-	Search   *string    `json:"search"`
-	Value    *string    `json:"value"`
-	Searches *[]string  `json:"searches"`
-	Values   *[]string  `json:"values"`
-	Before   *time.Time `json:"before"`
+	EventID  *string    `json:"eventId" api:"selector"`
+	Search   *string    `json:"search" api:"selector"`
+	Value    *string    `json:"value" api:"selector"`
+	Searches *[]string  `json:"searches" api:"selector"`
+	Values   *[]string  `json:"values" api:"selector"`
+	Before   *time.Time `json:"before" api:"selector"`
 }
 
 // draft checks the request. A value that was lost on the way must not select everything.
@@ -121,9 +121,6 @@ func (in erasureIn) draft(account string) (d model.ErasureDraft, err error) {
 func termList(field string, list *[]string, check func(string) string, v *model.Violations) []string {
 	if list == nil {
 		return nil
-	}
-	if len(*list) == 0 {
-		v.Add(field, "must not be empty: leave it out instead")
 	}
 	for i, term := range (*list)[:min(len(*list), model.MaxErasureTerms)] {
 		if msg := check(term); msg != "" {

@@ -43,7 +43,7 @@ func TestErasures_start(t *testing.T) {
 		{"?dry=true", `{"eventId":"e1"}`, apitest.KeyFull, nil, 400, "dry"},
 		{"", `{"eventId":"e1","dryRun":true}`, apitest.KeyFull, nil, 400, "dryRun"},
 		{"", `{}`, apitest.KeyFull, nil, 400, "one of eventId, search, value, searches, values and before is required"},
-		{"", `{"search":null}`, apitest.KeyFull, nil, 400, "is required"},
+		{"", `{"search":null,"before":"2026-01-01T00:00:00Z"}`, apitest.KeyFull, nil, 400, "must not be empty"},
 		{"", `{"search":""}`, apitest.KeyFull, nil, 400, "must not be empty"},
 		{"", `{"eventId":""}`, apitest.KeyFull, nil, 400, "eventId"},
 		{"", `{"before":"0001-01-01T00:00:00Z"}`, apitest.KeyFull, nil, 400, "must be after 1970"},

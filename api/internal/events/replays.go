@@ -42,7 +42,7 @@ func (h *replayHandler) routes() []rest.Route {
 
 type (
 	replayIn struct {
-		Filter event.DeadFilter `json:"filter"`
+		Filter event.DeadFilter `json:"filter" api:"selector"`
 		Rate   *int             `json:"rate"`
 		All    bool             `json:"all"`
 
@@ -50,7 +50,7 @@ type (
 	}
 	recoveryIn struct {
 		From time.Time `json:"from"`
-		To   time.Time `json:"to"`
+		To   time.Time `json:"to" api:"selector"`
 		Rate *int      `json:"rate"`
 
 		SinceCreation bool `json:"sinceCreation"`
@@ -177,6 +177,9 @@ func (h *replayHandler) readReplay(r *rest.Request) (in replayIn, _ error) {
 	}
 	if err := in.check(r.Catalogue()); err != nil {
 		return in, err
+	}
+	if f := &in.Filter; r.Route.Changes() && f.Status.Includes(event.StatusDelivered) && f.From.IsZero() && f.EventID == "" {
+		return in, model.Invalid("filter.from", "is required to send delivered events again: set the time to begin at, or an eventId")
 	}
 	if in.Filter.CatchesUp() {
 		return in, h.checkCatchUp(r, &in.Filter)

@@ -108,7 +108,7 @@ func TestReplays_unknownProfile(t *testing.T) {
 		{`"profileId":"misspelt"`, events.MaxProfilePages + 1, 202},
 		{`"profileId":"deleted"`, 1, 202},
 		{`"profileId":"deleted"`, events.MaxProfilePages, 202},
-		{`"profileId":"deleted","status":"DELIVERED"`, 1, 400},
+		{`"profileId":"deleted","status":"DELIVERED","from":"2026-01-01T00:00:00Z"`, 1, 400},
 	} {
 		archive.pages = tt.pages
 		got := h.Must(t, "POST", apitest.ReplaysPath, apitest.KeyFull, `{"filter":{`+tt.filter+`}}`, tt.status)
@@ -141,7 +141,7 @@ func TestReplays_refused(t *testing.T) {
 	h, archive, _ := apitest.WatchHarness(t)
 	long := strings.Repeat("x", event.MaxFieldLength+1)
 	for body, want := range map[string]string{
-		`{}`: "/filter", `{"filter":null}`: "/filter", `{"filter":{}}`: "/filter", `{"filter":{"channel":null}}`: "/filter", `{"all":false}`: "/filter", `{"filter":{"profileId":""}}`: "/filter",
+		`{}`: "/filter", `{"filter":null}`: "/filter", `{"filter":{}}`: "/filter", `{"filter":{"channel":null}}`: "/filter/channel", `{"all":false}`: "/filter", `{"filter":{"profileId":""}}`: "/filter/profileId",
 		`{"all":true,"filter":{"channel":"SMS"}}`: "/all", `{"filters":{"channel":"SMS"},"all":true}`: "/filters", `{"filter":{"profile":"p"},"all":true}`: "/filter/profile",
 		`{"all":true,"rate":0}`: "/rate", `{"all":true,"rate":-1}`: "/rate", `{"all":true,"rate":` + strconv.Itoa(event.MaxReplayRate+1) + `}`: "/rate", `{"all":true,"rate":1.5}`: "/rate",
 		`{"filter":{"channel":"NOPE"}}`: "/filter/channel", `{"filter":{"channel":"SMS","event":"SEEN"}}`: "/filter/event", `{"filter":{"event":"NOPE"}}`: "/filter/event",

@@ -138,6 +138,9 @@ func (r *Request) HasAccount(id string) bool {
 // INV api-named-account: a request acts on the account that it names, or is refused.
 func (r *Request) resolveAccount() error {
 	names := r.accountNames()
+	if err := r.checkSelectors(names); err != nil {
+		return err
+	}
 	if i := slices.IndexFunc(names, func(n accountName) bool { return n.Selects }); i >= 0 {
 		r.Named = names[i]
 	}
@@ -286,13 +289,14 @@ func (r *Request) checkUnreadBody() error {
 		return err
 	}
 	unknown, _ := strictjson.Unmarshal(b, &struct{}{}, false) // what is no JSON object names no account
-	return r.agree(accountFields(unknown))
+	return r.agree(r.accountFields(unknown))
 }
 
-// accountFields returns the unknown fields of a body that name an account.
-func accountFields(unknown []strictjson.Unknown) (names []accountName) {
+// accountFields returns the unknown fields of a body that name an account. In a change, an empty one
+// does too.
+func (r *Request) accountFields(unknown []strictjson.Unknown) (names []accountName) {
 	for _, u := range unknown {
-		if u.Value != nil && u.Value != "" && meansAccount(u.Name) {
+		if (u.Value != nil && u.Value != "" || r.Route.Changes()) && meansAccount(u.Name) {
 			id, _ := u.Value.(string)
 			names = append(names, accountName{field: u.Path, ID: id})
 		}

@@ -189,7 +189,7 @@ func (r *Request) reportRejection(x event.Rejection, kind string, more ...any) {
 	if !ok {
 		return
 	}
-	r.router.log.Warn("events are rejected", append([]any{
+	r.router.RefusalLog.Warn("events are rejected", append([]any{
 		"account", cmp.Or(x.PostedFor, x.Account), "actor", r.Caller.Actor.Name, "events", x.Events, "field", x.Field, "reason", x.Reason,
 		"left_out_before", leftOut, "requestId", r.ID,
 	}, more...)...)

@@ -100,7 +100,7 @@ func (r *Request) ReadBody(b *bytes.Buffer) ([]byte, error) {
 }
 
 // Decode reads the body into dst, a pointer to a struct with json tags. Unknown fields are
-// ignored on the contract and rejected elsewhere.
+// rejected, except on the contract outside of a strictjson.Closed struct.
 func (r *Request) Decode(dst any) error {
 	b, err := r.Body()
 	if err != nil {
@@ -114,7 +114,7 @@ func (r *Request) Decode(dst any) error {
 	if len(ignored) > 0 {
 		r.Header().Set(headerIgnoredMembers, strings.Join(ignored, ", "))
 	}
-	return cmp.Or(r.agree(accountFields(unknown)), err)
+	return cmp.Or(r.agree(r.accountFields(unknown)), err)
 }
 
 // DecodeOptional is Decode for a body that may be absent. It rejects unknown fields.

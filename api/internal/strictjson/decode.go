@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"math"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -26,6 +27,13 @@ type ReadOnly struct{}
 // UnmarshalNode ignores the value.
 func (*ReadOnly) UnmarshalNode(any, string, *model.Violations) {}
 
+// Ignored is a field that is taken with any value, and returned among the unknown ones.
+type Ignored struct{}
+
+// Closed, embedded in a struct, makes Decode strict for that struct and all that is in it, except for
+// the fields with the option "open".
+type Closed struct{}
+
 // Unknown is a field of the input that the target does not have.
 type Unknown struct {
 	Path, Name string
@@ -33,7 +41,13 @@ type Unknown struct {
 }
 
 // Decode fills the value that dst points to from a tree, by its json tags. The error names every
-// wrong type and missing required field. Unknown fields are errors if strict, and returned otherwise.
+// wrong type and missing required field. Unknown fields are returned, and are errors too if strict.
+//
+// The tag "api" has the options of a field, separated by commas:
+//   - required: it must be there, and not null.
+//   - selector: it narrows what a request acts on, so it may be absent but not empty. Of an object,
+//     each field is a selector.
+//   - open: see Closed.
 func Decode(tree, dst any, strict bool) ([]Unknown, error) {
 	d := decoder{strict: strict}
 	d.into(reflect.ValueOf(dst).Elem(), tree, "")
@@ -52,13 +66,16 @@ func Unmarshal(b []byte, dst any, strict bool) ([]Unknown, error) {
 type decoder struct {
 	strict  bool
 	unknown []Unknown
+	refused int // how many of them are errors
 	v       model.Violations
 }
 
 var (
-	typeTime   = reflect.TypeFor[time.Time]()
-	typeSecret = reflect.TypeFor[model.Secret]()
-	typeRaw    = reflect.TypeFor[json.RawMessage]()
+	typeTime    = reflect.TypeFor[time.Time]()
+	typeSecret  = reflect.TypeFor[model.Secret]()
+	typeRaw     = reflect.TypeFor[json.RawMessage]()
+	typeClosed  = reflect.TypeFor[Closed]()
+	typeIgnored = reflect.TypeFor[Ignored]()
 )
 
 // into fills dst from node. null leaves dst as it is, but for Opt.
@@ -207,20 +224,25 @@ func (d *decoder) structure(dst reflect.Value, node any, path string) {
 		d.wrong(path, "an object")
 		return
 	}
-	known := map[string]bool{}
-	d.fields(dst, o, path, known)
+	defer func(was bool) { d.strict = was }(d.strict)
+	if f, has := dst.Type().FieldByName(typeClosed.Name()); has && f.Type == typeClosed {
+		d.strict = true
+	}
+	var known []string
+	d.fields(dst, o, path, &known)
 	for _, name := range o.Names {
-		switch {
-		case known[name]:
-		case d.strict:
-			d.v.Add(Join(path, name), "is not a known field")
-		default:
-			d.unknown = append(d.unknown, Unknown{Join(path, name), name, o.Values[name]})
+		if slices.Contains(known, name) {
+			continue
+		}
+		d.unknown = append(d.unknown, Unknown{Join(path, name), name, o.Values[name]})
+		if d.strict && d.refused < model.MaxViolations { // no more are shown, and each costs a search
+			d.refused++
+			d.v.Add(Join(path, name), "%s", NotKnown(name, known))
 		}
 	}
 }
 
-func (d *decoder) fields(dst reflect.Value, o *Object, path string, known map[string]bool) {
+func (d *decoder) fields(dst reflect.Value, o *Object, path string, known *[]string) {
 	t := dst.Type()
 	for i := range t.NumField() {
 		f := t.Field(i)
@@ -229,19 +251,46 @@ func (d *decoder) fields(dst reflect.Value, o *Object, path string, known map[st
 			continue
 		}
 		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
-		if name == "" || name == "-" || known[name] { // a field hides an embedded one that follows it
+		if name == "" || name == "-" || slices.Contains(*known, name) { // a field hides an embedded one that follows it
 			continue
 		}
-		known[name] = true
+		*known = append(*known, name)
 		node, present := o.Values[name]
-		if f.Tag.Get("api") == "required" && node == nil {
+		switch options := strings.Split(f.Tag.Get("api"), ","); {
+		case node == nil && slices.Contains(options, "required"):
 			d.v.Add(Join(path, name), "must not be null or absent")
-			continue
-		}
-		if present {
+		case !present:
+		case f.Type == typeIgnored:
+			d.unknown = append(d.unknown, Unknown{Join(path, name), name, node})
+		case slices.Contains(options, "selector") && d.refuseEmpty(node, Join(path, name)):
+		default:
+			was := d.strict
+			d.strict = was && !slices.Contains(options, "open")
 			d.into(dst.Field(i), node, Join(path, name))
+			d.strict = was
 		}
 	}
+}
+
+// refuseEmpty reports whether a selector is empty, or has a field that is, and adds the errors.
+//
+// INV api-empty-selects-nothing: a value that was lost on the way must not select everything.
+func (d *decoder) refuseEmpty(node any, path string) (empty bool) {
+	switch n := node.(type) {
+	case *Object:
+		for _, name := range n.Names {
+			empty = d.refuseEmpty(n.Values[name], Join(path, name)) || empty
+		}
+		return empty
+	case []any:
+		empty = len(n) == 0
+	default:
+		empty = n == nil || n == ""
+	}
+	if empty {
+		d.v.Add(path, "must not be empty or null: give it a value, or leave it out")
+	}
+	return empty
 }
 
 func (d *decoder) wrong(path, want string) {

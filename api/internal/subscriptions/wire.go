@@ -1,6 +1,7 @@
 package subscriptions
 
 import (
+	"slices"
 	"time"
 
 	"example.com/belfry/api/client"
@@ -14,7 +15,8 @@ type (
 	subscriptionIn struct {
 		SubscriptionID string `json:"subscriptionId"`
 		subscriptionMembers
-		Profile profileIn `json:"profile" api:"required"`
+		Profile profileIn          `json:"profile" api:"required,open"`
+		Channel strictjson.Ignored `json:"channel"` // lists have it; the path decides
 	}
 
 	// subscriptionUpdateIn takes the id of a profile and nothing else of it.
@@ -22,10 +24,16 @@ type (
 		subscriptionMembers
 		Profile struct {
 			ProfileID string `json:"profileId"`
-		} `json:"profile" api:"required"`
+		} `json:"profile" api:"required,open"`
+
+		// Responses have these, and may be sent back. The path decides.
+		SubscriptionID strictjson.Ignored `json:"subscriptionId"`
+		Channel        strictjson.Ignored `json:"channel"`
 	}
 
+	// subscriptionMembers is closed, because a misspelt condition would be none.
 	subscriptionMembers struct {
+		strictjson.Closed
 		Name        model.Opt[string]  `json:"name"`
 		Events      []eventWire        `json:"events" api:"required"`
 		Criteria    []client.Criterion `json:"criteria"`
@@ -178,6 +186,10 @@ func (e *eventWire) UnmarshalNode(node any, at string, v *model.Violations) {
 				v.Add(strictjson.Join(at, name), "must be a non-empty string")
 			}
 			*dst = s
+		}
+		known := []string{"event", "format"}
+		if i := slices.IndexFunc(n.Names, func(name string) bool { return !slices.Contains(known, name) }); i >= 0 {
+			v.Add(strictjson.Join(at, n.Names[i]), "%s", strictjson.NotKnown(n.Names[i], known))
 		}
 	default:
 		v.Add(at, "must be an event name or an object with event and format")

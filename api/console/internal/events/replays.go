@@ -239,6 +239,8 @@ func startReplay(v *web.Visit) (*web.Answer, error) {
 	view := replayForm(f)
 	req := replayRequest(v, f)
 	switch empty := req.Filter == (event.DeadFilter{Status: req.Filter.Status}); {
+	case req.Filter.Status.Includes(event.StatusDelivered) && req.Filter.From.IsZero() && req.Filter.EventID == "":
+		f.AddError("filter.from", "To send delivered events again, set the time to begin at, or an event ID.")
 	case empty && !req.All:
 		f.AddError("all", "Set a filter above, or check this box to include the whole account.")
 	case !empty && req.All:

@@ -68,7 +68,7 @@ func TestIncident_actions(t *testing.T) {
 	for _, tt := range []struct{ path, form, route, sent, to string }{
 		{"/profiles/p/retry", "", "POST /events/1/profiles/p/retry", "", "/profiles/p"},
 		{"/events/e/resend", "deliveryId=d", "POST /events/1/deliveries/d/resend", "eventId=e", "/events/e"},
-		{"/new-replay", "filter.status=ANY&all=true", "POST /events/1/replays", `{"filter":{"status":"ANY"}}`, "/replays/r"},
+		{"/new-replay", "filter.status=UNDELIVERED&all=true", "POST /events/1/replays", `{"filter":{"status":"UNDELIVERED"}}`, "/replays/r"},
 	} {
 		api.Set(tt.route, map[string]any{"pending": 3, "replayId": "r"})
 		form, _ := url.ParseQuery(tt.form)
@@ -80,6 +80,9 @@ func TestIncident_actions(t *testing.T) {
 	var misspelt model.Violations
 	misspelt.Add("filter.profileId", "check the spelling")
 	api.Set("POST /events/1/replays", misspelt.Err())
+	if w := consoletest.Post(t, c, "/new-replay", url.Values{"filter.status": {"ANY"}, "all": {"true"}}); w.Code != http.StatusUnprocessableEntity || !strings.Contains(w.Body.String(), "set the time to begin at") {
+		t.Errorf("delivered events without a range: %d", w.Code)
+	}
 	if w := consoletest.Post(t, c, "/new-replay", url.Values{"filter.profileId": {"q"}}); w.Code != http.StatusUnprocessableEntity || !strings.Contains(w.Body.String(), "the spelling") {
 		t.Errorf("a misspelt profile: %d", w.Code)
 	}

@@ -70,7 +70,7 @@ func troubledPlatform(t *testing.T, accounts ...string) *nodetest.Cluster {
 				return strings.Contains(call(http.MethodGet, "/events/1/events?"+query, nil), "deliveryId")
 			})
 		}
-		call(http.MethodPost, "/events/1/replays", `{"filter":{"profileId":"ok","status":"DELIVERED"}}`)
+		call(http.MethodPost, "/events/1/replays", `{"filter":{"profileId":"ok","status":"DELIVERED","from":"2000-01-01T00:00:00Z"}}`)
 		call(http.MethodPost, "/events/1/events", `{"event":"invoice.paid","payload":{}}`) // the disabled endpoint keeps it
 	}
 	return c

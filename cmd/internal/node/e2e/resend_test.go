@@ -41,7 +41,7 @@ func TestNode_resend(t *testing.T) {
 	for _, at := range c.Nodes {
 		again(at, event.StatusDelivered, resend, nil)
 	}
-	again(c.Nodes[2], event.StatusDelivered, "/events/1/replays", map[string]any{"filter": map[string]any{"status": "DELIVERED", "profileId": "p"}})
+	again(c.Nodes[2], event.StatusDelivered, "/events/1/replays", map[string]any{"filter": map[string]any{"status": "DELIVERED", "profileId": "p", "from": "2000-01-01T00:00:00Z"}})
 	if got := c.Search(c.Nodes[0], "channel=EMAIL"); len(got) != 1 {
 		t.Errorf("the event is listed as %v", got)
 	}
