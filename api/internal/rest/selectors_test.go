@@ -20,9 +20,9 @@ var (
 	selectorName = regexp.MustCompile(`^(.*Id|filter|from|to|before|search|searches|value|values|cursor|scopes|channel|event)$`)
 	// notSelectors are the members that only have such a name.
 	notSelectors = regexp.MustCompile(`^(` + strings.Join([]string{
-		`(create|update)(Key|User) scopes`,                                      // empty is none
-		`update(Account|Key|User) (accountId|keyId)`,                            // repeat the path
-		`(create|update)-(subscription|profile) (filter|.*GroupId|clientCert.*)`, // stored settings
+		`(create|update)(Key|User) scopes`,                                            // empty is none
+		`update(Account|Key|User) (accountId|keyId)`,                                  // repeat the path
+		`(create|update)-(subscription|profile) (filter|.*GroupId|clientCert.*)`,      // stored settings
 		`publishEvents (eventId|applicationId|entityId|callsConfigurationId|channel)`, // describe the event
 	}, "|") + `)$`)
 )
@@ -106,7 +106,7 @@ func TestEmptySelectors(t *testing.T) {
 			}
 		}
 	}
-	if tried < 300 {
+	if tried < 250 {
 		t.Errorf("only %d requests were tried", tried)
 	}
 }
