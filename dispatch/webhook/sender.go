@@ -374,7 +374,8 @@ func (s *Sender) post(ctx context.Context, r *Request, p plan, bearer model.Secr
 		url: p.url, header: h, body: r.Body, gap: p.gap, ends: p.ends, limit: bodyLimit, decides: p.rules.body != nil, permit: r.Permit,
 		lookUp: r.LookUp, retry: r.LookUp, fresh: r.Fresh,
 	})
-	m := newMasker(withSecretHeaders(secretsOf(r.Destination.Auth, bearer, h), r.Destination.Headers))
+	secrets := withSecretHeaders(secretsOf(r.Destination.Auth, bearer, h), r.Destination.Headers)
+	m := newMasker(append(secrets, model.URLSecrets(r.Destination.URL)...))
 	m.signing = r.Destination.signing()
 	var res Result
 	if f != nil {

@@ -1,6 +1,7 @@
 package model
 
 import (
+	"iter"
 	"net/url"
 	"strings"
 )
@@ -14,7 +15,13 @@ const MaskedURLProblem = "contains " + SecretMask + ", which stands for a hidden
 // MaskURL returns a URL as it is shown outside of its profile: with SecretMask in place of every query
 // value and every long path segment, because a URL can be a password.
 func MaskURL(raw string) string {
-	return replaceSecrets(raw, func(_, _ string) string { return SecretMask })
+	var b strings.Builder
+	copied := 0
+	for part := range secretParts(raw) {
+		b.WriteString(raw[copied:part.value] + SecretMask)
+		copied = part.end
+	}
+	return b.String() + raw[copied:]
 }
 
 // IsMaskedURL reports whether a URL has SecretMask in it, as one does that MaskURL has changed.
@@ -23,41 +30,42 @@ func IsMaskedURL(raw string) bool { return strings.Contains(raw, SecretMask) }
 // URLSecrets lists the texts by which a response could repeat what MaskURL hides. A short query value
 // counts only with its name, because alone it may be an ordinary word.
 func URLSecrets(raw string) (secrets []string) {
-	replaceSecrets(raw, func(name, value string) string {
-		if len(value) < SecretSegmentLength {
-			value = name + value
+	for part := range secretParts(raw) {
+		secret := raw[part.value:part.end]
+		if len(secret) < SecretSegmentLength {
+			secret = raw[part.start:part.end]
 		}
-		secrets = append(secrets, value)
-		if plain, err := url.PathUnescape(value); err == nil && plain != value {
+		secrets = append(secrets, secret)
+		if plain, err := url.PathUnescape(secret); err == nil && plain != secret {
 			secrets = append(secrets, plain)
 		}
-		return ""
-	})
+	}
 	return secrets
 }
 
-// replaceSecrets puts what replace returns in place of each secret part of a URL. name is that of a
-// query parameter with its "=", or empty. The text is not parsed, so all else stays as it is spelled.
-func replaceSecrets(raw string, replace func(name, value string) string) string {
-	address, query, hasQuery := strings.Cut(raw, "?")
-	const beforePath = 3 // "https:", "" and the host
-	segments := strings.Split(address, "/")
-	for i, segment := range segments {
-		if i >= beforePath && len(segment) >= SecretSegmentLength {
-			segments[i] = replace("", segment)
+// urlPart has the offsets of a path segment or a query parameter, and of its value behind a name.
+type urlPart struct{ start, value, end int }
+
+// secretParts finds the secret parts of a URL, in order. It does not parse the URL, so that all else
+// stays as it is spelled.
+func secretParts(raw string) iter.Seq[urlPart] {
+	return func(yield func(urlPart) bool) {
+		const beforePath = 3 // segments: the scheme, an empty one and the host
+		address, query, _ := strings.Cut(raw, "?")
+		at, seen := 0, 0
+		for segment := range strings.SplitSeq(address, "/") {
+			if seen >= beforePath && len(segment) >= SecretSegmentLength && !yield(urlPart{at, at, at + len(segment)}) {
+				return
+			}
+			at, seen = at+len(segment)+1, seen+1
+		}
+		for parameter := range strings.SplitSeq(query, "&") {
+			// Without "=", or with it only as the padding of base64, the whole parameter is a value.
+			name := strings.IndexByte(strings.TrimRight(parameter, "="), '=') + 1
+			if parameter != "" && !yield(urlPart{at, at + name, at + len(parameter)}) {
+				return
+			}
+			at += len(parameter) + 1
 		}
 	}
-	address = strings.Join(segments, "/")
-	if !hasQuery {
-		return address
-	}
-	parameters := strings.Split(query, "&")
-	for i, parameter := range parameters {
-		// Without "=", or with it only as the padding of base64, the whole parameter is a value.
-		valueAt := strings.IndexByte(strings.TrimRight(parameter, "="), '=') + 1
-		if name, value := parameter[:valueAt], parameter[valueAt:]; value != "" {
-			parameters[i] = name + replace(name, value)
-		}
-	}
-	return address + "?" + strings.Join(parameters, "&")
 }

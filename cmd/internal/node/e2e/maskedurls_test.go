@@ -22,7 +22,7 @@ func TestURLs_masked(t *testing.T) {
 	)
 	c := nodetest.NewCluster(t, 1, func(cfg *config.Config) { cfg.LogAudit = true })
 	n, hook := c.Nodes[0], nodetest.NewHook(t)
-	hook.Always(dispatchtest.Answer{Status: http.StatusNotFound})
+	hook.Always(dispatchtest.Answer{Status: http.StatusNotFound, Body: []byte("Cannot POST " + whole)})
 	must := func(method, path string, body any) string { return string(c.Must(n, method, path, body).Body) }
 	noRetry := map[string]any{"policy": "custom", "schedule": []int{1}}
 	must(http.MethodPost, "/subscriptions/1/subscription/SMS", map[string]any{
