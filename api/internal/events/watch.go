@@ -101,7 +101,7 @@ func (h *watchHandler) decodeMatch(r *rest.Request, b []byte) (*event.Event, err
 	if !ok {
 		return nil, model.Invalid("body", "must be an object")
 	}
-	catalogue, check := r.Catalogue(), h.payloads.check
+	catalogue, check := r.ShownCatalogue(), h.payloads.check
 	if node, given := o.Values["payload"]; node == nil {
 		if !given {
 			o.Names = append(o.Names, "payload")
@@ -148,7 +148,7 @@ func (h *watchHandler) testProfile(r *rest.Request) error {
 	}
 	if v.Empty() {
 		r.ChannelWith(in.Channel, in.Event) // catches up if they are unknown
-		rest.CheckCatalogue(r.Catalogue(), in.Channel, in.Event, "", &v)
+		rest.CheckCatalogue(r.ShownCatalogue(), in.Channel, in.Event, "", &v)
 	}
 	if err := v.Err(); err != nil {
 		return err
