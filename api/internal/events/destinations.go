@@ -35,7 +35,7 @@ func (h *destinationHandler) listDestinations(r *rest.Request) error {
 	if err != nil {
 		return err
 	}
-	maskIncidents(st.Destinations)
+	maskIncidents(st.Destinations, r.Leaderless())
 	st.Destinations, st.Unreachable = rest.NonNil(st.Destinations), rest.NonNil(st.Unreachable)
 	return r.JSON(http.StatusOK, st)
 }

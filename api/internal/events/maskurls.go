@@ -24,12 +24,16 @@ func maskDeadLetter(d event.DeadLetter) event.DeadLetter {
 	return d
 }
 
-// maskIncidents masks the URLs at which webhooks have failed.
-func maskIncidents(states []event.DestinationState) {
+// maskIncidents masks the URLs at which webhooks have failed. A node without a leader also leaves out
+// their responses (INV api-leaderless-shows-nothing).
+func maskIncidents(states []event.DestinationState, leaderless bool) {
 	for i, st := range states {
 		if st.Incident != nil {
 			masked := *st.Incident
 			masked.URL = model.MaskURL(masked.URL)
+			if leaderless {
+				masked.Response = ""
+			}
 			states[i].Incident = &masked
 		}
 	}
