@@ -231,7 +231,7 @@ func (m *importer) importObject(ctx context.Context, l *list, it Object, source 
 	it.Fields = m.reveal(k, it.ID, wanted, current)
 	secret := m.secrets[k][it.ID] != nil || slices.ContainsFunc(slices.Collect(maps.Keys(wanted)), func(name string) bool {
 		t, _, _ := k.find(name)
-		return t&masked != 0 && !isMask(wanted[name])
+		return (t&masked != 0 || t&sensitive != 0 && current[name] == model.SecretMask) && !isMask(wanted[name])
 	})
 	switch {
 	case unsupported != "":
