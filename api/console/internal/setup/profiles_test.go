@@ -117,19 +117,22 @@ func TestSecurity_createRefused(t *testing.T) {
 	consoletest.CheckPage(t, c, body)
 }
 
-// A key is replaced with an overlap; one that is made here is shown once.
+// A key is replaced at once, as the page says; one that is made here is shown once.
 func TestSecurity_rotate(t *testing.T) {
 	t.Parallel()
 	api, _ := fakeapi.WithShop()
 	api.Set("PUT /subscriptions/1/security/shop-hmac", fakeapi.Created(client.Security{}))
 	c := consoletest.New(t, api)
-	res := consoletest.Post(t, c, "/authentication/shop-hmac/rotate", url.Values{"credentials.secretKey": {"typed-secret"}, "overlap": {"24h"}})
+	if body := consoletest.Get(t, c, "/authentication/shop-hmac/rotate").Body.String(); strings.Contains(body, "overlap") || !strings.Contains(body, "stops working immediately") {
+		t.Errorf("an overlap is promised:\n%s", body)
+	}
+	res := consoletest.Post(t, c, "/authentication/shop-hmac/rotate", url.Values{"credentials.secretKey": {"typed-secret"}})
 	if res.Code != http.StatusSeeOther {
 		t.Fatalf("%d\n%s", res.Code, res.Body)
 	}
-	fakeapi.SameJSON(t, fakeapi.OnlyBody(t, api, "PUT /subscriptions/1/security/shop-hmac"), `{"type": "HMAC", "credentials": {"secretKey": "typed-secret", "previousSecretKeyValidUntil": "2026-11-27T12:00:00Z"}}`)
+	fakeapi.SameJSON(t, fakeapi.OnlyBody(t, api, "PUT /subscriptions/1/security/shop-hmac"), `{"type": "HMAC", "credentials": {"secretKey": "typed-secret", "previousSecretKeyValidUntil": null}}`)
 
-	res = consoletest.Post(t, c, "/authentication/shop-hmac/rotate", url.Values{"overlap": {""}})
+	res = consoletest.Post(t, c, "/authentication/shop-hmac/rotate", nil)
 	sent := api.Seen("PUT /subscriptions/1/security/shop-hmac")[1].Body
 	_, rest, _ := strings.Cut(sent, `"secretKey":"`)
 	key, _, _ := strings.Cut(rest, `"`)

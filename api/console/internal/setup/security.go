@@ -10,7 +10,6 @@ import (
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/configfile"
 	"example.com/belfry/api/console/internal/format"
-	"example.com/belfry/api/console/internal/signing"
 	"example.com/belfry/api/console/internal/web"
 	"example.com/belfry/fsm/model"
 )
@@ -56,7 +55,7 @@ type securityView struct {
 	Picture     *picture
 	// Revealed reports whether this response shows the secrets.
 	Revealed, CanReveal, HMAC bool
-	// Overlap is the time until which the previous key also signs, or nil if it does not.
+	// Overlap is the time until which the previous key also signs webhook-signature, or nil if it does not.
 	Overlap *time.Time
 }
 
@@ -230,17 +229,15 @@ func changeSecurity(v *web.Visit) (*web.Answer, error) {
 
 // rotateView is the page that replaces the key of an HMAC setting.
 type rotateView struct {
-	Form     *web.Form
-	ID       string
-	Overlaps []web.Option
+	Form *web.Form
+	ID   string
 	// Secret is the key that was generated for the caller. It is shown once.
 	Secret string
-	Until  *time.Time
 	Done   bool
 }
 
 func rotatePage(v *web.Visit, f *web.Form) rotateView {
-	return rotateView{Form: f, ID: v.Param("id"), Overlaps: signing.Overlaps("No overlap: endpoints must already have the new key")}
+	return rotateView{Form: f, ID: v.Param("id")}
 }
 
 func rotateAnswer(v *web.Visit, a *web.Answer) *web.Answer {
@@ -256,13 +253,10 @@ func askRotate(v *web.Visit) (*web.Answer, error) {
 	if s.Type != string(model.CredentialsHMAC) {
 		return nil, model.Errorf(model.CodeInvalid, "only HMAC keys can be rotated: edit the authentication setting instead")
 	}
-	f := web.NewForm()
-	f.Set("overlap", signing.OverlapDefault)
-	return rotateAnswer(v, v.Show(rotatePage(v, f))), nil
+	return rotateAnswer(v, v.Show(rotatePage(v, web.NewForm()))), nil
 }
 
-// rotateSecurity replaces an HMAC key. If the update has the end of an overlap, the API keeps the
-// replaced key as the previous key, which also signs until then.
+// rotateSecurity replaces an HMAC key without an overlap, because the HMAC header has room for one signature.
 func rotateSecurity(v *web.Visit) (*web.Answer, error) {
 	f := v.Form()
 	view := rotatePage(v, f)
@@ -270,14 +264,6 @@ func rotateSecurity(v *web.Visit) (*web.Answer, error) {
 	if u.Credentials.SecretKey == "" {
 		view.Secret = generateSecret()
 		u.Credentials.SecretKey = view.Secret
-	}
-	if s := f.Text("overlap"); s != "" {
-		d, err := time.ParseDuration(s)
-		if err != nil || !web.HasOption(view.Overlaps, s) {
-			return nil, model.Errorf(model.CodeInvalid, "select one of the listed overlap periods")
-		}
-		until := v.Now().Add(d).UTC().Truncate(time.Second)
-		u.Credentials.PreviousUntil, view.Until = model.Some(until), &until
 	}
 	f.Forget("credentials.secretKey")
 	if err := putSecurity(v.Ctx(), v, view.ID, u); err != nil {

@@ -103,7 +103,7 @@ func revealSigning(v *web.Visit) (*web.Answer, error) {
 // rotateSigningPage returns the form's view. If the scheme cannot be read, it offers an overlap, and the
 // API refuses that if the scheme allows none.
 func rotateSigningPage(v *web.Visit, f *web.Form) signingView {
-	view := signingView{Title: v.Param("account"), Form: f, Overlaps: Overlaps("No overlap: stop using the previous secret immediately")}
+	view := signingView{Title: v.Param("account"), Form: f, Overlaps: overlaps()}
 	if view.Title != "" {
 		view.Card = AccountCard(v, view.Title)
 		d, _ := v.API.Catalogue().Defaults(v.Ctx(), client.Read{})
@@ -123,7 +123,7 @@ func rotateSigningPage(v *web.Visit, f *web.Form) signingView {
 
 func askRotate(v *web.Visit) (*web.Answer, error) {
 	f := web.NewForm()
-	f.Set("overlap", OverlapDefault)
+	f.Set("overlap", overlapDefault)
 	view := rotateSigningPage(v, f)
 	return view.under(v, v.Show(view)), nil
 }
@@ -154,11 +154,16 @@ func rotate(v *web.Visit) (*web.Answer, error) {
 	return v.Done(view.Hide, "The signing secret of %s was rotated. Reveal the new secret and update your endpoints.", view.Title), nil
 }
 
-// Overlaps returns the choices for how long the previous secret keeps signing. none is the label of
-// the first choice, which is no overlap.
-func Overlaps(none string) []web.Option {
-	return []web.Option{{Value: "", Label: none}, {Value: "1h", Label: "1 hour"}, {Value: OverlapDefault, Label: "1 day"}, {Value: "168h", Label: "7 days"}, {Value: "720h", Label: "30 days"}}
+// overlaps returns the choices for how long the previous secret keeps signing.
+func overlaps() []web.Option {
+	return []web.Option{
+		{Value: "", Label: "No overlap: stop using the previous secret immediately"},
+		{Value: "1h", Label: "1 hour"},
+		{Value: overlapDefault, Label: "1 day"},
+		{Value: "168h", Label: "7 days"},
+		{Value: "720h", Label: "30 days"},
+	}
 }
 
-// OverlapDefault is the preselected time for which the previous secret keeps signing.
-const OverlapDefault = "24h"
+// overlapDefault is the preselected time for which the previous secret keeps signing.
+const overlapDefault = "24h"
