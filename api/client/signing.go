@@ -17,8 +17,7 @@ type SigningSecret struct {
 	PreviousSecretKey model.Secret
 	// PreviousSecretKeyValidUntil is the time at which PreviousSecretKey stops signing.
 	PreviousSecretKeyValidUntil time.Time
-	// InUse reports whether this secret signs requests. It is false for a profile that has an HMAC
-	// authentication setting and no Signing, because the setting's key signs instead.
+	// InUse is always true: the secret signs every request, also beside HMAC authentication.
 	InUse bool
 	// Scheme is the profile's Signing.Scheme, or empty for Standard Webhooks alone.
 	Scheme string

@@ -161,5 +161,5 @@ func (d *Destination) claims(canonical string) bool {
 			return true
 		}
 	}
-	return d.signing().sets(canonical)
+	return d.Signing.sets(canonical)
 }

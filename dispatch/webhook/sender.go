@@ -376,7 +376,7 @@ func (s *Sender) post(ctx context.Context, r *Request, p plan, bearer model.Secr
 	})
 	secrets := withSecretHeaders(secretsOf(r.Destination.Auth, bearer, h), r.Destination.Headers)
 	m := newMasker(append(secrets, model.URLSecrets(r.Destination.URL)...))
-	m.signing = r.Destination.signing()
+	m.signing = r.Destination.Signing
 	var res Result
 	if f != nil {
 		res = f.result()

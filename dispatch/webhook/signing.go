@@ -48,7 +48,6 @@ type Signing struct {
 	scheme         scheme.Scheme
 	keys, standard keyPair   // of the scheme, and of webhook-signature
 	until          time.Time // the previous keys sign too until then
-	own            bool      // it signs also beside an HMAC setting
 	reserved       []string  // the headers that only the scheme sets, beside those of Standard Webhooks
 	forms          func() map[string]struct{}
 }
@@ -63,7 +62,7 @@ func NewSigning(s model.SigningSecrets) *Signing {
 	}
 	previous, _ := row.Key.Of(s.Previous.Reveal())
 	out := &Signing{
-		scheme: row, keys: keyPair{key, previous}, until: s.PreviousUntil, own: s.OwnSigning,
+		scheme: row, keys: keyPair{key, previous}, until: s.PreviousUntil,
 		standard: keyPair{row.StandardKeyOf(s.Secret.Reveal()), row.StandardKeyOf(s.Previous.Reveal())},
 	}
 	for _, name := range row.Reserved() {
@@ -124,17 +123,10 @@ func (s *Signing) MessageHeaders(m scheme.Message, at time.Time) map[string]stri
 // sets reports whether a header, by its canonical name, is the scheme's alone.
 func (s *Signing) sets(name string) bool { return s != nil && slices.Contains(s.reserved, name) }
 
-// signing is what signs requests beside the security setting; nil: that does, or
-// nothing.
-func (d *Destination) signing() *Signing {
-	if d.Signing == nil || d.Auth != nil && d.Auth.Type == model.CredentialsHMAC && !d.Signing.own {
-		return nil
-	}
-	return d.Signing
-}
-
 // addSignatures completes h, which has all other headers, with the signatures, and returns where the
 // request goes.
+//
+// INV webhook-always-signed: an HMAC setting adds its signatures to those of the signing secret.
 func addSignatures(h http.Header, r *Request, to *target, at time.Time) (*target, *failure) {
 	var keys [][]byte
 	if a := r.Destination.Auth; a != nil && a.Type == model.CredentialsHMAC {
@@ -143,7 +135,7 @@ func addSignatures(h http.Header, r *Request, to *target, at time.Time) (*target
 			return nil, f
 		}
 	}
-	s, m := r.Destination.signing(), scheme.Message{ID: r.WebhookID, Event: r.Event, ContentType: h.Get("Content-Type"), Body: r.Body}
+	s, m := r.Destination.Signing, scheme.Message{ID: r.WebhookID, Event: r.Event, ContentType: h.Get("Content-Type"), Body: r.Body}
 	if s != nil {
 		for _, name := range s.reserved {
 			if h[name] != nil {

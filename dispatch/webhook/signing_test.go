@@ -23,8 +23,8 @@ func testSigning() *Signing {
 }
 
 // INV webhook-always-signed: whatever the security setting is, the library of
-// Standard Webhooks takes what is sent; the secret of an HMAC setting goes before that
-// of the profile.
+// Standard Webhooks takes what is sent; the key of an HMAC setting signs beside the
+// secret of the profile.
 func TestSend_signed(t *testing.T) {
 	t.Parallel()
 	secret := model.NewSecret
@@ -36,7 +36,7 @@ func TestSend_signed(t *testing.T) {
 		{"no setting", nil, []string{signingSecret, previousSecret}, []string{"key"}},
 		{"basic", &Auth{Type: model.CredentialsBasic, Username: "ana", Password: secret("s3cret")}, []string{signingSecret, previousSecret}, nil},
 		{"custom", &Auth{Type: model.CredentialsCustom, Headers: map[string]model.Secret{"X-Api-Key": secret("k")}}, []string{signingSecret, previousSecret}, nil},
-		{"hmac", &Auth{Type: model.CredentialsHMAC, SecretKey: secret("key"), Algorithm: model.HMACSHA256}, []string{"key"}, []string{signingSecret, previousSecret}},
+		{"hmac", &Auth{Type: model.CredentialsHMAC, SecretKey: secret("key"), Algorithm: model.HMACSHA256}, []string{"key", signingSecret, previousSecret}, nil},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()

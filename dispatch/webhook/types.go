@@ -97,8 +97,7 @@ type Destination struct {
 	UserAgent string
 
 	Auth *Auth // nil: none
-	// Signing signs requests, beside an HMAC setting only if a scheme or a secret was chosen;
-	// nil: they are not signed.
+	// Signing signs requests; nil: only an HMAC setting does.
 	Signing *Signing
 	// AuthIndex is the CreatedIndex of the security setting that Auth is from, and
 	// AuthID its id; empty: none that other nodes know.

@@ -102,8 +102,7 @@ func (s SuppliedSecret) CheckFit(sig SigningScheme, field string, v *Violations)
 	}
 }
 
-// OwnSigning reports whether a scheme or a secret was chosen. Such a profile is signed with
-// its own secret also beside HMAC authentication settings. The standard scheme is no choice: every
+// OwnSigning reports whether a scheme or a secret was chosen. The standard scheme is no choice: every
 // request has it, so spelling it out changes nothing.
 func (o SigningOwner) OwnSigning() bool { return o.Signature.chosen() || len(o.Supplied) > 0 }
 

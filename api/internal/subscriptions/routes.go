@@ -70,7 +70,7 @@ func Routes(o Options) []rest.Route {
 		),
 		rest.WithAccount(rest.ByQuery,
 			profiles.missedRoutes(),
-			(&signingHandler{reader: o.Reader, secrets: o.SigningSecrets, supplied: o.SuppliedSecrets, now: o.Now}).routes(),
+			(&signingHandler{secrets: o.SigningSecrets, supplied: o.SuppliedSecrets, now: o.Now}).routes(),
 		),
 		rest.WithAccount(rest.NoAccount,
 			(&catalogueHandler{channels: o.Channels, sending: fairshare.NewBytes(o.CatalogueBytes)}).routes(),

@@ -23,7 +23,6 @@ const signingOverlap = 24 * time.Hour
 
 // signingHandler serves signing secrets.
 type signingHandler struct {
-	reader   ConfigReader
 	secrets  SigningSecrets
 	supplied SuppliedSigningSecrets // may be nil
 	now      func() time.Time
@@ -44,7 +43,7 @@ type (
 		SecretKey         string `json:"secretKey"`
 		PreviousSecretKey string `json:"previousSecretKey,omitempty"`
 		signingUntil
-		// InUse is false for a profile whose HMAC setting signs in its place.
+		// InUse is always true; the API document requires it.
 		InUse bool `json:"inUse"`
 		model.SigningScheme
 	}
@@ -60,10 +59,6 @@ type (
 // showSigning answers with the clear text (INV api-reveal-audited).
 func (h *signingHandler) showSigning(r *rest.Request) error {
 	account, profileID := r.Caller.Account, r.Param("profileId")
-	inUse, err := h.signsItself(account, profileID)
-	if err != nil {
-		return err
-	}
 	got, err := h.secrets.SigningSecrets(account, profileID)
 	switch {
 	case model.CodeOf(err) == model.CodeNotFound:
@@ -76,25 +71,11 @@ func (h *signingHandler) showSigning(r *rest.Request) error {
 	if err := h.secrets.AuditSigning(ctx, r.Caller.Actor, account, profileID); err != nil {
 		return err
 	}
-	out := signingOut{SecretKey: got.Secret.Reveal(), InUse: inUse || got.OwnSigning, SigningScheme: got.Signature}
+	out := signingOut{SecretKey: got.Secret.Reveal(), InUse: true, SigningScheme: got.Signature}
 	if !got.Previous.IsZero() && got.PreviousUntil.After(h.now()) {
 		out.PreviousSecretKey, out.PreviousUntil = got.Previous.Reveal(), &got.PreviousUntil
 	}
 	return r.JSON(http.StatusOK, out)
-}
-
-// signsItself reports whether deliveries are signed with the secret of a profile, and
-// not with that of its HMAC setting.
-func (h *signingHandler) signsItself(account, profileID string) (bool, error) {
-	if profileID == "" {
-		return true, nil
-	}
-	p, err := h.reader.Profile(account, profileID)
-	if err != nil || p.SecurityID == "" || p.Pulls() {
-		return true, err
-	}
-	sec, err := h.reader.Security(account, p.SecurityID)
-	return sec.Type != model.CredentialsHMAC, err
 }
 
 // rotateSigning does not answer with the new secret: that is for those who may see it.

@@ -47,8 +47,8 @@ func TestSigning(t *testing.T) {
 		apitest.Scenario{Method: "POST", URL: c.url + "/rotate", Key: c.rotator, Body: `{"previousSecretKeyValidUntil":"tomorrow"}`, Status: 400, Has: []string{"/previousSecretKeyValidUntil"}}.On(t, h)
 		apitest.Scenario{Method: "POST", URL: c.url + "/rotate", Key: c.rotator, Body: `{"previousSecretKeyValidUntil":"0001-01-01T00:00:00Z"}`, Status: 400, Has: []string{"/previousSecretKeyValidUntil"}}.On(t, h)
 	}
-	// The HMAC setting of prof-1 signs in its place.
-	if got := h.Must(t, "GET", strings.Replace(signingURL, "prof-free", "prof-1", 1), apitest.KeyReveal, "", 200); !strings.Contains(got, `"inUse":false`) {
+	// It signs beside the HMAC setting of prof-1 too.
+	if got := h.Must(t, "GET", strings.Replace(signingURL, "prof-free", "prof-1", 1), apitest.KeyReveal, "", 200); !strings.Contains(got, `"inUse":true`) {
 		t.Errorf("with an HMAC setting: %s", got)
 	}
 }

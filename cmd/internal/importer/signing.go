@@ -58,7 +58,7 @@ func (s *signer) copySecret(ctx context.Context, id string, wanted map[string]an
 	if isUnknownPath(err) {
 		warn("the source returns no signing secrets for profiles %s, so signatures will differ")
 		return false, nil
-	} else if err != nil || !want.InUse {
+	} else if err != nil {
 		return false, err
 	}
 	if !want.PreviousSecretKey.IsZero() {
@@ -68,7 +68,7 @@ func (s *signer) copySecret(ctx context.Context, id string, wanted map[string]an
 		warn("the signing secrets of profiles %s were not compared and may differ: use a target key that has signing:reveal, or --overwrite")
 	} else if exists {
 		has, err := s.to.signingSecret(ctx, id)
-		if differs = has.SecretKey != want.SecretKey || !has.InUse; err != nil || !differs {
+		if differs = has.SecretKey != want.SecretKey; err != nil || !differs {
 			delete(wanted, fieldSecret) // one server may have generated what the other was given
 			return false, err
 		}
@@ -130,8 +130,7 @@ func (m *importer) copySigning(ctx context.Context, id string, wanted, current m
 	}
 	pin("headerPrefix", builtIn.HeaderPrefix, isNew && d.HeaderPrefix != "")
 	m.keepFormStyle(wanted)
-	ownSigning := wanted[fieldSecret] != nil || wanted[fieldScheme] != nil || wanted["signing.header"] != nil || wanted["delivery"] == string(model.DeliveryPull)
-	if m.secrets[profiles][id][fieldSecret] != nil || m.hmac[auth] && !ownSigning {
+	if m.secrets[profiles][id][fieldSecret] != nil {
 		return false, nil
 	}
 	return m.signer.copySecret(ctx, id, wanted, !isNew)

@@ -21,7 +21,7 @@ func TestSigningSecret(t *testing.T) {
 	} {
 		api, _ := fakeapi.WithShop()
 		fakeapi.AccessOf("Acme", 2)(api)
-		api.Set("GET "+tt.route, map[string]any{"secretKey": "whsec_new", "previousSecretKey": "whsec_old", "previousSecretKeyValidUntil": "2030-01-02T03:04:05Z", "inUse": tt.name == "acme"})
+		api.Set("GET "+tt.route, map[string]any{"secretKey": "whsec_new", "previousSecretKey": "whsec_old", "previousSecretKeyValidUntil": "2030-01-02T03:04:05Z", "inUse": true})
 		api.Set("POST "+tt.route+"/rotate", map[string]any{})
 		c := consoletest.New(t, api)
 		if body := consoletest.Get(t, c, tt.page+"?tab=secret").Body.String(); !strings.Contains(body, tt.page+tt.reveal) || !strings.Contains(body, tt.page+"/signing-secret/rotate") || strings.Contains(body, "whsec_new") {
@@ -33,9 +33,6 @@ func TestSigningSecret(t *testing.T) {
 			if !strings.Contains(body, want) {
 				t.Errorf("%s does not show %s:\n%s", tt.page, want, body)
 			}
-		}
-		if strings.Contains(body, "Not in use") != (tt.name != "acme") {
-			t.Errorf("%s does not say whether the secret is in use", tt.page)
 		}
 		for i, choice := range []struct{ overlap, want string }{{"", `{"previousSecretKeyValidUntil":null}`}, {"1h", `{"previousSecretKeyValidUntil":"20`}} {
 			res := consoletest.Post(t, c, tt.page+"/signing-secret/rotate", url.Values{"overlap": {choice.overlap}})
