@@ -13,24 +13,36 @@ import (
 // may be an ordinary word or number.
 const minKnownKey = 8
 
+// The forms of a value after its name. Each has the separator as a group. A colon needs a space after it,
+// because logs name an API key by its ID as key:ID.
+const (
+	doubleQuoted = `(\\?"?\s*[:=]\s*\\?")(?:[^"\\]|\\[^"])+`
+	singleQuoted = `('?\s*[:=]\s*')[^']+`
+	unquoted     = `([ \t]*(?:=|:[ \t])[ \t]*)[^\s"'\\]{6,}`
+)
+
+// namedKey is a pattern with its replacement. It is slow, so it is tried only on lines with one of its hints.
+type namedKey struct {
+	hints   []string // in lower case
+	pattern *regexp.Regexp
+	masked  string
+}
+
 var (
 	// privateKey matches a PEM block, also in a JSON string or without its end.
 	privateKey = regexp.MustCompile(`(-----BEGIN [A-Z ]*PRIVATE KEY-----)(?:[\w\s+/=\\:,]|-\w)+`)
-	// secretName matches the name of a variable, field or header whose value is a secret.
-	secretName = `(?i:(?:key|secret|token|password|passphrase|credential)s?)`
+	// secretNames end the names of variables, fields and headers whose values are secrets.
+	secretNames = []string{"key", "secret", "token", "password", "passphrase", "credential"}
+	secretName  = `(?i:(?:` + strings.Join(secretNames, "|") + `)s?)`
 	// secretVariable matches such a variable of the environment.
 	secretVariable = regexp.MustCompile(`^\w*` + secretName + `=`)
-	// namedKeys match a key by what precedes it, which is their first group. They are tried only on lines
-	// with one of keyHints, because they are slow.
-	namedKeys = []*regexp.Regexp{
-		regexp.MustCompile(`(?i)((?:authorization|cookie)\\?["']?\s*[:=]\s*\[?\\?["']?)[^"'\\\r\n]+`),
-		regexp.MustCompile(`(\b(?:App|Basic|Bearer|IBSSO)[ :])[^\s"'\\]{16,}`),
-		regexp.MustCompile(`(` + secretName + `\\?"?\s*[:=]\s*\\?")(?:[^"\\]|\\[^"])+`),
-		regexp.MustCompile(`(` + secretName + `'?\s*[:=]\s*')[^']+`),
-		regexp.MustCompile(`(` + secretName + `[ \t]*[:=][ \t]*)[^\s"'\\]{6,}`),
-		regexp.MustCompile(`(://[^\s/:@"]*:)[^\s/@"]+(@)`),
+	// namedKeys find a key by what precedes it.
+	namedKeys = []namedKey{
+		{[]string{"authorization", "cookie"}, regexp.MustCompile(`(?i)((?:authorization|cookie)\\?["']?\s*[:=]\s*\[?\\?["']?)[^"'\\\r\n]+`), "${1}" + model.SecretMask},
+		{[]string{"app ", "basic ", "bearer ", "ibsso"}, regexp.MustCompile(`(\b(?:App|Basic|Bearer|IBSSO)[ :])[^\s"'\\]{16,}`), "${1}" + model.SecretMask},
+		{secretNames, regexp.MustCompile(`(` + secretName + `)(?:` + doubleQuoted + `|` + singleQuoted + `|` + unquoted + `)`), "${1}${2}${3}${4}" + model.SecretMask},
+		{[]string{"://"}, regexp.MustCompile(`(://[^\s/:@"]*:)[^\s/@"]+@`), "${1}" + model.SecretMask + "@"},
 	}
-	keyHints = strings.Fields("key secret token pass credential authorization cookie app basic bearer ibsso @")
 	// keyForm matches belfry's own keys and tokens, signing secrets, JWTs, and padded Base64 such as a master key.
 	keyForm = regexp.MustCompile(`(?:blfp?_|belfry-join-\d+-|whsec_|whsk_|eyJ)[\w+/.-]{16,}=*|[A-Za-z0-9+/]{43}=`)
 	// longWord matches what may hold a key, and randomPart the part of it that gives one away.
@@ -55,13 +67,12 @@ func maskKeys(text []byte, known []string) []byte {
 	for _, key := range known {
 		text = bytes.ReplaceAll(text, []byte(key), []byte(model.SecretMask))
 	}
-	masked := []byte("${1}" + model.SecretMask + "${2}")
 	out := make([]byte, 0, len(text))
-	for line := range bytes.Lines(privateKey.ReplaceAll(text, masked)) {
+	for line := range bytes.Lines(privateKey.ReplaceAll(text, []byte("${1}"+model.SecretMask))) {
 		lower := strings.ToLower(string(line))
-		if slices.ContainsFunc(keyHints, func(hint string) bool { return strings.Contains(lower, hint) }) {
-			for _, named := range namedKeys {
-				line = named.ReplaceAll(line, masked)
+		for _, named := range namedKeys {
+			if slices.ContainsFunc(named.hints, func(hint string) bool { return strings.Contains(lower, hint) }) {
+				line = named.pattern.ReplaceAll(line, []byte(named.masked))
 			}
 		}
 		out = append(out, longWord.ReplaceAllFunc(line, maskWord)...)

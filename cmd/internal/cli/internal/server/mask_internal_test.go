@@ -27,6 +27,8 @@ func TestMaskKeys(t *testing.T) {
 		"export BELFRY_ADMIN_KEY=choose-a-long-key-0123\n":                                                   "export BELFRY_ADMIN_KEY=*\n",
 		`{"password": "two words", "body":"{\"secretKey\":\"s\"}"}`:                                          `{"password": "*", "body":"{\"secretKey\":\"*\"}"}`,
 		"clientSecret: 'two words'":                                                                          "clientSecret: '*'",
+		"adminKey: choose-a-long-key-0123":                                                                   "adminKey: *",
+		`{"actor":"key:0123456789ab"}`:                                                                       "",
 		"via http://user:pw@proxy.test:3128/":                                                                "via http://user:*@proxy.test:3128/",
 		"the one in use, twice: one in use":                                                                  "the *, twice: *",
 		"got 0123456789abcdef01234567-0123-4567":                                                             "got *",
