@@ -43,7 +43,7 @@ var eventsBackupScopes = []model.Scope{model.ScopeEventsRead, model.ScopeAdminAc
 func (h *backupHandler) withEvents(r *rest.Request) (func(context.Context, io.Writer) (uint64, error), error) {
 	for _, need := range eventsBackupScopes {
 		if !need.Allows(r.Caller.Scopes) {
-			return nil, model.Errorf(model.CodeForbidden, "a backup has the events of all accounts, which requires the scope %s: grant it, or leave them out with events=false (--events=false)", need)
+			return nil, model.Errorf(model.CodeForbidden, "a backup has the events of all accounts, which requires the scopes events:read and admin:accounts: grant them, or leave them out with events=false (--events=false)")
 		}
 	}
 	if h.events == nil {
