@@ -59,8 +59,8 @@ func recordWire(rec event.Record) event.Record {
 	return rec
 }
 
-// withFilterErrors says which filters let an event pass because they could not decide. That is
-// not stored: those that have not changed since are evaluated again.
+// withFilterErrors says which filters could not decide. Errors that may quote the payload are not
+// stored: the filters that have not changed since are evaluated again.
 func (h *eventHandler) withFilterErrors(r *rest.Request, account string, rec event.Record) (event.Record, error) {
 	work := h.processors.Begin(r.Context(), account, expr.ForPeople)
 	defer work.End() //nolint:errcheck // in case of a panic
