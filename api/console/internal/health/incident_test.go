@@ -68,7 +68,7 @@ func TestIncident_actions(t *testing.T) {
 	for _, tt := range []struct{ path, form, route, sent, to string }{
 		{"/profiles/p/retry", "", "POST /events/1/profiles/p/retry", "", "/profiles/p"},
 		{"/events/e/resend", "deliveryId=d", "POST /events/1/deliveries/d/resend", "eventId=e", "/events/e"},
-		{"/new-replay", "filter.status=UNDELIVERED&all=true", "POST /events/1/replays", `{"filter":{"status":"UNDELIVERED"}}`, "/replays/r"},
+		{"/new-replay", "filter.status=UNDELIVERED&all=true&repeat=true", "POST /events/1/replays", `{"filter":{"status":"UNDELIVERED"}}`, "/replays/r"},
 	} {
 		api.Set(tt.route, map[string]any{"pending": 3, "replayId": "r"})
 		form, _ := url.ParseQuery(tt.form)
