@@ -120,6 +120,19 @@ func TestLeaderless_whatStays(t *testing.T) {
 	}
 }
 
+func TestLeaderless_incidentWithoutResponse(t *testing.T) {
+	t.Parallel()
+	at := time.Unix(1, 0).UTC()
+	state := event.DestinationState{ProfileID: "p", Breaker: "closed", Incident: &event.Incident{Since: at, At: at, Outcome: "temporary", Response: apitest.Canary}}
+	h := apitest.New(t, func(o *api.Options) {
+		o.Destinations = &apitest.FakeDestinations{Answer: event.DestinationStates{Destinations: []event.DestinationState{state}}}
+	})
+	const url = "/events/1/destinations?profileId=p"
+	apitest.Scenario{Method: "GET", URL: url, Key: apitest.KeyFull, Status: 200, Has: []string{apitest.Canary}}.On(t, h)
+	h.Cluster.Stale, h.Cluster.Err = rest.MaxLeaderless+1, errNoLeader
+	apitest.Scenario{Method: "GET", URL: url, Key: apitest.KeyFull, Status: 200, Has: []string{"temporary"}, HasNot: []string{apitest.Canary}}.On(t, h)
+}
+
 // The leader that a node finds again knows of the revocation.
 func TestLeaderless_checksCredentialsAgain(t *testing.T) {
 	t.Parallel()

@@ -4,9 +4,24 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/belfry/api"
 	"example.com/belfry/api/internal/apitest"
 	"example.com/belfry/fsm/model"
 )
+
+// INV api-hidden-channels: a sample is the example of its event type.
+func TestEvaluate_hiddenChannel(t *testing.T) {
+	t.Parallel()
+	h, _, _ := apitest.WatchHarness(t, func(o *api.Options) { o.Events = &apitest.FakeEvents{} })
+	h.Must(t, "PUT", "/catalogue/1/channels/RISK", apitest.KeyAdmin, `{"hidden":true,"events":[{"name":"flagged","example":{"rule":"rule-7"}}]}`, 200)
+	for key, want := range map[string]bool{apitest.KeyAdmin: true, apitest.KeyFull: false} {
+		for _, which := range []string{`"channel":"RISK"`, `"event":"flagged"`} {
+			if body := h.Must(t, "POST", "/events/1/evaluate", key, `{`+which+`,"transform":"payload"}`, 200); strings.Contains(body, "rule-7") != want {
+				t.Errorf("%s evaluates %s: %s", key, which, body)
+			}
+		}
+	}
+}
 
 // INV api-hidden-channels.
 func TestCatalogue_hiddenChannels(t *testing.T) {
@@ -31,11 +46,20 @@ func TestCatalogue_hiddenChannels(t *testing.T) {
 		sees(key, "LINE", want)
 		sees(key, "OPEN", true)
 	}
-	apitest.Scenario{
-		Method: "POST", URL: apitest.EventsPath, Key: apitest.KeyFull, Body: `{"event":"shared","payload":{}}`, Status: 400, Has: []string{"OPEN"}, HasNot: []string{"RISK"},
-	}.On(t, h)
+	h.Must(t, "POST", apitest.Profiles, apitest.KeyFull, `{"profileId":"r",`+apitest.Hook+`}`, 201)
+	const flagged = `{"channel":"RISK","event":"flagged"}`
+	for _, sc := range []apitest.Scenario{
+		{URL: apitest.EventsPath, Body: `{"event":"shared","payload":{}}`, Has: []string{"OPEN"}},
+		{URL: "/events/1/profiles/r/test", Body: flagged},
+		{URL: apitest.MatchPath, Body: flagged},
+		{URL: "/subscriptions/1/subscription/RISK", Body: `{"subscriptionId":"r","events":["other"],"profile":{"profileId":"r"}}`},
+	} {
+		sc.Method, sc.Key, sc.Status, sc.HasNot = "POST", apitest.KeyFull, 400, []string{"RISK", "flagged"}
+		sc.On(t, h)
+	}
 
-	h.Must(t, "POST", "/subscriptions/1/subscription/RISK", apitest.KeyFull, `{"subscriptionId":"r","events":[],"profile":{"profileId":"r",`+apitest.Hook+`}}`, 201)
+	h.Must(t, "POST", "/subscriptions/1/subscription/RISK", apitest.KeyFull, `{"subscriptionId":"r","events":[],"profile":{"profileId":"r"}}`, 201)
+	h.Must(t, "POST", apitest.MatchPath, apitest.KeyFull, flagged, 200)
 	sees(apitest.KeyNone, "RISK", true)
 	sees(apitest.KeyNone, "LINE", false)
 	sees(apitest.KeyOther, "RISK", false)

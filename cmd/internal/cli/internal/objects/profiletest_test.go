@@ -24,7 +24,8 @@ func testedNode(t *testing.T, channels string) func(args string) clitest.Result 
 	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /catalogue/1/channels", func(w http.ResponseWriter, _ *http.Request) {
-		io.WriteString(w, `{"results":[`+channels+`]}`)
+		const builtIn = `{"name":"EMAIL","builtIn":true},{"name":"SMS","builtIn":true},{"name":"VIBER","builtIn":true},{"name":"AGENT_OS","builtIn":true},`
+		io.WriteString(w, `{"results":[`+strings.TrimSuffix(builtIn+channels, ",")+`]}`)
 	})
 	mux.HandleFunc("GET /subscriptions/1/subscription", func(w http.ResponseWriter, r *http.Request) {
 		id := r.URL.Query().Get("profileId")
