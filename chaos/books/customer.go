@@ -359,8 +359,12 @@ func (c *customer) startReplay(ctx context.Context, profile, status string) (str
 	if c.leaves { // its jobs go with it, and the model needs their counts
 		return "", nil
 	}
+	filter := object{"profileId": profile, "status": status}
+	if status == delivered {
+		filter["from"] = c.model.began.Add(-time.Hour)
+	}
 	var j job
-	a, _ := c.insist(ctx, post(replaysPath, object{"filter": object{"profileId": profile, "status": status}}))
+	a, _ := c.insist(ctx, post(replaysPath, object{"filter": filter}))
 	err := a.into(&j, http.StatusTooManyRequests)
 	return j.ReplayID, err
 }

@@ -102,6 +102,9 @@ func (s *shop) replay(ctx context.Context) error {
 		endpoints = []*endpoint{s.troubled()}
 		filter["profileId"] = endpoints[0].id
 	}
+	if slices.Contains(selects, delivered) {
+		filter["from"] = s.ever()
+	}
 	x := errand{start: post(replaysPath, object{"filter": filter}), began: time.Now()}
 	if err := s.repair(ctx, endpoints...); err != nil {
 		return err
