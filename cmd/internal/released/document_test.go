@@ -5,6 +5,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -352,6 +353,11 @@ func number(v any) (float64, bool) {
 	return 0, false
 }
 
+// narrowed fits what release 0.6 refuses on purpose, with an upgrade step in the changelog: empty
+// selectors and short passwords.
+var narrowed = regexp.MustCompile(`(/replays( 202)?|/missed 200)\.filter(\.\w+)?: (type lacks null|minLength is 1 |pattern is|other members)` +
+	`|/recover\.to: type lacks null|/portal-links\.profileId: minLength is 1 |[pP]assword: minLength is 15 `)
+
 // TestDocument: every request that a release understood is understood, and every
 // answer has what it had.
 func TestDocument(t *testing.T) {
@@ -360,7 +366,7 @@ func TestDocument(t *testing.T) {
 	for _, r := range releases(t) {
 		c := comparison{old: document(t, filepath.Join(r, "openapi.yaml")), new: now, seen: map[string]bool{}}
 		c.paths()
-		for _, l := range c.lost {
+		for _, l := range slices.DeleteFunc(c.lost, narrowed.MatchString) {
 			t.Errorf("since %s: %s", filepath.Base(r), l)
 		}
 	}
