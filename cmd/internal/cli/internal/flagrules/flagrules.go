@@ -50,6 +50,9 @@ func prepare(f *pflag.Flag) {
 	switch {
 	case list:
 		f.Value = &listValue{Value: f.Value, SliceValue: items}
+		if f.DefValue == "[]" {
+			f.DefValue = "" // or the help would show it as a default
+		}
 	case f.Annotations[config.ListAnnotation] == nil:
 		f.Value = &singleValue{Value: f.Value}
 	}
