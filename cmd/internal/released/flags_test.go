@@ -107,6 +107,9 @@ func serves(now, before string) bool {
 		// The one default that has grown on purpose: without them a link can rotate a secret and never see it.
 		n[4] = strings.TrimSuffix(n[4], ", and signing:reveal,events:resend if you can grant them")
 	}
+	if slices.Contains([]string{"--require-https", "--backup-events", "--events"}, n[1]) && b[4] == "" && n[4] == "true" {
+		b[4] = n[4] // since release 0.6, with an upgrade step in the changelog
+	}
 	if n[1] == "--delivery-slots" && b[4] == "512" {
 		b[4] = n[4] // the machine decides, and gives at least as many where they fit
 	}
