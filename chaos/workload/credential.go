@@ -152,7 +152,8 @@ func (e *ringEntry) signed(signature string, h http.Header, body []byte) int {
 			continue
 		}
 		signed := h.Get("Webhook-Id") + "." + h.Get("Webhook-Timestamp") + "."
-		if h.Get("Webhook-Signature") != "v1,"+base64.StdEncoding.EncodeToString(mac(secret, []byte(signed), body)) {
+		first, _, _ := strings.Cut(h.Get("Webhook-Signature"), " ") // that of the profile's secret follows
+		if first != "v1,"+base64.StdEncoding.EncodeToString(mac(secret, []byte(signed), body)) {
 			return -1
 		}
 		return v

@@ -263,7 +263,7 @@ func TestKeyring_recognise(t *testing.T) {
 	hmacOf := func(version int, over, standardOver string) http.Header {
 		return http.Header{
 			"X-Ib-Hmac-Signature": {"SHA256=" + hexMAC(secretOf("d-a1", version), over)}, "Webhook-Id": {"id"}, "Webhook-Timestamp": {"17"},
-			"Webhook-Signature": {"v1," + base64MAC(secretOf("d-a1", version), standardOver)},
+			"Webhook-Signature": {"v1," + base64MAC(secretOf("d-a1", version), standardOver) + " v1," + base64MAC("of the profile", standardOver)},
 		}
 	}
 	for name, tt := range map[string]struct {

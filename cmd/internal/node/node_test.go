@@ -18,6 +18,7 @@ import (
 	"example.com/belfry/cmd/internal/node"
 	"example.com/belfry/cmd/internal/node/internal/consistency"
 	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/signature"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/event"
@@ -49,8 +50,11 @@ func TestNode_endToEnd(t *testing.T) {
 	}
 	mac.Reset()
 	fmt.Fprintf(mac, "%s.%s.%s", got.Header.Get("Webhook-Id"), got.Header.Get("Webhook-Timestamp"), got.Body)
-	if sig := got.Header.Get("Webhook-Signature"); sig != "v1,"+base64.StdEncoding.EncodeToString(mac.Sum(nil)) {
-		t.Errorf("webhook-signature = %q is not that of id.timestamp.body", sig)
+	if sig := strings.Fields(got.Header.Get("Webhook-Signature")); len(sig) != 2 || sig[0] != "v1,"+base64.StdEncoding.EncodeToString(mac.Sum(nil)) {
+		t.Errorf("webhook-signature = %q is not that of id.timestamp.body, and one more", sig)
+	}
+	if err := signature.Standard(got.Header, c.SigningSecret(n1, "/events/1/profiles/dlr-hook/signing-secret"), got.Body, time.Now()); err != nil {
+		t.Errorf("the profile's secret: %v", err)
 	}
 
 	var rec event.Record
