@@ -121,7 +121,7 @@ func TestExport_lines(t *testing.T) {
 		`"deliveryId","profileId","subscriptionIds","url","status","attempts","lastStatusCode","lastOutcome","nextAttemptAt"` + "\r\n"
 	begin := `"2026-11-23T09:00:00.000000005Z","e,1","SMS","DELIVERY","'` + "\t" + `x","' @x","'-1",,"'+385","say ""=1+1""","'=cmd|' /C calc'!A0",,"2026-11-23T09:00:00.000000005Z",`
 	want += begin + `"d1","p","s1 s2","https://a.example/","RETRYING","1","500","temporary","2026-11-23T09:00:00.000000005Z"` + "\r\n" +
-		begin + `"d2",,,"https://b.example/?a;=1","DELIVERED","0",,,` + "\r\n" +
+		begin + `"d2",,,"https://b.example/?a;=********","DELIVERED","0",,,` + "\r\n" +
 		`"2026-11-23T09:00:00.000000005Z","e0","SMS","CLICK",,,,,,,,,,,,,,,,,,` + "\r\n" +
 		`"# incomplete: no answer from n3",,,,,,,,,,,,,,,,,,,,,` + "\r\n"
 	if d := cmp.Diff(want, body); d != "" {
