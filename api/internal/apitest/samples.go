@@ -153,7 +153,7 @@ func Samples() map[string]Sample {
 		"POST " + own + "/users":                 {URL: acct + "/users", Body: `{"username":"new","password":"` + Canary + `-password","scopes":[]}`, Status: 201, Other: 404},
 		"GET /cluster/1/nodes":                   {Status: 200},
 		"GET /cluster/1/partitions":              {Status: 200},
-		"GET /cluster/1/backup":                  {Status: 200},
+		"GET /cluster/1/backup":                  {URL: BackupPath + "?events=false", Status: 200},
 		"GET /cluster/1/health":                  {Status: 200},
 		"GET /cluster/1/digests":                 {URL: "/cluster/1/digests?group=events&nodeId=n2", Status: 200},
 		"GET /cluster/1/event-groups":            {Status: 200},
