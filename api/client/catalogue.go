@@ -133,10 +133,11 @@ func (c Catalogue) Load(ctx context.Context, r Read) (*model.Catalogue, error) {
 	} else if err != nil {
 		return nil, err
 	}
-	specs, level := make([]model.ChannelSpec, len(list.Results)), model.LevelThree
-	for i, ch := range list.Results {
-		specs[i] = ch.Spec()
-		specs[i].Own = !ch.BuiltIn
+	specs, level := make([]model.ChannelSpec, 0, len(list.Results)), model.LevelThree
+	for _, ch := range list.Results {
+		spec := ch.Spec()
+		spec.Own = !ch.BuiltIn
+		specs = append(specs, spec)
 		for _, t := range ch.Events {
 			if t.BuiltIn && model.AddedAtLevelFour(ch.Name, t.Name) {
 				level = model.LevelFour

@@ -30,8 +30,8 @@ func (*ReadOnly) UnmarshalNode(any, string, *model.Violations) {}
 // Ignored is a field that is taken with any value, and returned among the unknown ones.
 type Ignored struct{}
 
-// Closed, embedded in a struct, makes Decode strict for that struct and all that is in it, except for
-// the fields with the option "open".
+// Closed makes Decode strict for the struct that embeds it and all that is in it, except for the fields
+// with the option "open".
 type Closed struct{}
 
 // Unknown is a field of the input that the target does not have.

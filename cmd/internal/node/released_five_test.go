@@ -27,7 +27,7 @@ import (
 //   - The user ana has a password of twelve characters, and the key "backend" has a creator.
 const (
 	fifthFolder = "../released/testdata/2dd4715c"
-	fifthSecret = "whsec_sP5gNFbtUvhcTyCPcYRu2uw00dGlwFwAMfE6DA0V+gdZ" //nolint:gosec // that of the profile "load" in the fixture
+	fifthSecret = "whsec_sP5gNFbtUvhcTyCPcYRu2uw00dGlwFwAMfE6DA0V+gdZ" // of the profile "load"
 )
 
 // fifthTime is a little before the node was started.

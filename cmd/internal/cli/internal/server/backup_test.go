@@ -84,8 +84,12 @@ func TestBackup_restoreAsks(t *testing.T) {
 		flag, typed    string
 		asks, restores bool
 	}{
-		{"", "yes\n", true, true}, {"", "no\n", true, false}, {"", "\n", true, false}, {"", "", true, false},
-		{"--drill", "", false, true}, {"--yes", "", false, true},
+		{"", "yes\n", true, true},
+		{"", "no\n", true, false},
+		{"", "\n", true, false},
+		{"", "", true, false},
+		{"--drill", "", false, true},
+		{"--yes", "", false, true},
 	} {
 		restored := false
 		o := cli.Options{Terminal: true, Stdin: strings.NewReader(c.typed), Restore: func(cli.RestoreOptions) (cli.Contents, error) {
