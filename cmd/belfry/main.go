@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"golang.org/x/term"
+
 	"example.com/belfry/cmd/internal/cli"
 	"example.com/belfry/cmd/internal/node"
 	"example.com/belfry/cmd/internal/node/datadir"
@@ -48,7 +50,7 @@ func run() int {
 		Recover:             recoverNode,
 		Version:             currentVersion(),
 		Stdin:               os.Stdin,
-		Terminal:            isTerminal(os.Stdin),
+		Terminal:            term.IsTerminal(int(os.Stdin.Fd())),
 		Stdout:              os.Stdout,
 		Stderr:              os.Stderr,
 		Environ:             os.Environ(),

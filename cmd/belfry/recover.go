@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"os"
 
 	"example.com/belfry/cmd/internal/cli"
 	"example.com/belfry/cmd/internal/node/datadir"
@@ -22,14 +21,4 @@ func contents(c datadir.Contents) cli.Contents {
 		Owed: c.Owed, DeadLetters: c.DeadLetters, RefersTo: c.RefersTo, MissingGroups: c.MissingGroups, Level: c.Level, Founded: c.Founded,
 		Taken: c.Taken, Drill: c.Drill, AutoTLS: c.AutoTLS,
 	}
-}
-
-// isTerminal reports whether somebody may be there to answer.
-func isTerminal(f *os.File) bool {
-	st, err := f.Stat()
-	if err != nil || st.Mode()&os.ModeCharDevice == 0 {
-		return false
-	}
-	null, err := os.Stat(os.DevNull)
-	return err != nil || !os.SameFile(st, null)
 }
