@@ -35,6 +35,19 @@ func TestEvent_ofDeleted(t *testing.T) {
 	}
 }
 
+// A delivery without a URL is named by that of its profile, which the history shows masked.
+func TestEvent_referredURLMasked(t *testing.T) {
+	t.Parallel()
+	rec := event.Record{Event: fakeapi.SampleEvent("e", "shop"), Deliveries: []event.Delivery{{DeliveryID: "d-1", ProfileID: "slack", Status: event.StatusDead}}}
+	api := fakeapi.New().Set("GET /events/1/events/e", rec)
+	api.Set("GET /subscriptions/1/profiles/slack", fakeapi.ProfileNamed("slack", "https://hooks.example/in?token=k51c9", "", ""))
+	api.AsCustomer()
+	page := consoletest.PortalRequest(t, consoletest.New(t, api), http.MethodGet, "/events/e").Body.String()
+	if strings.Contains(page, "k51c9") || !strings.Contains(page, "token=********") {
+		t.Errorf("the URL is not masked:\n%s", page)
+	}
+}
+
 func TestEvent_referredLimit(t *testing.T) {
 	t.Parallel()
 	for n, searches := range map[int]int{web.MaxReferred: 0, web.MaxReferred + 1: 1} {

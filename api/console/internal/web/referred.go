@@ -16,7 +16,7 @@ type Referred struct {
 	// address of a search, which opens in any case.
 	Href    string
 	Deleted bool
-	// URL is the one that a profile has now, if that is known.
+	// URL is the one that a profile has now, masked, if that is known.
 	URL string
 }
 
@@ -27,7 +27,7 @@ func (p *Page) ReferredProfile(id string) Referred {
 	}
 	return p.refer(ProfileHref(p.v, id), Address(At("/"+ProfileWord(p.v)+"s"), url.Values{"q": {id}}), func() (string, error) {
 		got, err := p.v.API.Profile(p.v.Ctx(), id, client.Read{Stale: true})
-		return WebhookURL(got), err
+		return model.MaskURL(WebhookURL(got)), err
 	})
 }
 
