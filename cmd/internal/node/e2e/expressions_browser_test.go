@@ -10,7 +10,8 @@ import (
 	"example.com/belfry/cmd/internal/node/internal/nodetest"
 )
 
-// A developer tries a filter and a transform in their forms, saves them, and sees what was sent.
+// A developer tries a filter and a transform in their forms, saves them, corrects the filter when it
+// fails, and sees what was sent.
 func TestBrowser_expressions(t *testing.T) {
 	t.Parallel()
 	var chromium browsertest.Browser
@@ -18,12 +19,13 @@ func TestBrowser_expressions(t *testing.T) {
 	c, tab := nodetest.NewCluster(t, 1), chromium.Tab(t)
 	u := consoleUser{c: c, node: c.Nodes[0], hook: nodetest.NewHook(t), tab: tab, Hands: tab.ByMouse(t)}
 	c.Subscribe(u.node, "SMS", "dlr", u.hook.URL, "DELIVERY")
-	deliver := func(id string, price any) {
+	post := func(id string, price any) {
 		c.Must(u.node, http.MethodPost, "/events/1/events", map[string]any{"eventId": id, "channel": "SMS", "event": "DELIVERY", "payload": map[string]any{"price": price}})
-		u.hook.Next(t)
 	}
-	deliver("cheap", 0.01)
-	deliver("dear", 0.5)
+	post("cheap", 0.01)
+	u.hook.Next(t)
+	post("dear", 0.5)
+	u.hook.Next(t)
 	u.Go(u.url() + "/console/subscriptions/SMS/dlr/edit")
 	u.Fill("#f-key", nodetest.AdminKey)
 	u.Type("\r")
@@ -45,16 +47,30 @@ func TestBrowser_expressions(t *testing.T) {
 	u.Press("main form .button.primary")
 	u.See("was saved")
 
-	deliver("odd", "free")
+	post("odd", "free")
+	u.Go(u.url() + "/console/events/odd")
+	u.See("cannot evaluate string > double")
+	u.Press(`form[action$="/resend"] button`)
+	u.See("its filter still fails")
+	if n := u.hook.Unread(); n != 0 {
+		t.Fatalf("the webhook got %d requests for an event whose filter fails", n)
+	}
+
+	u.Go(u.url() + "/console/subscriptions/SMS/dlr/edit")
+	u.Fill("#f-filter", `payload.price == "free" || payload.price > 0.05`)
+	u.Press("#subscription .button.primary")
+	u.See("was saved")
+	u.Go(u.url() + "/console/events/odd")
+	u.Press(`form[action$="/resend"] button`)
+	u.See("queued for resending")
 	c.Eventually("the attempt", func() bool {
 		return len(nodetest.Decode[struct{ Deliveries []struct{ Attempts []any } }](t, c.Must(u.node, http.MethodGet, "/events/1/events/odd", nil)).Deliveries[0].Attempts) > 0
 	})
 	u.Go(u.url() + "/console/events/odd")
-	u.See("cannot evaluate string > double")
 	u.Press(`main ol a[href^="/console/events/odd/"]`)
 	u.See(`{"results":[{"amount":"free"}]}`)
 	c.Must(u.node, http.MethodPut, "/subscriptions/1/profiles/dlr-hook", map[string]any{"transform": "[payload]"})
 	u.Go(u.url() + u.Path())
 	u.See(`{"results":[{"amount":"free"}]}`) // what was sent, not what the new transform makes
-	tab.Quiet(t, u.url(), "422 (Unprocessable Entity)")
+	tab.Quiet(t, u.url(), "422 (Unprocessable Entity)", "409 (Conflict) "+u.url()+"/console/events/odd/resend")
 }
