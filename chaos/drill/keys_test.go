@@ -133,11 +133,10 @@ func TestDrill_wrongKeyFile(t *testing.T) {
 	third.Flags[len(third.Flags)-1] = right
 	third.Start()
 	s.Voters(third)
-	hook.mu.Lock()
-	clear(hook.taken) // the new load begins with the same ids
-	hook.mu.Unlock()
-	load = s.Load("reports", third)
-	s.For(time.Second)
+	before := load.Accepted()
+	load.Use(third)
+	load.Resume()
+	s.Wait("the restored node accepts events", func() bool { return load.Accepted() > before+5 })
 	load.Settled(hook)
 	if n := bad.Load(); n > 0 {
 		t.Errorf("%d deliveries had no or a wrong signature after the restore", n)
