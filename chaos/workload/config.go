@@ -126,6 +126,9 @@ func (c *client) change(ctx context.Context, kind, key string, in history.Config
 		r.method = http.MethodDelete
 	}
 	a := c.send(ctx, r)
+	if kind == history.ProfileCreate && a.ok() {
+		c.e.madeProfile.Store(true)
+	}
 	var refs struct {
 		SubscriptionID string       `json:"subscriptionId"`
 		Profile        *profileWire `json:"profile"`

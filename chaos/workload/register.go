@@ -2,6 +2,7 @@ package workload
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"sync/atomic"
@@ -57,6 +58,14 @@ func (w *register) Run(ctx context.Context) error {
 		})
 	}
 	all(clients...)
+	return w.requireProfile()
+}
+
+// requireProfile makes a run void in which every profile was refused: its history would pass all checks.
+func (e *env) requireProfile() error {
+	if !e.madeProfile.Load() {
+		return errors.New("no profile was created, so the run proves nothing: see the errors in its history")
+	}
 	return nil
 }
 
@@ -64,7 +73,7 @@ func (w *register) step(ctx context.Context, c *client) {
 	slot := c.rng.IntN(registerObjects)
 	id := w.objects[slot].name(fmt.Sprintf("r%d", slot), registerOps)
 	in := history.Config{Account: w.account.ID, Group: id}
-	value := fmt.Sprintf("http://register.invalid/%s.%d", c.process, c.seq+1)
+	value := fmt.Sprintf("https://register.invalid/%s.%d", c.process, c.seq+1)
 	switch n := c.rng.IntN(100); {
 	case n < 40:
 		c.read(ctx, history.ProfileGet, id, in)
@@ -122,7 +131,7 @@ func (w *hierarchy) Run(ctx context.Context) error {
 		})
 	}
 	all(clients...)
-	return nil
+	return w.requireProfile()
 }
 
 // The objects of an epoch: 2 settings, 1 certificate, 3 profiles, 2
@@ -190,7 +199,7 @@ func (w *hierarchy) remove(ctx context.Context, c *client, epoch string, in hist
 
 // newProfile is a profile that may refer to a setting and to the certificate.
 func (w *hierarchy) newProfile(c *client, epoch string) *history.Profile {
-	p := &history.Profile{URL: fmt.Sprintf("http://hierarchy.invalid/%s.%d", c.process, c.seq+1)}
+	p := &history.Profile{URL: fmt.Sprintf("https://hierarchy.invalid/%s.%d", c.process, c.seq+1)}
 	if c.rng.IntN(2) == 0 {
 		p.Auth = c.authID(epoch)
 	}

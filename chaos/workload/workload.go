@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"example.com/belfry/chaos/history"
@@ -125,6 +126,7 @@ type env struct {
 	rec  *history.Recorder
 	// certificate is the content of every certificate that is uploaded, made when it is first needed.
 	certificate func() (string, error)
+	madeProfile atomic.Bool
 
 	mu       sync.Mutex
 	accounts []Account
