@@ -2,6 +2,7 @@ package released
 
 import (
 	"fmt"
+	"iter"
 	"maps"
 	"os"
 	"path/filepath"
@@ -73,7 +74,7 @@ func (c *comparison) pair(at string, o, n any) (om, nm map[string]any, again boo
 func (c *comparison) paths() {
 	oldPaths, newPaths := members(c.old, "paths"), members(c.new, "paths")
 	for _, path := range slices.Sorted(maps.Keys(oldPaths)) {
-		for method, o := range members(oldPaths, path) {
+		for method, o := range inOrder(members(oldPaths, path)) {
 			n, ok := members(newPaths, path)[method]
 			if !ok {
 				c.say(path, "%s is gone", method)
@@ -92,7 +93,7 @@ func (c *comparison) operation(at string, o, n any) {
 		c.say(at, "the operation was called %v", om["operationId"])
 	}
 	oldParams, newParams := c.parameters(c.old, om), c.parameters(c.new, nm)
-	for name, p := range oldParams {
+	for name, p := range inOrder(oldParams) {
 		q, ok := newParams[name]
 		if !ok {
 			c.say(at, "the parameter %s is gone", name)
@@ -110,7 +111,7 @@ func (c *comparison) operation(at string, o, n any) {
 		c.say(at, "a body is required")
 	}
 	c.content("> "+at, ob, nb)
-	for status, or := range members(om, "responses") {
+	for status, or := range inOrder(members(om, "responses")) {
 		nr, ok := members(nm, "responses")[status]
 		if !ok {
 			c.say(at, "the answer %s is gone", status)
@@ -139,7 +140,7 @@ func (c *comparison) parameters(doc, op map[string]any) map[string]map[string]an
 }
 
 func (c *comparison) content(at string, o, n map[string]any) {
-	for form, om := range members(o, "content") {
+	for form, om := range inOrder(members(o, "content")) {
 		nm, ok := members(n, "content")[form]
 		if !ok {
 			c.say(at, "the form %s is gone", form)
@@ -172,7 +173,7 @@ func (c *comparison) schema(at string, o, n any) {
 		return
 	}
 	sent := at[0] == '>'
-	for name, p := range members(om, "properties") {
+	for name, p := range inOrder(members(om, "properties")) {
 		q, ok := members(nm, "properties")[name]
 		if !ok {
 			c.say(at, "the member %s is gone", name)
@@ -328,6 +329,17 @@ func members(m map[string]any, name string) map[string]any {
 	return out
 }
 
+// inOrder yields a map by its keys. A shared schema is reported only where it is met first.
+func inOrder[V any](m map[string]V) iter.Seq2[string, V] {
+	return func(yield func(string, V) bool) {
+		for _, key := range slices.Sorted(maps.Keys(m)) {
+			if !yield(key, m[key]) {
+				return
+			}
+		}
+	}
+}
+
 func strs(v any) []string {
 	if list, ok := v.([]string); ok {
 		return list
@@ -355,7 +367,7 @@ func number(v any) (float64, bool) {
 
 // narrowed fits what release 0.6 refuses on purpose, with an upgrade step in the changelog: empty
 // selectors and short passwords.
-var narrowed = regexp.MustCompile(`(/replays( 202)?|/missed 200)\.filter(\.\w+)?: (type lacks null|minLength is 1 |pattern is|other members)` +
+var narrowed = regexp.MustCompile(`(/replays( 200\.replays\.items)?|/missed 200)\.filter(\.\w+)?: (type lacks null|minLength is 1 |pattern is|other members)` +
 	`|/recover\.to: type lacks null|/portal-links\.profileId: minLength is 1 |[pP]assword: minLength is 15 `)
 
 // TestDocument: every request that a release understood is understood, and every
