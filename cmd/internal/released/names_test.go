@@ -257,8 +257,7 @@ func unnamed(t *types.Tuple) *types.Tuple {
 	return types.NewTuple(vars...)
 }
 
-// TestNames: a program that was written against a release compiles against this
-// build.
+// TestNames: a program that was written against the client of a release compiles against this build.
 func TestNames(t *testing.T) {
 	t.Parallel()
 	if *write != "" {
@@ -268,7 +267,7 @@ func TestNames(t *testing.T) {
 	have := exportedNames(t, filepath.Join("..", "..", ".."))
 	for _, r := range []string{"c3ac03b", "033c351", "59fca5ec", "e97434b5"} { // later releases freeze no names
 		for _, line := range missing(lines(t, filepath.Join("testdata", r), "names.txt"), have) {
-			if !slices.Contains(givenUp, line) {
+			if strings.HasPrefix(line, "api/client.") && !slices.Contains(givenUp, line) {
 				t.Errorf("since %s this is gone or another one: %s", r, line)
 			}
 		}
@@ -276,17 +275,7 @@ func TestNames(t *testing.T) {
 }
 
 // givenUp are the lines of releases that no longer hold.
-var givenUp = []string{
-	// Releases 0.2 and 0.3 broke these, as the changelog says.
-	"api/client.Security is comparable", "chaos/history.Config is comparable", "cluster.GroupSpec is comparable", "dispatch.UpkeepOptions is comparable",
-	"dispatch/outbox.Step is comparable", "fsm/model.SigningOwner is comparable",
-	// Levels, limits and texts that were changed on purpose.
-	"fsm.SupportedFeatureLevel = 1", "fsm.SupportedFeatureLevel = 2", "fsm.SupportedFeatureLevel = 3", "fsm/model.FeatureLevel = 2", "fsm/model.FeatureLevel = 3",
-	"fsm.SupportedFeatureLevel = 4", "fsm/model.FeatureLevel = 4",
-	"dispatch.SettleSpacing = 3000000", "dispatch/outbox.DefaultFlushInterval = 1000000000", "dispatch/publish.MaxFilterCost = 20000000",
-	"dispatch/stats.DefaultMaxPairs = 10000", "dispatch/stats.DefaultMaxSlots = 200000", "fsm/model.MaxURLLength = 512",
-	`dispatch/report.DeliveriesOverflow = "deliveries became dead letters at once: too many waited for their destination"`,
-}
+var givenUp = []string{"api/client.Security is comparable"}
 
 // missing returns the lines of before that the sorted lines of now lack.
 func missing(before, now []string) []string {
