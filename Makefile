@@ -15,7 +15,7 @@ DESTDIR  ?=
 DIST     ?= dist
 ARCHS    ?= amd64 arm64
 # Packages whose concurrency the race detector looks at in "make test-full".
-RACE     ?= ./cluster/... ./dispatch/... ./fsm/... ./api/... ./config/... ./cmd/internal/node/internal/... ./cmd/internal/demo/... ./cmd/internal/cli/...
+RACE     ?= ./cluster/... ./dispatch/... ./fsm/... ./api/... ./config/... $(filter-out $(RACE_ALONE:%=%/),$(addprefix ./,$(wildcard cmd/internal/node/*/))) ./cmd/internal/demo/... ./cmd/internal/cli/...
 # It also looks at whole nodes, afterwards: they run in real time and need two cores to themselves.
 RACE_ALONE = ./cmd/internal/node ./cmd/internal/node/e2e
 # Without raft itself: its log lines race with changes of members (hashicorp/raft issue 681).

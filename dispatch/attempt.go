@@ -14,8 +14,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/history"
 	"example.com/belfry/dispatch/internal/outcomes"
 	"example.com/belfry/dispatch/internal/pool"
 	"example.com/belfry/dispatch/outbox"
@@ -351,7 +351,7 @@ func (d *Dispatcher) record(a *attempt, dest *webhook.Destination, res webhook.R
 	for i := range a.request.deliveries {
 		o, s := &a.request.deliveries[i], &a.settlements[i]
 		seen := d.view(res, s.Attempt, webhookID)
-		e := attemptlog.Entry{URL: url, Status: status, NextAt: s.NextAt, Attempt: &seen, Sent: sent, More: i+1 < len(a.request.deliveries)}
+		e := history.Entry{URL: url, Status: status, NextAt: s.NextAt, Attempt: &seen, Sent: sent, More: i+1 < len(a.request.deliveries)}
 		sent = sentWith
 		if status.Final() {
 			a.ends[i] = outcomes.End{Of: o, Entry: e, Why: res.Error, Failure: s.Failure, Attempts: s.Attempt, Replaced: replaced}

@@ -11,9 +11,9 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/prometheus/client_golang/prometheus"
 
-	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/expr"
+	"example.com/belfry/dispatch/history"
 	"example.com/belfry/dispatch/internal/activity"
 	"example.com/belfry/dispatch/internal/outcomes"
 	"example.com/belfry/dispatch/outbox"
@@ -115,9 +115,9 @@ type Ownership interface {
 	Changed() <-chan struct{}
 }
 
-// Attempts stores the history. It is an attemptlog.Log.
+// Attempts stores the history. It is an history.Log.
 type Attempts interface {
-	Record(ev *event.Event, e attemptlog.Entry)
+	Record(ev *event.Event, e history.Entry)
 	Lookup(account, eventID string) (event.Record, bool, error)
 }
 

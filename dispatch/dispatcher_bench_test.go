@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/history"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
@@ -21,7 +21,7 @@ import (
 // noHistory is an attempt log that forgets.
 type noHistory struct{}
 
-func (noHistory) Record(*event.Event, attemptlog.Entry) {}
+func (noHistory) Record(*event.Event, history.Entry) {}
 func (noHistory) Lookup(string, string) (event.Record, bool, error) {
 	return event.Record{}, false, nil
 }

@@ -14,10 +14,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/expr"
+	"example.com/belfry/dispatch/history"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
@@ -198,7 +198,7 @@ type world struct {
 	group  *dispatchtest.Group
 	config *fakeConfig
 	store  *outbox.Store
-	log    *attemptlog.Log
+	log    *history.Log
 	sender *fakeSender
 	opts   DispatcherOptions
 	d      *Dispatcher
@@ -215,7 +215,7 @@ func newWorld(t *testing.T) *world {
 	w.store = dispatchtest.OpenOutbox(t)
 	w.group.Stores = []*outbox.Store{w.store}
 	var err error
-	w.log, err = attemptlog.Open(attemptlog.Options{Path: filepath.Join(t.TempDir(), "attempts.db")})
+	w.log, err = history.Open(history.Options{Path: filepath.Join(t.TempDir(), "attempts.db")})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/history"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
@@ -15,7 +15,7 @@ import (
 // With payloads kept until delivered, a dead letter has the outbox's, and can be replayed.
 func TestDispatcher_lookupUntilDelivered(t *testing.T) {
 	bubble(t, func(w *world) {
-		log, err := attemptlog.Open(attemptlog.Options{
+		log, err := history.Open(history.Options{
 			Path: filepath.Join(w.t.TempDir(), "attempts.db"), Retention: func(string) (time.Duration, bool) { return 0, true },
 		})
 		if err != nil {

@@ -1,8 +1,8 @@
 package dispatch
 
 import (
-	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/history"
 	"example.com/belfry/dispatch/internal/outage"
 	"example.com/belfry/dispatch/internal/outcomes"
 	"example.com/belfry/dispatch/outbox"
@@ -58,7 +58,7 @@ func (d *Dispatcher) ended(ds []outbox.Delivery, epoch uint64, s outbox.Settleme
 			o.Target.URL = ""
 		}
 		out.ends[i] = outcomes.End{
-			Of: o, Entry: attemptlog.Entry{URL: o.Target.URL, Status: s.Status, Reason: reason},
+			Of: o, Entry: history.Entry{URL: o.Target.URL, Status: s.Status, Reason: reason},
 			Why: why, Failure: s.Failure, Attempts: o.Attempt, Replaced: why == orphanRecreated,
 		}
 	}

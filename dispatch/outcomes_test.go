@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/history"
 	"example.com/belfry/dispatch/internal/outcomes"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/webhook"
@@ -23,7 +23,7 @@ type endings struct {
 	recorded, counted []event.Status
 }
 
-func (e *endings) Record(ev *event.Event, entry attemptlog.Entry) {
+func (e *endings) Record(ev *event.Event, entry history.Entry) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.Attempts.Record(ev, entry)

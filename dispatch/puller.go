@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/history/query"
 	"example.com/belfry/dispatch/internal/sleep"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/partition"
-	"example.com/belfry/dispatch/query"
 	"example.com/belfry/fsm/model"
 )
 

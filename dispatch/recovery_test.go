@@ -14,10 +14,10 @@ import (
 
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/history/query"
 	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/partition"
-	"example.com/belfry/dispatch/query"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
 )

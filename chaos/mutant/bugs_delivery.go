@@ -187,7 +187,7 @@ func follow(rt http.RoundTripper, req *http.Request, body []byte) (*http.Respons
 			Name:    "credential-kept",
 			Bug:     "a node keeps the credentials that it has resolved when the config changes",
 			Edits:   []Edit{{New: skipped}},
-			Killers: []Killer{{Layer: Unit, Test: &Test{Package: "./cmd/internal/node/internal/destination", Name: "Resolver"}, Sign: `resolver_test`, Budget: 3 * time.Minute}, whole("TestSim_faultFree", `I7 revoked: at`), chaos("", "w5", "revoked")},
+			Killers: []Killer{{Layer: Unit, Test: &Test{Package: "./cmd/internal/node/destination", Name: "Resolver"}, Sign: `resolver_test`, Budget: 3 * time.Minute}, whole("TestSim_faultFree", `I7 revoked: at`), chaos("", "w5", "revoked")},
 		},
 		{
 			Name:    "catch-up-repeats",

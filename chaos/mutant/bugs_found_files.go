@@ -116,7 +116,7 @@ func foundInFiles() []Mutant {
 			Name:    "attempt-log-unseen",
 			Bug:     "the attempt log is opened without a check of its pages, and bbolt reads beyond the end of damaged ones",
 			Edits:   []Edit{{Part: "expr", New: "error(nil)"}},
-			Killers: []Killer{unit("./dispatch/attemptlog", "TestLog_checkedFile", `asked 0 times, moved aside: \[\]`)},
+			Killers: []Killer{unit("./dispatch/history", "TestLog_checkedFile", `asked 0 times, moved aside: \[\]`)},
 		},
 		{
 			Name:    "history-not-copied",

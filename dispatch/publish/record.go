@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/history"
 	"example.com/belfry/dispatch/internal/outcomes"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
@@ -16,9 +16,9 @@ import (
 // later, it still counts in the usage, and the outbox's Witness is told of its dead letters.
 const lateWait = time.Minute
 
-// History records the deliveries that are dead letters from the start. attemptlog.Log implements it.
+// History records the deliveries that are dead letters from the start. history.Log implements it.
 type History interface {
-	Record(ev *event.Event, e attemptlog.Entry)
+	Record(ev *event.Event, e history.Entry)
 }
 
 // Billed counts the events and deliveries that the outbox already has in its usage. stats.Billed
@@ -46,7 +46,7 @@ func (p *Publisher) recordAccept(group int, t outbox.Transitions) {
 	for i := range ends {
 		s := p.opts.Groups.Store(group)
 		o, _ := t.Ends[i].Delivery(s) // it was in memory
-		ends[i] = outcomes.End{Of: &o, Entry: attemptlog.Entry{URL: o.Target.URL, Status: o.Status}, Failure: o.Failure}
+		ends[i] = outcomes.End{Of: &o, Entry: history.Entry{URL: o.Target.URL, Status: o.Status}, Failure: o.Failure}
 		if s.Level() >= model.LevelTwo { // until then nodes may be downgraded to a version that cannot read it
 			ends[i].Entry.Reason = o.Failure.Error
 		}

@@ -9,8 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/history"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
@@ -20,7 +20,7 @@ type recorder struct {
 	mu       sync.Mutex
 	accepted int
 	dead     int
-	entries  []attemptlog.Entry
+	entries  []history.Entry
 }
 
 func (l *recorder) Accepted(_ string, n int) {
@@ -35,7 +35,7 @@ func (l *recorder) Deliveries(_, _ string, _ event.Status, n int) {
 	l.dead += n
 }
 
-func (l *recorder) Record(_ *event.Event, e attemptlog.Entry) {
+func (l *recorder) Record(_ *event.Event, e history.Entry) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.entries = append(l.entries, e)

@@ -24,6 +24,10 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
+// RingFile names the file in a data directory where a node keeps the master keys that it has
+// made, or was given by its cluster.
+const RingFile = "master.keys"
+
 // Limits of a key ring.
 const (
 	MaxRingKeys = 64

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"example.com/belfry/cmd/internal/cli"
-	"example.com/belfry/cmd/internal/cli/internal/clitest"
-	"example.com/belfry/cmd/internal/cli/internal/cmdutil"
+	"example.com/belfry/cmd/internal/cli/clitest"
+	"example.com/belfry/cmd/internal/cli/cmdutil"
 )
 
 func TestAccount_ofConfiguration(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"example.com/belfry/cmd/internal/cli/internal/cmdutil"
-	"example.com/belfry/cmd/internal/cli/internal/flagrules"
+	"example.com/belfry/cmd/internal/cli/cmdutil"
+	"example.com/belfry/cmd/internal/cli/flagrules"
 )
 
 // The exit codes of belfry.

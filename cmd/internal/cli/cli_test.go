@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/belfry/cmd/internal/cli"
-	"example.com/belfry/cmd/internal/cli/internal/clitest"
+	"example.com/belfry/cmd/internal/cli/clitest"
 )
 
 var update = flag.Bool("update", false, "write the golden files of testdata/help")

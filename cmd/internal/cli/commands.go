@@ -5,10 +5,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"example.com/belfry/cmd/internal/cli/internal/cmdutil"
-	"example.com/belfry/cmd/internal/cli/internal/events"
-	"example.com/belfry/cmd/internal/cli/internal/objects"
-	"example.com/belfry/cmd/internal/cli/internal/server"
+	"example.com/belfry/cmd/internal/cli/cmdutil"
+	"example.com/belfry/cmd/internal/cli/events"
+	"example.com/belfry/cmd/internal/cli/objects"
+	"example.com/belfry/cmd/internal/cli/server"
 )
 
 // addCommands adds all commands to root, by task and in the order of the help.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"example.com/belfry/cmd/internal/cli"
-	"example.com/belfry/cmd/internal/cli/internal/clitest"
+	"example.com/belfry/cmd/internal/cli/clitest"
 )
 
 // Only an answer that may lack something has an exit code of its own.

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"example.com/belfry/cmd/internal/cli"
-	"example.com/belfry/cmd/internal/cli/internal/clitest"
+	"example.com/belfry/cmd/internal/cli/clitest"
 )
 
 // untouchedNode returns the URL of a server that fails the test at any request.

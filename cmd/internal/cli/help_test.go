@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/belfry/cmd/internal/cli"
-	"example.com/belfry/cmd/internal/cli/internal/clitest"
-	"example.com/belfry/cmd/internal/cli/internal/flagrules"
+	"example.com/belfry/cmd/internal/cli/clitest"
+	"example.com/belfry/cmd/internal/cli/flagrules"
 )
 
 func TestHelp_everyCommandHasAGroup(t *testing.T) {

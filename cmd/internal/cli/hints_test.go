@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"example.com/belfry/cmd/internal/cli"
-	"example.com/belfry/cmd/internal/cli/internal/clitest"
+	"example.com/belfry/cmd/internal/cli/clitest"
 )
 
 // platform starts a node whose customer acme is failing, while the key's own account has nothing.

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"example.com/belfry/cmd/internal/cli"
-	"example.com/belfry/cmd/internal/cli/internal/clitest"
+	"example.com/belfry/cmd/internal/cli/clitest"
 )
 
 // A released name does what its new name does, with the same flags and without a notice.

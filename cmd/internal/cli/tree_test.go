@@ -15,9 +15,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"example.com/belfry/cmd/internal/cli"
-	"example.com/belfry/cmd/internal/cli/internal/clitest"
-	"example.com/belfry/cmd/internal/cli/internal/cmdutil"
-	"example.com/belfry/cmd/internal/cli/internal/flagrules"
+	"example.com/belfry/cmd/internal/cli/clitest"
+	"example.com/belfry/cmd/internal/cli/cmdutil"
+	"example.com/belfry/cmd/internal/cli/flagrules"
 )
 
 // allCommands returns the commands below cmd.

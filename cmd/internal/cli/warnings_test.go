@@ -4,8 +4,8 @@ import (
 	"net/http"
 	"testing"
 
-	"example.com/belfry/cmd/internal/cli/internal/clitest"
-	"example.com/belfry/cmd/internal/cli/internal/cmdutil"
+	"example.com/belfry/cmd/internal/cli/clitest"
+	"example.com/belfry/cmd/internal/cli/cmdutil"
 )
 
 // The warnings about a change are printed, and those about what is only read are not.

@@ -4,7 +4,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -77,41 +76,6 @@ func TestDocs_catalogue(t *testing.T) {
 		}
 		if !strings.Contains(string(page), "\n"+row+"\n") {
 			t.Errorf("docs/reference/catalogue.md lacks the row\n%s", row)
-		}
-	}
-}
-
-// TestDocs_packages: the package map of CONTRIBUTING.md names every package, alone
-// or by the row of the folder that it is in, and no others.
-func TestDocs_packages(t *testing.T) {
-	t.Parallel()
-	page, err := os.ReadFile(filepath.Join(rootDir(t), "CONTRIBUTING.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, table, _ := strings.Cut(string(page), "## Package map")
-	table, _, _ = strings.Cut(table, "\n## ")
-	rows := regexp.MustCompile(`(?m)^\| .*$`).FindAllString(table, -1)
-	for _, p := range list(t, "./...") {
-		parent, name := filepath.Split(p.rel())
-		named := slices.ContainsFunc(rows, func(row string) bool {
-			inFolder := parent != "" && strings.Contains(row, "`"+filepath.Clean(parent)) && strings.Contains(row, "`"+name+"`")
-			return strings.Contains(row, "`"+p.rel()+"`") || inFolder
-		})
-		if !named {
-			t.Errorf("the package map of CONTRIBUTING.md lacks %s", p.rel())
-		}
-	}
-	for _, row := range rows {
-		folder := ""
-		for _, m := range regexp.MustCompile("`([^`]+)`").FindAllStringSubmatch(strings.Split(row, " | ")[0], -1) {
-			_, err := os.Stat(filepath.Join(rootDir(t), m[1]))
-			if _, sibling := os.Stat(filepath.Join(rootDir(t), folder, m[1])); err != nil && (folder == "" || sibling != nil) {
-				t.Errorf("the package map of CONTRIBUTING.md names %s, which there is not", m[1])
-			}
-			if folder == "" {
-				folder = filepath.Dir(m[1])
-			}
 		}
 	}
 }

@@ -14,12 +14,12 @@ const maxPackageLines = 6000
 // largePackages have limits of their own: their size when they were listed, plus 5 %. No number is
 // raised and no row is added. A feature that needs more first moves a job out, into an internal package.
 var largePackages = map[string]int{
-	"cluster":          9460,
-	"dispatch":         6990,
-	"dispatch/outbox":  12420,
-	"dispatch/query":   6280,
-	"dispatch/webhook": 6310,
-	"fsm":              11110,
+	"cluster":                9460,
+	"dispatch":               6990,
+	"dispatch/outbox":        12420,
+	"dispatch/history/query": 6280,
+	"dispatch/webhook":       6310,
+	"fsm":                    11110,
 }
 
 func TestSource_largePackages(t *testing.T) {

@@ -86,13 +86,13 @@ func (p parsed) uses(importPath string, found func(name string)) {
 }
 
 // Apply must be deterministic: nothing in fsm reads a clock. The Writer stamps
-// times, through its Options.
+// times, through its Options. The jobs in fsm/job and fsm/keyring run outside Apply, and fsm may not import them.
 func TestSource_noClockInFSM(t *testing.T) {
 	t.Parallel()
 	clocks := []string{"Now", "Since", "Until", "After", "AfterFunc", "Tick", "NewTimer", "NewTicker", "Sleep"}
 	files := 0
 	for _, p := range sources(t) {
-		if p.test || !within(p.path, "fsm") {
+		if p.test || !within(p.path, "fsm") || within(p.path, "fsm/job") || within(p.path, "fsm/keyring") {
 			continue
 		}
 		files++
@@ -113,7 +113,7 @@ func TestSource_noClockInFSM(t *testing.T) {
 // to the operator's bucket by the history archive.
 func TestSource_whoDials(t *testing.T) {
 	t.Parallel()
-	allowed := []string{"dispatch/webhook", "cluster/transport", "cluster/clustertest", "dispatch/dispatchtest/proxy.go", "api/client", "api/internal/apitest/client.go", "cmd/internal/bench", "cmd/internal/cli/internal/events/listen_forward.go", "cmd/internal/node/internal/nodetest", "cmd/internal/bucket", "cmd/internal/node/internal/sso", "chaos"}
+	allowed := []string{"dispatch/webhook", "cluster/transport", "cluster/clustertest", "dispatch/dispatchtest/proxy.go", "api/client", "api/internal/apitest/client.go", "cmd/internal/bench", "cmd/internal/cli/events/listen_forward.go", "cmd/internal/node/nodetest", "cmd/internal/bucket", "api/sso", "chaos"}
 	dialers := map[string][]string{
 		"net/http":   {"Client", "Transport", "DefaultClient", "DefaultTransport", "Get", "Post", "PostForm", "Head"},
 		"net":        {"Dialer", "Dial", "DialTimeout", "DialTCP", "DialUDP", "DialIP", "Resolver", "LookupHost", "LookupIP"},

@@ -8,10 +8,10 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/belfry/api"
-	"example.com/belfry/cmd/internal/node/internal/consistency"
-	"example.com/belfry/cmd/internal/node/internal/job"
+	"example.com/belfry/cmd/internal/node/consistency"
 	"example.com/belfry/config"
 	"example.com/belfry/fsm/datafile"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"example.com/belfry/cmd/internal/node/datadir"
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )

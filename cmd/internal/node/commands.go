@@ -5,9 +5,9 @@ import (
 	"errors"
 
 	"example.com/belfry/api"
-	"example.com/belfry/cmd/internal/node/internal/adminkey"
-	"example.com/belfry/cmd/internal/node/internal/nodetls"
-	"example.com/belfry/cmd/internal/node/internal/preflight"
+	"example.com/belfry/cluster/nodetls"
+	"example.com/belfry/cmd/internal/node/adminkey"
+	"example.com/belfry/cmd/internal/node/preflight"
 	"example.com/belfry/config"
 )
 

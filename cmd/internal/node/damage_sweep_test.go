@@ -14,12 +14,12 @@ import (
 
 	"example.com/belfry/cmd/internal/node"
 	"example.com/belfry/cmd/internal/node/datadir"
-	"example.com/belfry/cmd/internal/node/internal/keyring"
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
-	"example.com/belfry/dispatch/attemptlog"
+	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/dispatch/boltfile"
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/history"
+	"example.com/belfry/fsm/keyring"
 )
 
 // whatIsStored is what the databases of a node say.
@@ -62,12 +62,12 @@ func openAll(t *testing.T, tn *nodetest.Node) (is whatIsStored, err error) {
 // writeReleasedHistory makes the file that a node keeps until all are upgraded.
 func writeReleasedHistory(t *testing.T, path string) {
 	t.Helper()
-	l, err := attemptlog.Open(attemptlog.Options{Path: path, Downgradable: func() bool { return true }})
+	l, err := history.Open(history.Options{Path: path, Downgradable: func() bool { return true }})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for i := range 20 {
-		l.Record(&event.Event{Account: "default", ID: fmt.Sprint("e", i), Payload: []byte(`{}`)}, attemptlog.Entry{AcceptedAt: time.Now()})
+		l.Record(&event.Event{Account: "default", ID: fmt.Sprint("e", i), Payload: []byte(`{}`)}, history.Entry{AcceptedAt: time.Now()})
 	}
 	if err := l.Close(); err != nil {
 		t.Fatal(err)

@@ -11,10 +11,10 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.com/belfry/api/client"
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/config"
-	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/history"
 	"example.com/belfry/fsm/model"
 )
 
@@ -22,11 +22,11 @@ import (
 // events in the history, and three tenths as many pending. The steps follow each other on the same
 // data, so run it with -benchtime 1x. Bytes are those that reach a block device.
 func BenchmarkErasure(b *testing.B) {
-	for _, history := range []int{10_000, 1_000_000} {
-		b.Run(fmt.Sprint(history), func(b *testing.B) {
+	for _, records := range []int{10_000, 1_000_000} {
+		b.Run(fmt.Sprint(records), func(b *testing.B) {
 			c := nodetest.NewCluster(b, 1, func(cfg *config.Config) { cfg.AccountEventRate = 10_000_000 })
-			all := history + history*3/10
-			fillForErasure(c, history, all)
+			all := records + records*3/10
+			fillForErasure(c, records, all)
 			spread := func(n, offset int) map[string]any {
 				numbers := make([]string, n)
 				for i := range numbers {
@@ -58,13 +58,13 @@ func benchReport(i int) []byte {
 }
 
 // fillForErasure records the first events as delivered, and posts the others for a paused profile.
-func fillForErasure(c *nodetest.Cluster, history, all int) {
+func fillForErasure(c *nodetest.Cluster, records, all int) {
 	c.TB.Helper()
 	const batch = 1000
 	n := c.Nodes[0]
-	for i := range history {
+	for i := range records {
 		now, id := time.Now(), uuid.NewString()
-		n.Attempts().Record(&event.Event{Account: model.DefaultAccount, ID: fmt.Sprint("e", i), Channel: "SMS", Name: "DELIVERY", ReceivedAt: now, Payload: benchReport(i)}, attemptlog.Entry{
+		n.Attempts().Record(&event.Event{Account: model.DefaultAccount, ID: fmt.Sprint("e", i), Channel: "SMS", Name: "DELIVERY", ReceivedAt: now, Payload: benchReport(i)}, history.Entry{
 			DeliveryID: id, ProfileID: "p", Status: event.StatusDelivered, AcceptedAt: now,
 			Attempt: &event.Attempt{Attempt: 1, At: now, StatusCode: http.StatusOK, Outcome: "ok", Response: `{"ok":true}`, NodeID: "n1", WebhookID: id},
 		})
@@ -78,7 +78,7 @@ func fillForErasure(c *nodetest.Cluster, history, all int) {
 		"subscriptionId": "s", "events": []string{"DELIVERY"},
 		"profile": map[string]any{"profileId": "p", "paused": true, "webhook": map[string]any{"notifyUrl": nodetest.NewHook(c.TB).URL}},
 	})
-	for from := history; from < all; from += batch {
+	for from := records; from < all; from += batch {
 		events := make([]map[string]any, batch)
 		for i := range events {
 			events[i] = map[string]any{"eventId": fmt.Sprint("e", from+i), "channel": "SMS", "event": "DELIVERY", "payload": json.RawMessage(benchReport(from + i))}

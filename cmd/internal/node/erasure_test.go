@@ -14,7 +14,7 @@ import (
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/cmd/internal/node/datadir"
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/model"

@@ -5,12 +5,12 @@ import (
 	"time"
 
 	"example.com/belfry/cluster"
-	"example.com/belfry/cmd/internal/node/internal/eventgroup"
-	"example.com/belfry/cmd/internal/node/internal/job"
-	"example.com/belfry/cmd/internal/node/internal/tenant"
-	"example.com/belfry/cmd/internal/node/internal/upkeep"
+	"example.com/belfry/cmd/internal/node/eventgroup"
+	"example.com/belfry/cmd/internal/node/upkeep"
 	"example.com/belfry/dispatch"
 	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/dispatch/tenant"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -40,7 +40,7 @@ func (n *Node) eventGroupSpec(group int) (cluster.GroupSpec, error) {
 		},
 	})
 	return cluster.GroupSpec{
-		Name: model.EventGroupName(group), FSM: wiredFSM(n.dataDir().GuardSnapshots(n.outboxes.Store(group), n.outboxes.FileUsage)),
+		Name: model.EventGroupName(group), FSM: n.dataDir().GuardSnapshots(n.outboxes.Store(group), n.outboxes.FileUsage),
 		Stamp: outbox.Stamp, CanWait: outbox.CanWait, Log: n.cfg.EventsLog, PagesChecked: true, SegmentBytes: n.dataDir().SegmentBytes(group), DurableFSM: true, Marks: true,
 		SnapshotThreshold: uint64(min(n.cfg.SnapshotThreshold, marksEvery)), SnapshotInterval: markInterval, MaxAppend: eventsAppend, //nolint:gosec // config bounds it
 		Balanced: true, Duties: []cluster.Duty{cleanup, replayDuty{n, group}, upkeep.ConfigFollower{Store: n.store, Outboxes: n.outboxes, Group: group}},

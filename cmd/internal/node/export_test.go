@@ -6,16 +6,16 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"example.com/belfry/cluster"
-	"example.com/belfry/cmd/internal/node/internal/keyring"
-	"example.com/belfry/cmd/internal/node/internal/nodetls"
-	"example.com/belfry/cmd/internal/node/internal/observe"
-	"example.com/belfry/cmd/internal/node/internal/upkeep"
+	"example.com/belfry/cluster/nodetls"
+	"example.com/belfry/cmd/internal/node/upkeep"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch"
-	"example.com/belfry/dispatch/attemptlog"
+	"example.com/belfry/dispatch/history"
+	"example.com/belfry/dispatch/observe"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/stats"
 	"example.com/belfry/fsm"
+	"example.com/belfry/fsm/keyring"
 )
 
 // The tests of whole nodes in this folder are in package node_test, because their harness,
@@ -24,7 +24,7 @@ import (
 const BackupFile = backupFile
 
 func (n *Node) Settings() *config.Config               { return &n.cfg }
-func (n *Node) Attempts() *attemptlog.Log              { return n.attempts }
+func (n *Node) Attempts() *history.Log                 { return n.attempts }
 func (n *Node) Certificates() *nodetls.Certificates    { return n.certificates }
 func (n *Node) Cluster() *cluster.Node                 { return n.cluster }
 func (n *Node) Dispatcher() *dispatch.Dispatcher       { return n.dispatcher }

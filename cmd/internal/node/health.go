@@ -5,10 +5,10 @@ import (
 	"time"
 
 	"example.com/belfry/api"
-	"example.com/belfry/cmd/internal/node/internal/diskguard"
-	"example.com/belfry/cmd/internal/node/internal/drain"
-	"example.com/belfry/cmd/internal/node/internal/drift"
-	"example.com/belfry/cmd/internal/node/internal/fleet"
+	"example.com/belfry/cluster/drain"
+	"example.com/belfry/cmd/internal/node/diskguard"
+	"example.com/belfry/cmd/internal/node/drift"
+	"example.com/belfry/cmd/internal/node/fleet"
 )
 
 // serveFleet makes the part that asks all nodes for their health and digests, and serves this node's.
@@ -21,7 +21,7 @@ func (n *Node) serveFleet(ready, warnings []api.Check) *fleet.Fleet {
 			h := api.NodeHealth{
 				Version: n.version, StartedAt: n.began.UTC(), UptimeSeconds: time.Since(n.began).Seconds(),
 				Partitions: n.ownership.Owned(n.cfg.NodeID), Disk: disk.Health(ctx), Groups: fleet.GroupsHealth(n.cluster.Health(), time.Now()),
-				Draining: n.cluster.Drained(), Certificates: n.certificates.Health(), Kept: n.retention().Health(), History: n.members.copies.Health(),
+				Draining: n.cluster.Drained(), Certificates: n.certificateHealth(), Kept: n.retention().Health(), History: n.historyHealth(),
 			}
 			if n.backups != nil && !n.identity.Drill() {
 				h.Backups = n.backups.Health()

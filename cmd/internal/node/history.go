@@ -5,15 +5,15 @@ import (
 	"slices"
 
 	"example.com/belfry/dispatch"
-	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/query"
+	"example.com/belfry/dispatch/history"
+	"example.com/belfry/dispatch/history/query"
 )
 
 // settledHistory wraps the attempt log for queries. Each read first waits for the records of outbox commands that
 // are still in progress.
 type settledHistory struct {
-	*attemptlog.Log
+	*history.Log
 	dispatcher *dispatch.Dispatcher
 }
 

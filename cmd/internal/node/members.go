@@ -7,8 +7,8 @@ import (
 
 	"example.com/belfry/api"
 	"example.com/belfry/cluster"
-	"example.com/belfry/cmd/internal/node/internal/historycopy"
-	"example.com/belfry/cmd/internal/node/internal/observe"
+	"example.com/belfry/dispatch/history/copies"
+	"example.com/belfry/dispatch/observe"
 	"example.com/belfry/dispatch/partition"
 	"example.com/belfry/fsm/model"
 )
@@ -18,7 +18,7 @@ import (
 type members struct {
 	cluster *cluster.Node
 	table   *observe.Ownership
-	copies  *historycopy.Copies
+	copies  *copies.Copies
 }
 
 var (

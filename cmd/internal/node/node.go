@@ -22,39 +22,40 @@ import (
 
 	"example.com/belfry/api"
 	"example.com/belfry/cluster"
+	"example.com/belfry/cluster/drain"
+	"example.com/belfry/cluster/nodetls"
+	"example.com/belfry/cmd/internal/node/adminkey"
+	"example.com/belfry/cmd/internal/node/autobackup"
 	"example.com/belfry/cmd/internal/node/datadir"
-	"example.com/belfry/cmd/internal/node/internal/adminkey"
-	"example.com/belfry/cmd/internal/node/internal/archive"
-	"example.com/belfry/cmd/internal/node/internal/autobackup"
-	"example.com/belfry/cmd/internal/node/internal/destination"
-	"example.com/belfry/cmd/internal/node/internal/diskguard"
-	"example.com/belfry/cmd/internal/node/internal/drain"
-	"example.com/belfry/cmd/internal/node/internal/erasure"
-	"example.com/belfry/cmd/internal/node/internal/eventgroup"
-	"example.com/belfry/cmd/internal/node/internal/historyrepair"
-	"example.com/belfry/cmd/internal/node/internal/identity"
-	"example.com/belfry/cmd/internal/node/internal/intake"
-	"example.com/belfry/cmd/internal/node/internal/keyring"
-	"example.com/belfry/cmd/internal/node/internal/lifecycle"
-	"example.com/belfry/cmd/internal/node/internal/nodetls"
-	"example.com/belfry/cmd/internal/node/internal/observe"
-	"example.com/belfry/cmd/internal/node/internal/plainhttp"
-	"example.com/belfry/cmd/internal/node/internal/preflight"
-	"example.com/belfry/cmd/internal/node/internal/sizing"
-	"example.com/belfry/cmd/internal/node/internal/upkeep"
+	"example.com/belfry/cmd/internal/node/destination"
+	"example.com/belfry/cmd/internal/node/diskguard"
+	"example.com/belfry/cmd/internal/node/eventgroup"
+	"example.com/belfry/cmd/internal/node/identity"
+	"example.com/belfry/cmd/internal/node/lifecycle"
+	"example.com/belfry/cmd/internal/node/preflight"
+	"example.com/belfry/cmd/internal/node/upkeep"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch"
-	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/boltfile"
+	"example.com/belfry/dispatch/capacity"
 	"example.com/belfry/dispatch/expr"
+	"example.com/belfry/dispatch/history"
+	"example.com/belfry/dispatch/history/archive"
+	"example.com/belfry/dispatch/history/erasure"
+	"example.com/belfry/dispatch/history/query"
+	"example.com/belfry/dispatch/history/repair"
 	"example.com/belfry/dispatch/index"
+	"example.com/belfry/dispatch/intake"
+	"example.com/belfry/dispatch/observe"
 	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/dispatch/plainhttp"
 	"example.com/belfry/dispatch/publish"
-	"example.com/belfry/dispatch/query"
 	"example.com/belfry/dispatch/stats"
 	"example.com/belfry/dispatch/tail"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm"
+	"example.com/belfry/fsm/job"
+	"example.com/belfry/fsm/keyring"
 	"example.com/belfry/fsm/model"
 )
 
@@ -82,7 +83,7 @@ type Node struct {
 	time    clusterTime
 
 	closers      closers
-	reloader     lifecycle.Reloader
+	reloader     job.Reloader
 	watchdog     lifecycle.Watchdog
 	failure      context.Context // ends with the error of a part that has ended by itself
 	fail         context.CancelCauseFunc
@@ -93,12 +94,12 @@ type Node struct {
 	store        *fsm.Store
 	identity     *identity.Cluster
 	outboxes     *outbox.Set
-	repair       *historyrepair.Buffer
-	attempts     *attemptlog.Log
-	unmatched    attemptlog.Unmatched
+	repair       *repair.Buffer
+	attempts     *history.Log
+	unmatched    history.Unmatched
 	archive      *archive.Archive     // nil: there is none
 	backups      *autobackup.Schedule // nil: there is none
-	sizes        sizing.Sizes
+	sizes        capacity.Sizes
 	plainHTTP    *plainhttp.Set
 	descriptors  *diskguard.Descriptors
 	disk         *diskguard.Watch
@@ -188,7 +189,7 @@ func (n *Node) PeerAddr() string { return n.cluster.PeerAddr() }
 
 // Memory returns the bytes that a node in this process may use: the lowest of the machine's
 // memory, its cgroup limit and GOMEMLIMIT.
-func Memory() uint64 { return uint64(sizing.Memory()) } //nolint:gosec // it is positive
+func Memory() uint64 { return uint64(capacity.Memory()) } //nolint:gosec // it is positive
 
 // AdminAddr is the address of pprof and metrics, or empty.
 func (n *Node) AdminAddr() string { return n.adminAddr }
@@ -296,7 +297,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 	if rejoin != "" {
 		n.run("--rejoin-unless", func(ctx context.Context) error { return rejoin.Run(ctx, n.cluster.Ready) })
 	}
-	n.sizes = sizing.Choose(n.cfg.DeliverySlots, int64(n.cfg.MemoryBudget), n.log)
+	n.sizes = capacity.Choose(n.cfg.DeliverySlots, int64(n.cfg.MemoryBudget), n.log)
 	n.watchDisk()
 	n.startup.Step("waiting for the cluster, to create, fetch or check the master key", n.cluster.Ready)
 	if err := n.openKeys(ctx); err != nil {
@@ -351,11 +352,7 @@ func (n *Node) openStores(keyFile keyring.File) error {
 	n.notices = upkeep.NewNotices(n.time.Now, n.log, n.reg)
 	destinations, accounts := destination.NewCache(), keyring.NewChanges()
 	destinations.Grow(n.sizes.Sessions) // one for each host that is remembered
-	n.stats = stats.New(stats.Options{Now: n.time.Now, Agreed: n.time.Agreed, Registerer: n.reg, MaxBytes: sizing.StatsBytes(sizing.Memory()), Created: func(account, id string) uint64 {
-		return observe.Created(n.store.AppliedIndex, n.resolver.Profile, account, id)
-	}, FailingSince: func(account, id string) (since, keptFrom time.Time) {
-		return observe.FailingSince(n.outboxes, n.resolver.Profile, account, id, n.time.Now())
-	}, Decided: func() bool { return observe.Decided(n.outboxes) }})
+	n.stats = n.newStats()
 	n.tail = tail.New(tail.Options{})
 	var audit observe.AuditFeed
 	if n.cfg.LogAudit {
@@ -377,7 +374,7 @@ func (n *Node) openStores(keyFile keyring.File) error {
 	n.keys = keyring.New(keyring.Options{File: keyFile, Store: store, Changes: accounts, Logger: n.log})
 	n.resolver = &destination.Resolver{Config: fsm.Shared{Store: store}, Secrets: n.keys.Sealer(), Cache: destinations}
 
-	n.repair = historyrepair.New(int(n.cfg.MemoryBudget / 2))
+	n.repair = repair.New(int(n.cfg.MemoryBudget / 2))
 	first, err := outbox.Open(outbox.Options{
 		Path: filepath.Join(n.cfg.DataDir, "outbox.db"), Hooks: n.machine.outbox, MemoryBytes: int(n.cfg.MemoryBudget), IdempotencyWindow: n.cfg.IdempotencyWindow,
 		Witness: n.repair, OnTally: n.repair.Tallied, Now: n.time.Now, Logger: n.log, Registerer: n.reg,
@@ -389,29 +386,7 @@ func (n *Node) openStores(keyFile keyring.File) error {
 	n.outboxes.Levels.Config = store.FeatureLevel
 	n.closers.add("outbox", func(context.Context) error { return n.outboxes.Close() })
 
-	downgradable := func() bool {
-		level, err := store.FeatureLevel()
-		return err != nil || level < model.LevelThree
-	}
-	if n.attempts, err = attemptlog.Open(attemptlog.Options{
-		Path: attempts, MaxAge: n.cfg.AttemptLogAge, MaxBytes: int64(n.cfg.AttemptLogBytes), Check: func(string) error { return <-looked },
-		NodeID: n.cfg.NodeID, Downgradable: downgradable, Retention: fsm.Shared{Store: store}.PayloadRetention, Logger: n.log.Named("attempts"), Reg: n.reg,
-		GoneBy: fsm.Shared{Store: store}.PayloadsGoneBy, Held: n.outboxes.Held, Now: n.time.Now, Agreed: n.time.Agreed,
-	}); err != nil {
-		return err
-	}
-	n.closers.add("attempt log", func(context.Context) error { return n.attempts.Close() })
-
-	// It is opened even if no events are to be kept, so that earlier ones are removed.
-	if n.unmatched, err = attemptlog.OpenUnmatched(attemptlog.Options{
-		Path: filepath.Join(n.cfg.DataDir, diskguard.UnmatchedFile), MaxBytes: max(1, int64(n.cfg.UnmatchedBytes)), Check: boltfile.Check,
-		NodeID: n.cfg.NodeID, Downgradable: downgradable, Retention: fsm.Shared{Store: store}.PayloadRetention, Logger: n.log.Named("unmatched"), Reg: n.reg,
-		GoneBy: fsm.Shared{Store: store}.PayloadsGoneBy, Now: n.time.Now, Agreed: n.time.Agreed,
-	}); err != nil {
-		return err
-	}
-	n.closers.add("unmatched events", func(context.Context) error { return n.unmatched.Close() })
-	return nil
+	return n.openHistory(attempts, looked)
 }
 
 // run starts a part that lives until the node takes it down: the closer

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"example.com/belfry/cmd/internal/node"
-	"example.com/belfry/cmd/internal/node/internal/consistency"
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/consistency"
+	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/cmd/internal/signature"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch/dispatchtest"

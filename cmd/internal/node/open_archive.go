@@ -6,9 +6,9 @@ import (
 	"path/filepath"
 
 	"example.com/belfry/cmd/internal/bucket"
-	"example.com/belfry/cmd/internal/node/internal/archive"
-	"example.com/belfry/cmd/internal/node/internal/archive/sink"
 	"example.com/belfry/config"
+	"example.com/belfry/dispatch/history/archive"
+	"example.com/belfry/dispatch/history/archive/sink"
 )
 
 // archiveFile has how far the history is archived.

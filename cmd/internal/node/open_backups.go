@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"example.com/belfry/cmd/internal/backup"
+	"example.com/belfry/cmd/internal/node/autobackup"
 	"example.com/belfry/cmd/internal/node/datadir"
-	"example.com/belfry/cmd/internal/node/internal/autobackup"
 )
 
 // backupFile stores the time of the last scheduled backup. backupScratch is the directory of the backup in

@@ -7,15 +7,15 @@ import (
 	"time"
 
 	"example.com/belfry/cluster"
+	"example.com/belfry/cluster/drain"
+	"example.com/belfry/cluster/nodetls"
 	"example.com/belfry/cluster/raftstore"
+	"example.com/belfry/cmd/internal/node/consistency"
 	"example.com/belfry/cmd/internal/node/datadir"
-	"example.com/belfry/cmd/internal/node/internal/consistency"
-	"example.com/belfry/cmd/internal/node/internal/drain"
-	"example.com/belfry/cmd/internal/node/internal/eventgroup"
-	"example.com/belfry/cmd/internal/node/internal/keyring"
-	"example.com/belfry/cmd/internal/node/internal/nodetls"
+	"example.com/belfry/cmd/internal/node/eventgroup"
 	"example.com/belfry/dispatch/partition"
 	"example.com/belfry/fsm"
+	"example.com/belfry/fsm/keyring"
 	"example.com/belfry/fsm/model"
 )
 
@@ -70,7 +70,7 @@ func (n *Node) openCluster(ctx context.Context) error {
 		NodeID: n.cfg.NodeID, DataDir: n.cfg.DataDir, PeerListen: n.cfg.PeerAddr, PeerAdvertise: n.cfg.PeerAdvertise,
 		APIAddress: advertise, Bootstrap: n.cfg.Bootstrap, Join: n.cfg.Join, FounderWait: n.listen,
 		Groups: []cluster.GroupSpec{
-			{Name: groupConfig, FSM: wiredFSM(n.store), Stamp: fsm.Stamp, Log: raftstore.LogBolt, PagesChecked: true, DurableFSM: true, SnapshotThreshold: uint64(n.cfg.SnapshotThreshold)}, //nolint:gosec // config bounds it
+			{Name: groupConfig, FSM: n.store, Stamp: fsm.Stamp, Log: raftstore.LogBolt, PagesChecked: true, DurableFSM: true, SnapshotThreshold: uint64(n.cfg.SnapshotThreshold)}, //nolint:gosec // config bounds it
 			events,
 		},
 		Added:            eventgroup.Added{Store: n.store, Outboxes: n.outboxes, Spec: n.eventGroupSpec},
@@ -102,7 +102,7 @@ func (n *Node) openCluster(ctx context.Context) error {
 	}
 	n.members = members{n.cluster, n.ownership, n.newCopies()}
 	group := n.cluster.Group(groupConfig)
-	n.writer = fsm.NewWriter(fsm.WriterOptions{Proposer: keyring.Proposer{Next: consistency.Proposer{Group: group, Cluster: n.cluster}, Keys: n.keys}, Sealer: wiredSealer(n.keys.Sealer()), Store: n.store, Now: n.cluster.Now, CatchUp: group.Linearize})
+	n.writer = fsm.NewWriter(fsm.WriterOptions{Proposer: keyring.Proposer{Next: consistency.Proposer{Group: group, Cluster: n.cluster}, Keys: n.keys}, Sealer: n.keys.Sealer(), Store: n.store, Now: n.cluster.Now, CatchUp: group.Linearize})
 	duty, err := partition.NewDuty(partition.DutyOptions{
 		Members: candidates{n.cluster}, Tables: n.ownership, Proposer: n.writer,
 		LeaseTTL: n.cfg.LeaseTTL, Holders: drain.ServeHolders(n.cluster, n.waker.Holding, n.drainer.Timeout),

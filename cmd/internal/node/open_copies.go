@@ -3,33 +3,37 @@ package node
 import (
 	"path/filepath"
 
+	"example.com/belfry/api"
 	"example.com/belfry/cmd/internal/node/datadir"
-	"example.com/belfry/cmd/internal/node/internal/diskguard"
-	"example.com/belfry/cmd/internal/node/internal/historycopy"
+	"example.com/belfry/cmd/internal/node/diskguard"
+	"example.com/belfry/dispatch/history/copies"
 	"example.com/belfry/fsm/model"
 )
 
 // newCopies makes the part that copies the history to other nodes, and serves their calls.
-func (n *Node) newCopies() *historycopy.Copies {
-	copies := historycopy.New(historycopy.Options{
+func (n *Node) newCopies() *copies.Copies {
+	c := copies.New(copies.Options{
 		NodeID: n.cfg.NodeID, Caller: n.cluster.Caller(), Members: members{cluster: n.cluster}.holders,
-		Sources: []historycopy.Source{
+		Sources: []copies.Source{
 			{Name: "attempts", Log: n.attempts, StatePath: filepath.Join(n.cfg.DataDir, diskguard.AttemptsFile+datadir.HoldersSuffix)},
 			{Name: "unmatched", Log: n.unmatched, StatePath: filepath.Join(n.cfg.DataDir, diskguard.UnmatchedFile+datadir.HoldersSuffix)},
 		},
 		Enabled: func() bool { return n.levelInForce() >= model.LevelThree },
 		Now:     n.time.Now, Agreed: n.time.Agreed, Logger: n.log.Named("copies"), Registerer: n.reg,
 	})
-	n.handle(copies.Handlers())
-	return copies
+	n.handle(c.Handlers())
+	return c
 }
 
 // holders returns the other members, which can hold copies.
-func (m members) holders() (others []historycopy.Member) {
+func (m members) holders() (others []copies.Member) {
 	for _, x := range m.cluster.Members() {
 		if x.NodeID != m.cluster.NodeID() {
-			others = append(others, historycopy.Member{NodeID: x.NodeID, Live: x.Live, Draining: x.Draining || x.Drained})
+			others = append(others, copies.Member{NodeID: x.NodeID, Live: x.Live, Draining: x.Draining || x.Drained})
 		}
 	}
 	return others
 }
+
+// historyHealth says whether this node's history has its copies.
+func (n *Node) historyHealth() api.HistoryHealth { return n.members.copies.Health() }

@@ -10,22 +10,19 @@ import (
 
 	"example.com/belfry/api"
 	"example.com/belfry/cluster"
-	"example.com/belfry/cmd/internal/node/internal/consistency"
-	"example.com/belfry/cmd/internal/node/internal/destination"
-	"example.com/belfry/cmd/internal/node/internal/drain"
-	"example.com/belfry/cmd/internal/node/internal/eventgroup"
-	"example.com/belfry/cmd/internal/node/internal/historyrepair"
-	"example.com/belfry/cmd/internal/node/internal/identity"
-	"example.com/belfry/cmd/internal/node/internal/keyring"
-	"example.com/belfry/cmd/internal/node/internal/lifecycle"
-	"example.com/belfry/cmd/internal/node/internal/nodetls"
+	"example.com/belfry/cluster/drain"
+	"example.com/belfry/cluster/nodetls"
+	"example.com/belfry/cmd/internal/node/consistency"
+	"example.com/belfry/cmd/internal/node/destination"
+	"example.com/belfry/cmd/internal/node/identity"
 	"example.com/belfry/dispatch"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/history/query"
 	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/publish"
-	"example.com/belfry/dispatch/query"
 	"example.com/belfry/dispatch/webhook"
-	"example.com/belfry/fsm"
+	"example.com/belfry/fsm/job"
+	"example.com/belfry/fsm/keyring"
 	"example.com/belfry/fsm/model"
 )
 
@@ -58,12 +55,12 @@ func (n *Node) openDelivery() (err error) {
 		NodeID: n.cfg.NodeID, Partitions: n.ownership.Holders, Config: n.store, Writer: n.writer, Sealer: n.keys.Sealer(), CatchUp: n.members.Linearize, Caller: n.cluster.Caller(),
 	})
 	updater := destination.Updater{Store: n.store, Writer: n.writer, Notify: n.notices.Notify, Logger: n.log}
-	seen := lifecycle.Checksum(n.cfg.WebhookCA)
+	seen := job.Checksum(n.cfg.WebhookCA)
 	roots, err := nodetls.WebhookCAs(n.cfg.WebhookCA)
 	if err != nil {
 		return fmt.Errorf("--webhook-ca: %w", err)
 	}
-	proxySeen := lifecycle.Checksum(proxyFiles(n.cfg)...)
+	proxySeen := job.Checksum(proxyFiles(n.cfg)...)
 	proxy, err := readProxy(n.cfg)
 	if err != nil {
 		return err
@@ -103,8 +100,8 @@ func (n *Node) openDelivery() (err error) {
 	n.cluster.Handle(destination.MethodToken, renewals.Handler(n.sender))
 
 	if n.dispatcher, err = dispatch.NewDispatcher(dispatch.DispatcherOptions{
-		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Groups: n.outboxes, Attempts: wiredAttempts(n.attempts), Sender: n.sender, Resolver: wiredResolver(n.resolver),
-		Subscriptions: wiredSubscriptions(n.index), Lease: n.drainer.Guard(keyring.Lease{Next: identity.Lease{Next: n.cluster, Cluster: n.identity}, Keys: n.keys}), Ownership: n.ownership, Slot: n.ownership.Slot, OnWebhookGone: updater.DisableGone,
+		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Groups: n.outboxes, Attempts: n.attempts, Sender: n.sender, Resolver: n.resolver,
+		Subscriptions: n.index, Lease: n.drainer.Guard(keyring.Lease{Next: identity.Lease{Next: n.cluster, Cluster: n.identity}, Keys: n.keys}), Ownership: n.ownership, Slot: n.ownership.Slot, OnWebhookGone: updater.DisableGone,
 		OnNotice: n.notices.Notify, Figures: n.stats, Billed: n.stats.Billed(), Tail: n.tail, Tracer: n.tracer, Processors: n.processors, Catalogue: n.store.Catalogue, NoticeSample: n.platform.Sample,
 		OnAbandoned: updater.DisableAbandoned, CheckProxy: n.sender.CheckProxy, PlainHTTP: n.plainHTTP.Has,
 		BeforeClaim: drain.Unrevoked{TakenFrom: n.ownership.TakenFrom, Level: n.store.FeatureLevel, Members: n.cluster.Members, LeaseTTL: n.cfg.LeaseTTL}.Await,
@@ -119,23 +116,7 @@ func (n *Node) openDelivery() (err error) {
 		return n.plainHTTP.Run(ctx, n.sender.AllowsPlain, func() { n.dispatcher.Committed(model.ChangeSet{}) })
 	})
 	limits := publish.Admission{AccountRate: n.cfg.AccountEventRate, MaxAccountBacklog: n.cfg.MaxAccountBacklog, MaxBacklog: n.cfg.MaxBacklog, Disk: n.disk.Admit}
-	history := settledHistory{n.attempts, n.dispatcher}
-	querying := query.Options{
-		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Caller: n.cluster.Caller(), Peers: n.members.others, Down: n.members.down, Whole: n.members.copies.Whole, CatchUp: n.members.catchUpEvents, Recall: n.repair.Repair, Recovered: n.repair.Recovered,
-		Deliveries: n.dispatcher, Attempts: wiredHistory(history), LookupHistory: history.Lookup, Outbox: n.outboxes, Serves: n.servesHistory,
-		Stats: n.stats, Tail: n.tail, Index: n.index, Config: n.store, Profile: n.resolver.Profile, Room: eventgroup.AdmitResend(n.outboxes, limits), EndIncident: n.dispatcher.EndIncident,
-		Attempted: history, Unmatched: wiredUnmatched(n.unmatched), Uncopied: n.repair.Gaps, Subscription: n.store.Subscription, ListProfiles: n.store.ListProfiles, Processors: n.processors, Account: n.store.Account, PlainHTTP: n.plainHTTP,
-		IdempotencyWindow: n.cfg.IdempotencyWindow, HadNamesake: fsm.Shared{Store: n.store}.HadNamesake, HasErasures: fsm.Shared{Store: n.store}.HasErasures,
-	}
-	n.questions = query.New(querying)
-	repairing := historyrepair.Options{NodeID: n.cfg.NodeID, Peers: n.members.others, History: n.attempts, Recorded: n.questions.Recorded, Logger: n.log.Named("attempts")}
-	if n.cfg.UnmatchedBytes > 0 {
-		repairing.Unmatched = n.unmatched
-	}
-	n.repair.Connect(repairing)
-	n.run("recall", n.repair.Run)
-	n.openErasures()
-	close(n.canAsk)
+	querying := n.openQueries(limits)
 	if n.publisher, err = publish.New(publish.Options{
 		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Index: n.index, Groups: n.outboxes, IdempotencyWindow: n.cfg.IdempotencyWindow, Accepted: n.stats.Accepted,
 		Staleness: consistency.Staleness(n.cluster), Refresh: consistency.RefreshOnce(n.cluster), Tail: n.tail, History: n.attempts, Figures: n.stats, Billed: n.stats.Billed(), OnNotice: n.notices.Notify, First: n.questions.Event, Unmatched: n.keepUnmatched,

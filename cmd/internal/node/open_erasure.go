@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"example.com/belfry/cmd/internal/node/datadir"
-	"example.com/belfry/cmd/internal/node/internal/erasure"
-	"example.com/belfry/cmd/internal/node/internal/scrub"
+	"example.com/belfry/cmd/internal/node/scrub"
+	"example.com/belfry/dispatch/history/erasure"
 	"example.com/belfry/fsm"
 )
 

@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"time"
 
-	"example.com/belfry/cmd/internal/node/internal/keyring"
+	"example.com/belfry/api"
+	"example.com/belfry/dispatch/history/query"
 	"example.com/belfry/fsm/datafile"
+	"example.com/belfry/fsm/keyring"
 )
 
 // leaveTimeout bounds leaving a cluster whose secrets the node cannot decrypt.
@@ -44,4 +46,13 @@ func (n *Node) leaveIfKeysMismatch(ctx context.Context) error {
 	}
 	n.log.Error("this node has left the cluster; give it the cluster's master key file, " + datafile.AdviceRejoin)
 	return nil
+}
+
+// serveMasterKeys makes what reports on the master keys of all nodes, and rotates them.
+func (n *Node) serveMasterKeys() api.MasterKeys {
+	rotator := keyring.Rotator{
+		NodeID: n.cfg.NodeID, Keys: n.keys, Writer: n.writer, CatchUp: n.members.Linearize, Caller: n.cluster.Caller(), Peers: n.members.others, Now: n.cluster.Now,
+	}
+	n.cluster.Handle(keyring.MethodStatus, query.Answer(rotator.Status))
+	return rotator
 }

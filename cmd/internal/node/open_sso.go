@@ -7,10 +7,10 @@ import (
 
 	"example.com/belfry/api"
 	"example.com/belfry/api/console"
-	"example.com/belfry/cmd/internal/node/internal/lifecycle"
-	"example.com/belfry/cmd/internal/node/internal/nodetls"
-	"example.com/belfry/cmd/internal/node/internal/sso"
+	"example.com/belfry/api/sso"
+	"example.com/belfry/cluster/nodetls"
 	"example.com/belfry/config"
+	"example.com/belfry/fsm/job"
 )
 
 // readSSO reads the files of single sign-on, if it is set up.
@@ -38,7 +38,7 @@ func (n *Node) openSSO() (api.SingleSignOn, error) {
 		return api.SingleSignOn{}, nil
 	}
 	names := slices.DeleteFunc([]string{c.OIDCClientSecretFile, c.OIDCRules, c.OIDCCA}, func(f string) bool { return f == "" })
-	seen := lifecycle.Checksum(names...)
+	seen := job.Checksum(names...)
 	files, err := readSSO(c)
 	if err != nil {
 		return api.SingleSignOn{}, err

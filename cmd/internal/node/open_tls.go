@@ -3,8 +3,9 @@ package node
 import (
 	"context"
 
+	"example.com/belfry/api"
+	"example.com/belfry/cluster/nodetls"
 	"example.com/belfry/cluster/transport"
-	"example.com/belfry/cmd/internal/node/internal/nodetls"
 	"example.com/belfry/fsm/model"
 )
 
@@ -57,3 +58,6 @@ func (n *Node) admit(ctx context.Context, request []byte) ([]byte, error) {
 	}
 	return n.joinTokens().Admit(ctx, request)
 }
+
+// certificateHealth says when this node's certificates expire.
+func (n *Node) certificateHealth() []api.CertificateHealth { return n.certificates.Health() }

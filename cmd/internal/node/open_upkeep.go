@@ -1,9 +1,9 @@
 package node
 
 import (
-	"example.com/belfry/cmd/internal/node/internal/diskguard"
-	"example.com/belfry/cmd/internal/node/internal/upkeep"
-	"example.com/belfry/dispatch/query"
+	"example.com/belfry/cmd/internal/node/diskguard"
+	"example.com/belfry/cmd/internal/node/upkeep"
+	"example.com/belfry/dispatch/history/query"
 	"example.com/belfry/fsm/model"
 )
 

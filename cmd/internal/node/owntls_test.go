@@ -15,9 +15,9 @@ import (
 	"time"
 
 	"example.com/belfry/cluster/authority"
+	"example.com/belfry/cluster/nodetls"
 	"example.com/belfry/cmd/internal/node"
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
-	"example.com/belfry/cmd/internal/node/internal/nodetls"
+	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/config"
 	"example.com/belfry/fsm/datafile"
 	"example.com/belfry/fsm/model"

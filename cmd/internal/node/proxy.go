@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"example.com/belfry/cmd/internal/node/internal/nodetls"
+	"example.com/belfry/cluster/nodetls"
 	"example.com/belfry/config"
-	"example.com/belfry/dispatch/query"
+	"example.com/belfry/dispatch/history/query"
 	"example.com/belfry/dispatch/webhook"
 )
 

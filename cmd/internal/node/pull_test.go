@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )

@@ -13,7 +13,7 @@ import (
 	"example.com/belfry/cluster"
 	"example.com/belfry/cmd/internal/node"
 	"example.com/belfry/cmd/internal/node/datadir"
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/outbox"

@@ -12,11 +12,12 @@ import (
 	"time"
 
 	"example.com/belfry/cmd/internal/node/datadir"
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/cmd/internal/signature"
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
+	"example.com/belfry/fsm/seal"
 )
 
 // What commit 2dd4715c wrote: a --dev node n1 that was backed up, and then killed, while four clients
@@ -57,7 +58,7 @@ func TestReleased_fifthNode(t *testing.T) {
 			cfg := releasedSettings(t, fifthFolder)
 			cfg.DeadLetterAge = 365 * 24 * time.Hour // as in the released node; it is the limit
 			if from == "backup" {
-				cfg.MasterKeyFile, cfg.DataDir = filepath.Join(cfg.DataDir, datadir.MasterKeyFile), filepath.Join(t.TempDir(), "n1")
+				cfg.MasterKeyFile, cfg.DataDir = filepath.Join(cfg.DataDir, seal.RingFile), filepath.Join(t.TempDir(), "n1")
 				got, err := datadir.Restore(datadir.RestoreOptions{
 					Backup: filepath.Join(fifthFolder, "backup.belfry"), NodeID: "n1", DataDir: cfg.DataDir, PeerAddress: cfg.PeerAddr, MasterKeyFile: cfg.MasterKeyFile,
 				})

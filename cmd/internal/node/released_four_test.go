@@ -15,14 +15,15 @@ import (
 
 	"example.com/belfry/cmd/internal/backup"
 	"example.com/belfry/cmd/internal/node"
+	"example.com/belfry/cmd/internal/node/autobackup"
 	"example.com/belfry/cmd/internal/node/datadir"
-	"example.com/belfry/cmd/internal/node/internal/autobackup"
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
+	"example.com/belfry/fsm/seal"
 )
 
 // What commit e97434b5 wrote: a --dev node n1 that was killed after a scheduled backup with events.
@@ -145,7 +146,7 @@ func restoreFourth(t *testing.T, cfg *config.Config) {
 		t.Fatal(err)
 	}
 	defer place.Close()
-	cfg.MasterKeyFile, cfg.DataDir = filepath.Join(cfg.DataDir, datadir.MasterKeyFile), filepath.Join(t.TempDir(), "n1")
+	cfg.MasterKeyFile, cfg.DataDir = filepath.Join(cfg.DataDir, seal.RingFile), filepath.Join(t.TempDir(), "n1")
 	_, err = place.Read(t.Context(), nil, func(path string) error {
 		got, err := datadir.Restore(datadir.RestoreOptions{Backup: path, NodeID: "n1", DataDir: cfg.DataDir, PeerAddress: cfg.PeerAddr, MasterKeyFile: cfg.MasterKeyFile})
 		if got.Owed != 5 || got.Level != model.LevelFour {

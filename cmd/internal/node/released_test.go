@@ -19,7 +19,7 @@ import (
 
 	"example.com/belfry/cmd/internal/node"
 	"example.com/belfry/cmd/internal/node/datadir"
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/event"

@@ -16,15 +16,16 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/belfry/cmd/internal/node/datadir"
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/config"
-	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/history"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/stats"
 	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/model"
+	"example.com/belfry/fsm/seal"
 )
 
 // fields is a JSON object.
@@ -96,7 +97,7 @@ func awaitLevel(c *nodetest.Cluster, n *nodetest.Node) {
 func TestReleased_thirdHistory(t *testing.T) {
 	t.Parallel()
 	dir := releasedNode(t, thirdFolder)
-	log, err := attemptlog.Open(attemptlog.Options{Path: filepath.Join(dir, "attempts.db"), NodeID: "n1", Now: thirdNow})
+	log, err := history.Open(history.Options{Path: filepath.Join(dir, "attempts.db"), NodeID: "n1", Now: thirdNow})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -105,7 +106,7 @@ func TestReleased_thirdHistory(t *testing.T) {
 		t.Errorf("the log %s has the gaps %+v", log.ID(), gaps)
 	}
 	for _, node := range []string{"n1", "n2"} {
-		if !slices.ContainsFunc(log.Segments(), func(s attemptlog.Segment) bool { return s.Origin == node && s.Own == (node == "n1") && !s.Damaged }) {
+		if !slices.ContainsFunc(log.Segments(), func(s history.Segment) bool { return s.Origin == node && s.Own == (node == "n1") && !s.Damaged }) {
 			t.Errorf("no segment of %s: %+v", node, log.Segments())
 		}
 		id := "by-" + node
@@ -122,7 +123,7 @@ func TestReleased_thirdHistory(t *testing.T) {
 			t.Errorf("the request of %s: %s, %v", id, body, err)
 		}
 	}
-	unmatched, err := attemptlog.OpenUnmatched(attemptlog.Options{Path: filepath.Join(dir, "unmatched.db"), NodeID: "n1", Now: thirdNow})
+	unmatched, err := history.OpenUnmatched(history.Options{Path: filepath.Join(dir, "unmatched.db"), NodeID: "n1", Now: thirdNow})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -161,7 +162,7 @@ func TestReleased_thirdNode(t *testing.T) {
 			t.Parallel()
 			cfg := releasedSettings(t, thirdFolder)
 			if from == "backup" {
-				cfg.MasterKeyFile, cfg.DataDir = filepath.Join(cfg.DataDir, datadir.MasterKeyFile), filepath.Join(t.TempDir(), "n1")
+				cfg.MasterKeyFile, cfg.DataDir = filepath.Join(cfg.DataDir, seal.RingFile), filepath.Join(t.TempDir(), "n1")
 				got, err := datadir.Restore(datadir.RestoreOptions{
 					Backup: filepath.Join(thirdFolder, "backup.belfry"), NodeID: "n1", DataDir: cfg.DataDir, PeerAddress: cfg.PeerAddr, MasterKeyFile: cfg.MasterKeyFile,
 				})

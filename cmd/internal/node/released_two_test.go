@@ -9,12 +9,13 @@ import (
 	"testing"
 
 	"example.com/belfry/cmd/internal/node/datadir"
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/model"
+	"example.com/belfry/fsm/seal"
 )
 
 // What commit 033c351 wrote: a node n1 with --auto-tls, three event groups and eight
@@ -71,7 +72,7 @@ func TestReleased_secondNode(t *testing.T) {
 			cfg.NodeID, cfg.DataDir, cfg.Bootstrap, cfg.AutoTLS, cfg.ShutdownDelay = "n1", releasedNode(t, secondFolder), true, true, 0
 			cfg.APIAddr, cfg.PeerAddr = dispatchtest.ReserveAddress(t), dispatchtest.ReserveAddress(t)
 			if from == "backup" {
-				cfg.MasterKeyFile, cfg.DataDir = filepath.Join(cfg.DataDir, datadir.MasterKeyFile), filepath.Join(t.TempDir(), "n1")
+				cfg.MasterKeyFile, cfg.DataDir = filepath.Join(cfg.DataDir, seal.RingFile), filepath.Join(t.TempDir(), "n1")
 				got, err := datadir.Restore(datadir.RestoreOptions{
 					Backup: filepath.Join(secondFolder, "backup.belfry"), NodeID: "n1", DataDir: cfg.DataDir, PeerAddress: "127.0.0.1:1", MasterKeyFile: cfg.MasterKeyFile,
 				})

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"example.com/belfry/api"
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch/dispatchtest"
 )

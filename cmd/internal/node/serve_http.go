@@ -17,19 +17,17 @@ import (
 	"example.com/belfry/api"
 	"example.com/belfry/api/console"
 	"example.com/belfry/api/forwarded"
+	"example.com/belfry/api/hsts"
+	"example.com/belfry/api/signouts"
+	"example.com/belfry/cmd/internal/node/consistency"
 	"example.com/belfry/cmd/internal/node/datadir"
-	"example.com/belfry/cmd/internal/node/internal/bottleneck"
-	"example.com/belfry/cmd/internal/node/internal/consistency"
-	"example.com/belfry/cmd/internal/node/internal/destination"
-	"example.com/belfry/cmd/internal/node/internal/hsts"
-	"example.com/belfry/cmd/internal/node/internal/intake"
-	"example.com/belfry/cmd/internal/node/internal/keyring"
-	"example.com/belfry/cmd/internal/node/internal/lifecycle"
-	"example.com/belfry/cmd/internal/node/internal/signouts"
-	"example.com/belfry/cmd/internal/node/internal/sizing"
-	"example.com/belfry/cmd/internal/node/internal/tenant"
-	"example.com/belfry/cmd/internal/node/internal/upkeep"
-	"example.com/belfry/dispatch/query"
+	"example.com/belfry/cmd/internal/node/destination"
+	"example.com/belfry/cmd/internal/node/lifecycle"
+	"example.com/belfry/cmd/internal/node/upkeep"
+	"example.com/belfry/dispatch/bottleneck"
+	"example.com/belfry/dispatch/capacity"
+	"example.com/belfry/dispatch/intake"
+	"example.com/belfry/dispatch/tenant"
 	"example.com/belfry/fsm"
 )
 
@@ -105,10 +103,6 @@ func (n *Node) serveHTTP() error {
 		warnings = append(warnings, api.Check{Name: "backups", Run: n.backups.Check})
 	}
 	all := n.serveFleet(ready, warnings)
-	rotator := keyring.Rotator{
-		NodeID: n.cfg.NodeID, Keys: n.keys, Writer: n.writer, CatchUp: n.members.Linearize, Caller: n.cluster.Caller(), Peers: n.members.others, Now: n.cluster.Now,
-	}
-	n.cluster.Handle(keyring.MethodStatus, query.Answer(rotator.Status))
 	queries := tenant.Queries{Config: fsm.Shared{Store: n.store}, Service: n.questions}
 	proxies := make(forwarded.Proxies, len(n.cfg.TrustedProxy))
 	for i, s := range n.cfg.TrustedProxy {
@@ -127,19 +121,19 @@ func (n *Node) serveHTTP() error {
 	srv, err := api.New(api.Options{
 		Sorted: n.store, Activities: queries,
 		Reader: fsm.Shared{Store: n.store}, Older: n.store, Writer: n.writer, ReplayAudit: n.writer, Opener: n.keys.Sealer(),
-		Cluster: wiredCluster(consistency.Cluster{Cluster: n.members, Node: n.cluster, Config: queries.Config, Current: n.publisher.Current}),
+		Cluster: consistency.Cluster{Cluster: n.members, Node: n.cluster, Config: queries.Config, Current: n.publisher.Current},
 		Fleet:   all, EventGroups: n.eventGroups(), Backup: backups, EventsBackup: backups,
-		Events: wiredEvents(events), Batches: tenant.Batches{Events: events, Publisher: n.publisher, Recorder: n.stats},
-		Archive: wiredArchive(queries), Watcher: wiredWatcher(queries), Destinations: queries, Resender: wiredResender(queries), SentBodies: queries,
-		Tester: wiredTester(destination.Tester{Resolver: n.resolver, Sender: n.sender}), URLs: n.guard, StoredURLs: n.sender, SignOuts: signouts.In(n.cfg.DataDir),
+		Events: events, Batches: tenant.Batches{Events: events, Publisher: n.publisher, Recorder: n.stats},
+		Archive: queries, Watcher: queries, Destinations: queries, Resender: queries, SentBodies: queries,
+		Tester: destination.Tester{Resolver: n.resolver, Sender: n.sender}, URLs: n.guard, StoredURLs: n.sender, SignOuts: signouts.In(n.cfg.DataDir),
 		Ready: ready, Warnings: warnings, Alive: n.Alive, Gatherer: n.reg, Registerer: n.reg, TokenKey: n.keys.DerivedTokenKey(),
-		TokenKeys: func() [][]byte { return n.keys.TokenKeys(n.cluster.Now()) }, MasterKeys: rotator, JoinTokens: n.joinTokens(), Quotas: quotas{n.store, n.writer},
-		Changes: wiredChanges(n.writer), SigningSecrets: wiredSigningSecrets(signingSecrets{n.writer, n.store, n.keys.Sealer()}),
+		TokenKeys: func() [][]byte { return n.keys.TokenKeys(n.cluster.Now()) }, MasterKeys: n.serveMasterKeys(), JoinTokens: n.joinTokens(), Quotas: quotas{n.store, n.writer},
+		Changes: n.writer, SigningSecrets: signingSecrets{n.writer, n.store, n.keys.Sealer()},
 		Puller: tenant.Puller{Config: queries.Config, Next: n.servePulls()}, EventHealth: tenant.Health{Queries: queries, Recorder: n.stats},
 		Logger: n.log, Version: n.version, Now: n.cluster.Now, Tracer: n.tracer, Intake: n.intake,
 		Limits:         api.Limits{EventBytes: int(n.cfg.MaxEventBytes), EventBody: int64(n.cfg.MaxBodyBytes), BatchEvents: n.cfg.MaxBatchEvents, KeyRequests: n.cfg.KeyRequestRate},
 		TrustedProxies: proxies, Origins: n.cfg.CORSOrigin, Metrics: api.MetricsAccess(n.cfg.Metrics),
-		Finder: finder{n.store, queries}, AuditPeriods: n.store, Drops: tenant.Drops{Config: queries.Config, Outboxes: n.outboxes, Subscriptions: n.index, CatchUp: n.members.catchUpEvents}, Processors: n.processors, Memory: sizing.Memory(), FeatureLevel: n.levelInForce,
+		Finder: finder{n.store, queries}, AuditPeriods: n.store, Drops: tenant.Drops{Config: queries.Config, Outboxes: n.outboxes, Subscriptions: n.index, CatchUp: n.members.catchUpEvents}, Processors: n.processors, Memory: capacity.Memory(), FeatureLevel: n.levelInForce,
 		Catalogue: n.store.Catalogue, Channels: fsm.Channels{Writer: n.writer}, Defaults: fsm.Defaults{Writer: n.writer},
 		SingleSignOn: signOn, KeyCreators: n.store,
 		Erasures: n.erasures, DeletedAccounts: n.store, DeletedAuditAge: n.cfg.DeletedAuditAge,

@@ -5,10 +5,10 @@ import (
 	"testing"
 	"time"
 
-	"example.com/belfry/cmd/internal/node/internal/eventgroup"
-	"example.com/belfry/cmd/internal/node/internal/job"
-	"example.com/belfry/cmd/internal/node/internal/upkeep"
+	"example.com/belfry/cmd/internal/node/eventgroup"
+	"example.com/belfry/cmd/internal/node/upkeep"
 	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 

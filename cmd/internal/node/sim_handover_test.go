@@ -11,10 +11,10 @@ import (
 
 	"github.com/google/uuid"
 
-	"example.com/belfry/cmd/internal/node/internal/drain"
-	"example.com/belfry/cmd/internal/node/internal/job"
+	"example.com/belfry/cluster/drain"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/webhook"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 

@@ -12,9 +12,9 @@ import (
 	"github.com/google/uuid"
 
 	"example.com/belfry/chaos/history"
-	"example.com/belfry/cmd/internal/node/internal/job"
-	"example.com/belfry/cmd/internal/node/internal/upkeep"
+	"example.com/belfry/cmd/internal/node/upkeep"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 

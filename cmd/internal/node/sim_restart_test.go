@@ -10,8 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"example.com/belfry/cmd/internal/node/internal/historyrepair"
 	"example.com/belfry/config"
+	"example.com/belfry/dispatch/history/repair"
 	"example.com/belfry/fsm/model"
 )
 
@@ -77,7 +77,7 @@ func TestSim_historyAfterSnapshot(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.Net.Heal()
-		time.Sleep(historyrepair.Quiet / 3) // until it has caught up
+		time.Sleep(repair.Quiet / 3) // until it has caught up
 		text := s.whole.call(leader, "GET", "/events/1/events/e", "")
 		if n := strings.Count(text, `"status":"DELIVERED"`); n != profiles {
 			t.Errorf("%d are delivered: %s", n, text)
@@ -137,7 +137,7 @@ func loseUnmatched(t *testing.T, seed uint64) {
 	s.Start(leader)
 	s.WaitLeader(group)
 	if seed%2 == 1 { // it is asked while that node is down, before anybody checks for being quiet
-		time.Sleep(historyrepair.Quiet / 3)
+		time.Sleep(repair.Quiet / 3)
 		ask(leader)
 	}
 	s.Disk(third).Slow(100 * time.Millisecond) // so that it learns late of the new process

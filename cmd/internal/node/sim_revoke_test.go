@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"example.com/belfry/chaos/history"
-	"example.com/belfry/cmd/internal/node/internal/job"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 

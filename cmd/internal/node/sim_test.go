@@ -18,17 +18,17 @@ import (
 	"example.com/belfry/chaos/history"
 	"example.com/belfry/cluster"
 	"example.com/belfry/cluster/clustertest"
+	"example.com/belfry/cluster/drain"
+	"example.com/belfry/cmd/internal/node/consistency"
 	"example.com/belfry/cmd/internal/node/datadir"
-	"example.com/belfry/cmd/internal/node/internal/consistency"
-	"example.com/belfry/cmd/internal/node/internal/destination"
-	"example.com/belfry/cmd/internal/node/internal/drain"
-	"example.com/belfry/cmd/internal/node/internal/eventgroup"
-	"example.com/belfry/cmd/internal/node/internal/observe"
-	"example.com/belfry/cmd/internal/node/internal/upkeep"
+	"example.com/belfry/cmd/internal/node/destination"
+	"example.com/belfry/cmd/internal/node/eventgroup"
+	"example.com/belfry/cmd/internal/node/upkeep"
 	"example.com/belfry/dispatch"
-	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/event"
+	nodehistory "example.com/belfry/dispatch/history"
 	"example.com/belfry/dispatch/index"
+	"example.com/belfry/dispatch/observe"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/partition"
 	"example.com/belfry/dispatch/publish"
@@ -119,7 +119,7 @@ type simNode struct {
 	writer     *fsm.Writer
 	publisher  *publish.Publisher
 	dispatcher *dispatch.Dispatcher
-	attempts   *attemptlog.Log // only of a whole node
+	attempts   *nodehistory.Log // only of a whole node
 
 	serving atomic.Bool // it has started, and may have ended since
 
@@ -464,7 +464,7 @@ func (w tableWatch) Restored(v model.View) {
 // noHistory is an attempt log that forgets.
 type noHistory struct{}
 
-func (noHistory) Record(*event.Event, attemptlog.Entry) {}
+func (noHistory) Record(*event.Event, nodehistory.Entry) {}
 
 func (noHistory) Lookup(string, string) (event.Record, bool, error) {
 	return event.Record{}, false, nil

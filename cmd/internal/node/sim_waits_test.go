@@ -12,10 +12,10 @@ import (
 
 	"github.com/google/uuid"
 
-	"example.com/belfry/cmd/internal/node/internal/job"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/partition"
 	"example.com/belfry/dispatch/webhook"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 

@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/history"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
 )
@@ -21,9 +21,9 @@ import (
 // the status pending, and again with their final status if the command is applied later.
 const MaxHold = time.Second
 
-// History stores attempt records. It is implemented by attemptlog.Log.
+// History stores attempt records. It is implemented by history.Log.
 type History interface {
-	Record(ev *event.Event, e attemptlog.Entry)
+	Record(ev *event.Event, e history.Entry)
 }
 
 // Figures counts finished deliveries for the statistics. It is implemented by stats.Recorder.
@@ -43,7 +43,7 @@ type End struct {
 	Of *outbox.Delivery
 	// Entry has the final status, and the attempt or the reason. The Recorder fills in the delivery's ids and
 	// target.
-	Entry attemptlog.Entry
+	Entry history.Entry
 	// Why is the reason for the node's log. Failure and Attempts describe a dead letter.
 	Why      string
 	Failure  event.Failure
@@ -71,12 +71,12 @@ type Recorder struct {
 }
 
 // RecordEntry writes an entry of delivery o to the history and the live tail at once. It counts nothing.
-func (r *Recorder) RecordEntry(o *outbox.Delivery, e attemptlog.Entry) {
+func (r *Recorder) RecordEntry(o *outbox.Delivery, e history.Entry) {
 	r.writeHistory(o, e)
 	r.writeTail(o, &e)
 }
 
-func (r *Recorder) writeHistory(o *outbox.Delivery, e attemptlog.Entry) {
+func (r *Recorder) writeHistory(o *outbox.Delivery, e history.Entry) {
 	if r.History != nil {
 		e.DeliveryID, e.ProfileID, e.AcceptedAt = o.ID, o.Target.ProfileID, o.AcceptedAt
 		e.SubscriptionIDs, e.Outranked, e.Groups = o.Target.SubscriptionIDs, o.Target.Outranked, o.Target.Groups
@@ -84,7 +84,7 @@ func (r *Recorder) writeHistory(o *outbox.Delivery, e attemptlog.Entry) {
 	}
 }
 
-func (r *Recorder) writeTail(o *outbox.Delivery, e *attemptlog.Entry) {
+func (r *Recorder) writeTail(o *outbox.Delivery, e *history.Entry) {
 	if r.Tail == nil || !r.Tail.Wanted(o.Event.Account) {
 		return
 	}

@@ -10,6 +10,7 @@ import (
 
 	"example.com/belfry/config"
 	"example.com/belfry/fsm/datafile"
+	"example.com/belfry/fsm/seal"
 )
 
 // Advise completes the error that stops a node. It adds WithRemedy's remedy, and replaces
@@ -69,7 +70,7 @@ func (s instructions) join() string {
 }
 
 func (s instructions) restore() string {
-	keys := cmp.Or(s.cfg.MasterKeyFile, filepath.Join(s.dir, MasterKeyFile))
+	keys := cmp.Or(s.cfg.MasterKeyFile, filepath.Join(s.dir, seal.RingFile))
 	flags := `"--bootstrap"`
 	if s.cfg.AutoTLS {
 		flags = `"--bootstrap --auto-tls" and no join token`

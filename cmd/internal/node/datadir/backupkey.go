@@ -8,12 +8,13 @@ import (
 	"path/filepath"
 
 	"example.com/belfry/config"
+	"example.com/belfry/fsm/seal"
 )
 
 // CheckBackupKey refuses scheduled backups while the master key file is in the data directory: the disk whose loss
 // calls for a backup would take the key to its secrets along. The error is a [config.ValidationErrors].
 func CheckBackupKey(c config.Config) error {
-	keys := absolute(cmp.Or(c.MasterKeyFile, filepath.Join(c.DataDir, MasterKeyFile)))
+	keys := absolute(cmp.Or(c.MasterKeyFile, filepath.Join(c.DataDir, seal.RingFile)))
 	rel, err := filepath.Rel(withoutLinks(absolute(c.DataDir)), withoutLinks(keys))
 	if inside := err == nil && filepath.IsLocal(rel); c.BackupTo == "" || !inside {
 		return nil

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"example.com/belfry/cluster/raftstore"
+	"example.com/belfry/fsm/seal"
 )
 
 // pastOfNode is the data directory of a node that was killed, with a master key and
@@ -22,7 +23,7 @@ func pastOfNode(tb testing.TB, log string) string {
 	for range 60 {
 		h.step()
 	}
-	replace(tb, h.dir, MasterKeyFile, "keys")
+	replace(tb, h.dir, seal.RingFile, "keys")
 	replace(tb, h.dir, "drained", "now")
 	return copyDir(tb, h.dir)
 }

@@ -31,9 +31,6 @@ const (
 	UnmatchedFile = "unmatched.db"
 	// OutboxFiles matches those of all event groups.
 	OutboxFiles = "outbox*.db"
-	// MasterKeyFile is where a node keeps the master keys that it has made, or was
-	// given by its cluster.
-	MasterKeyFile = "master.keys"
 )
 
 // GroupConfig and GroupEvents are the raft groups that every node has.

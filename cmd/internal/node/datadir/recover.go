@@ -21,6 +21,7 @@ import (
 	"example.com/belfry/dispatch/boltfile"
 	"example.com/belfry/fsm/datafile"
 	"example.com/belfry/fsm/model"
+	"example.com/belfry/fsm/seal"
 )
 
 // recoverRoom is how much of the disk a recovery leaves free beside the copies
@@ -32,7 +33,7 @@ const copyPart = 64 << 20
 
 // lastNodeAdvice is the advice for damage that a recovery finds, when there is no cluster to join.
 const lastNodeAdvice = "recover another remaining node, or restore a backup: move the data directory aside and keep it, " +
-	`then use "belfry backup restore" with the master key file, by default ` + MasterKeyFile + " in that directory"
+	`then use "belfry backup restore" with the master key file, by default ` + seal.RingFile + " in that directory"
 
 // RecoverOptions say which stopped node becomes the only member of a new cluster.
 type RecoverOptions struct {

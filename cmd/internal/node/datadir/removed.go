@@ -12,8 +12,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/belfry/cluster"
-	"example.com/belfry/cmd/internal/node/internal/job"
 	"example.com/belfry/fsm/datafile"
+	"example.com/belfry/fsm/job"
 )
 
 // StatsFile holds the statistics of the whole cluster. A recovery keeps it; no backup has it.

@@ -15,8 +15,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/belfry/cluster"
-	"example.com/belfry/dispatch/attemptlog"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/history"
 	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/model"
 	"example.com/belfry/fsm/seal"
@@ -69,7 +69,7 @@ func Restore(o RestoreOptions) (c Contents, err error) {
 		return Contents{}, fmt.Errorf("--data-dir: %w", err)
 	default:
 		for _, e := range entries {
-			if e.Name() != MasterKeyFile && e.Name() != lostAndFound {
+			if e.Name() != seal.RingFile && e.Name() != lostAndFound {
 				return Contents{}, fmt.Errorf("--data-dir %s is not empty: a backup is restored to a new node only", o.DataDir)
 			}
 		}
@@ -79,7 +79,7 @@ func Restore(o RestoreOptions) (c Contents, err error) {
 	}
 	seed := cluster.SeedOptions{NodeID: o.NodeID, DataDir: o.DataDir, PeerAddress: o.PeerAddress, Logger: o.Logger}
 	if err := errors.Join(o.fill(seed, c, several), o.noteNoHistory()); err != nil {
-		err = fmt.Errorf("%w; before the next try, delete what this one has written to %s, which is all but %s", backupError{err}, o.DataDir, MasterKeyFile)
+		err = fmt.Errorf("%w; before the next try, delete what this one has written to %s, which is all but %s", backupError{err}, o.DataDir, seal.RingFile)
 		return Contents{}, withRemedy(err, "--data-dir", o.DataDir, "try again")
 	}
 	return c, nil
@@ -88,11 +88,11 @@ func Restore(o RestoreOptions) (c Contents, err error) {
 // noteNoHistory has answers about the time before the restore say that they are incomplete.
 func (o *RestoreOptions) noteNoHistory() error {
 	for _, file := range []string{AttemptsFile, UnmatchedFile} {
-		l, err := attemptlog.Open(attemptlog.Options{Path: filepath.Join(o.DataDir, file)})
+		l, err := history.Open(history.Options{Path: filepath.Join(o.DataDir, file)})
 		if err != nil {
 			return err
 		}
-		l.AddLosses(attemptlog.Loss{Gap: event.Gap{Reason: event.GapRestored, To: time.Now().UTC()}})
+		l.AddLosses(history.Loss{Gap: event.Gap{Reason: event.GapRestored, To: time.Now().UTC()}})
 		if err := l.Close(); err != nil {
 			return err
 		}

@@ -15,13 +15,13 @@ import (
 	"github.com/hashicorp/raft"
 
 	"example.com/belfry/api"
-	"example.com/belfry/cmd/internal/node/internal/keyring"
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch/boltfile"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/index"
 	"example.com/belfry/fsm"
+	"example.com/belfry/fsm/keyring"
 	"example.com/belfry/fsm/model"
 	"example.com/belfry/fsm/seal"
 )

@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"example.com/belfry/api"
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/model"
 	"example.com/belfry/fsm/seal"

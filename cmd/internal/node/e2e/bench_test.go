@@ -18,9 +18,9 @@ import (
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 
 	"example.com/belfry/cluster"
-	"example.com/belfry/cmd/internal/node/internal/job"
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/fsm"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 	"example.com/belfry/fsm/seal"
 )

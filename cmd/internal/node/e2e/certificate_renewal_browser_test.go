@@ -15,7 +15,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"example.com/belfry/api/client"
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/dispatch/dispatchtest"
 )
 

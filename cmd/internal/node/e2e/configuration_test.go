@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"testing"
 
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 )
 
 // TestConfiguration_byAnyNode: a follower applies a configuration of more than 3 MB; every node

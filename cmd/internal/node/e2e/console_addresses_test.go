@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/fsm/model"
 )
 

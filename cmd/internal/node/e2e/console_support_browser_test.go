@@ -14,7 +14,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"example.com/belfry/api/console/browsertest"
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/event"
 )

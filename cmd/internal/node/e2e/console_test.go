@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 )
 
 // The console has its part of the API's address, and nothing beyond.

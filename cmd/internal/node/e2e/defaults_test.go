@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"testing"
 
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 )
 
 // An export leaves defaults out, and the console spells them out.

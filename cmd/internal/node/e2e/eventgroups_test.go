@@ -10,8 +10,9 @@ import (
 	"testing"
 
 	"example.com/belfry/cmd/internal/node/datadir"
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/dispatch/dispatchtest"
+	"example.com/belfry/fsm/seal"
 )
 
 // TestEventGroups: an account with dead letters in two of three groups is shown as one by the
@@ -77,7 +78,7 @@ func TestEventGroups(t *testing.T) {
 	restore := func(backup []byte) error {
 		c.Stop(c.Nodes[0])
 		cfg, file := n.Config, filepath.Join(t.TempDir(), "backup")
-		cfg.DataDir, cfg.MasterKeyFile = t.TempDir(), filepath.Join(n.Config.DataDir, datadir.MasterKeyFile)
+		cfg.DataDir, cfg.MasterKeyFile = t.TempDir(), filepath.Join(n.Config.DataDir, seal.RingFile)
 		if err := os.WriteFile(file, backup, 0o600); err != nil {
 			t.Fatal(err)
 		}

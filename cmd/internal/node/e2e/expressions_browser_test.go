@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"example.com/belfry/api/console/browsertest"
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 )
 
 // A developer tries a filter and a transform in their forms, saves them, corrects the filter when it

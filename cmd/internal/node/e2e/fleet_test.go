@@ -10,7 +10,7 @@ import (
 
 	"example.com/belfry/api"
 	"example.com/belfry/cmd/internal/node/datadir"
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 )
 
 // A real cluster says how it is from any node, and all states have one digest.

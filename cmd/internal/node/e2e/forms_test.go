@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"example.com/belfry/api/client"
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/fsm/model"
 )
 

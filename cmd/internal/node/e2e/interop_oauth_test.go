@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 )
 
 // authorizationServer is a real one that replaces refresh tokens, and ends the grant

@@ -11,7 +11,7 @@ import (
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/configfile"
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/fsm/model"
 )
 

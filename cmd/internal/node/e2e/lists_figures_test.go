@@ -11,8 +11,8 @@ import (
 
 	"example.com/belfry/api"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/history/query"
 	"example.com/belfry/dispatch/outbox"
-	"example.com/belfry/dispatch/query"
 	"example.com/belfry/dispatch/stats"
 	"example.com/belfry/fsm/model"
 )

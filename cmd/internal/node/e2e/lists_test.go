@@ -17,10 +17,10 @@ import (
 
 	"example.com/belfry/api"
 	"example.com/belfry/api/console"
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
-	"example.com/belfry/cmd/internal/node/internal/tenant"
+	"example.com/belfry/cmd/internal/node/nodetest"
+	"example.com/belfry/dispatch/history/query"
 	"example.com/belfry/dispatch/index"
-	"example.com/belfry/dispatch/query"
+	"example.com/belfry/dispatch/tenant"
 	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/model"
 )

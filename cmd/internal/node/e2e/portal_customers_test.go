@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 )
 
 // Requests on all nodes at once for a link into a missing account all get one, and create the

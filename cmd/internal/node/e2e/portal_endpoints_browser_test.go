@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"example.com/belfry/api/console/browsertest"
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/config"
 )
 

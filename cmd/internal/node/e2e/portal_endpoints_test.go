@@ -16,7 +16,7 @@ import (
 
 	"golang.org/x/net/html"
 
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/fsm/model"
 )
 

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 )
 
 const acmePortalLinks = "/accounts/1/accounts/acme/portal-links"

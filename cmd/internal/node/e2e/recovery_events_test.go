@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"example.com/belfry/api/client"
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/dispatch/event"
 )
 

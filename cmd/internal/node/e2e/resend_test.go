@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"testing"
 
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/event"
 )

@@ -11,9 +11,10 @@ import (
 
 	"example.com/belfry/api"
 	"example.com/belfry/cmd/internal/node/datadir"
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch/dispatchtest"
+	"example.com/belfry/fsm/seal"
 )
 
 // TestRestore: a backup of a cluster becomes a new one with the same
@@ -32,7 +33,7 @@ func TestRestore(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.Must(old, http.MethodDelete, "/subscriptions/1/subscription/SMS/dlr", nil) // by mistake
-	key, err := os.ReadFile(filepath.Join(old.Config.DataDir, datadir.MasterKeyFile))
+	key, err := os.ReadFile(filepath.Join(old.Config.DataDir, seal.RingFile))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,7 +44,7 @@ func TestRestore(t *testing.T) {
 	if err := os.Mkdir(cfg.DataDir, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(cfg.DataDir, datadir.MasterKeyFile), key, 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(cfg.DataDir, seal.RingFile), key, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	had, err := datadir.Restore(datadir.RestoreOptions{Backup: file, NodeID: cfg.NodeID, DataDir: cfg.DataDir, PeerAddress: cfg.PeerAddr})
@@ -119,11 +120,11 @@ func TestBackupEvents_node(t *testing.T) {
 	if err != nil || had.Owed != 5 {
 		t.Fatalf("restored %+v, %v", had, err)
 	}
-	key, err := os.ReadFile(filepath.Join(old.Config.DataDir, datadir.MasterKeyFile))
+	key, err := os.ReadFile(filepath.Join(old.Config.DataDir, seal.RingFile))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(cfg.DataDir, datadir.MasterKeyFile), key, 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(cfg.DataDir, seal.RingFile), key, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	c.Nodes[0] = c.Start(cfg)

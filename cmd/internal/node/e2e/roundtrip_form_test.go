@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/net/html"
 
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 )
 
 // formUser opens pages and submits their forms as a browser without scripts does, by the

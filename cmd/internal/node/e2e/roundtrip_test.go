@@ -27,7 +27,7 @@ import (
 	"example.com/belfry/api"
 	"example.com/belfry/api/client"
 	"example.com/belfry/cmd/internal/cli"
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/fsm/model"
 )

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"example.com/belfry/api/console/browsertest"
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 )
 
 // A developer is warned of a subscription that can never win, and gives it a keyword.

@@ -10,7 +10,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"example.com/belfry/api/console/browsertest"
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 )
 
 // Support is given a phone number, and learns why the customer has had no event for it.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/dispatch/event"
 )
 

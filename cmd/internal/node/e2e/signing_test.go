@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/cmd/internal/signature"
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/fsm/model"

@@ -17,7 +17,7 @@ import (
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/console"
 	"example.com/belfry/api/console/browsertest"
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch/dispatchtest"
 )

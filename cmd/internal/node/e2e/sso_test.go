@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"example.com/belfry/api/client"
-	"example.com/belfry/cmd/internal/node/internal/nodetest"
-	"example.com/belfry/cmd/internal/node/internal/sso/ssotest"
+	"example.com/belfry/api/sso/ssotest"
+	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/config"
 )
 

@@ -1,0 +1,170 @@
+package objects
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"example.com/belfry/api/client"
+	"example.com/belfry/api/configfile"
+	"example.com/belfry/cmd/internal/cli/cmdutil"
+	"example.com/belfry/fsm/model"
+)
+
+// maxPlannedNames is how many event types or channels a line of a plan names.
+const maxPlannedNames = 8
+
+// plan is what applying files would change. It takes one request, unless their channels are
+// larger than that.
+type plan struct {
+	c       *client.Client
+	parts   []configfile.Part
+	tag     string // of the first part's changes
+	changes []client.ConfigurationChange
+	later   []client.ConfigurationChange // what the other parts change
+}
+
+// newPlan has the node check every part, so that a mistake in any of them stores nothing.
+func newPlan(ctx context.Context, c *client.Client, set *configfile.Set, prune bool) (p *plan, err error) {
+	p = &plan{c: c}
+	p.parts, err = set.Parts(prune, func(name string) (client.Channel, error) {
+		stored, err := c.Catalogue().Channel(ctx, name, client.Read{})
+		if model.CodeOf(err) == model.CodeNotFound {
+			err = nil
+		}
+		return stored, err
+	})
+	if err != nil {
+		return nil, err
+	}
+	p.changes, err = c.CompareConfiguration(client.KeepETag(ctx, &p.tag), p.parts[0].Body)
+	for rejectsField(err, "signing") && p.parts[0].DropKeptSigning() || rejectsField(err, configfile.Routing, "allowArchived") && p.parts[0].DropImplied() {
+		p.changes, err = c.CompareConfiguration(client.KeepETag(ctx, &p.tag), p.parts[0].Body)
+	}
+	if err != nil {
+		return nil, inFiles(p.parts[0], err)
+	}
+	for _, part := range p.parts[1:] {
+		changes, err := c.CompareConfiguration(ctx, part.Body)
+		if err != nil {
+			return nil, inFiles(part, err)
+		}
+		p.later = append(p.later, changes...)
+	}
+	p.changes = p.withLater(p.changes)
+	return p, nil
+}
+
+// apply makes exactly the planned changes.
+func (p *plan) apply(ctx context.Context) ([]client.ConfigurationChange, error) {
+	changes, err := p.c.ApplyConfiguration(client.IfMatch(ctx, p.tag), p.parts[0].Body)
+	if err != nil {
+		return nil, inFiles(p.parts[0], err)
+	}
+	for _, part := range p.parts[1:] {
+		if _, err := p.c.ApplyConfiguration(ctx, part.Body); err != nil {
+			return nil, fmt.Errorf("the files were applied except for the descriptions, examples and schemas of some event types; run the command again: %s", cmdutil.WithFields(err).Error())
+		}
+	}
+	return p.withLater(changes), nil
+}
+
+// withLater adds to the changes of the first part the event types that only later ones change.
+func (p *plan) withLater(changes []client.ConfigurationChange) []client.ConfigurationChange {
+	const member = "events.changed"
+	names := map[string][]string{}
+	var channels []string
+	for _, c := range p.later {
+		for _, m := range c.Members {
+			if m.Member == member {
+				channels, names[c.ID] = append(channels, c.ID), append(names[c.ID], eventNames(m)...)
+			}
+		}
+	}
+	for _, name := range slices.Compact(channels) {
+		i := slices.IndexFunc(changes, func(c client.ConfigurationChange) bool { return c.Kind == configfile.Channels && c.ID == name })
+		if i < 0 {
+			i, changes = 0, slices.Insert(changes, 0, client.ConfigurationChange{Action: "update", Kind: configfile.Channels, ID: name})
+		}
+		list, _ := json.Marshal(names[name]) // strings
+		// The later parts have every changed type, also those that the first one has.
+		others := slices.DeleteFunc(changes[i].Members, func(m client.MemberChange) bool { return m.Member == member })
+		changes[i].Members = append(others, client.MemberChange{Member: member, After: list})
+	}
+	return changes
+}
+
+// inFiles makes the fields of an error about a part those of the whole configuration.
+func inFiles(part configfile.Part, err error) error {
+	if e, ok := errors.AsType[*model.Error](err); ok {
+		for i, f := range e.Fields {
+			e.Fields[i].Field = part.Pointer(f.Field)
+			if slices.Contains([]string{"/channels", "/defaults", "/hideBuiltInChannels", "/routing", "/defaults/routing"}, f.Field) && f.Message == "is not a known field" {
+				e.Fields[i].Message = "is not supported by this node: upgrade all nodes first"
+			}
+		}
+	}
+	return err
+}
+
+// eventNames are those of a member such as events.added.
+func eventNames(m client.MemberChange) (names []string) {
+	_ = json.Unmarshal(m.After, &names) // another member has none
+	return names
+}
+
+func someNames(names []string) string {
+	if more := len(names) - maxPlannedNames; more > 0 {
+		return cmdutil.Escape(fmt.Sprintf("%s and %d more", strings.Join(names[:maxPlannedNames], ", "), more))
+	}
+	return cmdutil.Escape(strings.Join(names, ", "))
+}
+
+// writeChanges shows changes with a sign for each, as diff does. Channels that are only hidden
+// or shown share a line.
+func writeChanges(w io.Writer, changes []client.ConfigurationChange) {
+	onlyHidden := func(c client.ConfigurationChange) string {
+		if c.Kind == configfile.Channels && c.Action == "update" && len(c.Members) == 1 && c.Members[0].Member == "hidden" {
+			return string(c.Members[0].After)
+		}
+		return ""
+	}
+	signs := map[string]string{"create": "+", "update": "~", "delete": "-"}
+	for len(changes) > 0 {
+		c, n := changes[0], 1
+		names := []string{c.ID}
+		for ; onlyHidden(c) != "" && n < len(changes) && onlyHidden(changes[n]) == onlyHidden(c); n++ {
+			names = append(names, changes[n].ID)
+		}
+		what := configfile.One(c.Kind) + " " + someNames(names)
+		changes = changes[n:]
+		switch {
+		case n > 1:
+			what = c.Kind + " " + someNames(names)
+		case c.Kind == configfile.Defaults, c.Kind == configfile.Routing, c.Kind == configfile.HideBuiltInChannels:
+			what = c.Kind
+		case c.Channel != "":
+			what = configfile.One(c.Kind) + " " + cmdutil.Escape(c.Channel+"/"+c.ID)
+		}
+		fmt.Fprintf(w, "%s %s\n", signs[c.Action], what)
+		if dropped := droppedText(c); dropped != "" {
+			fmt.Fprintf(w, "    drops %s\n", dropped)
+		}
+		for _, m := range c.Members {
+			switch how, ofEvents := strings.CutPrefix(m.Member, "events."); {
+			case m.Secret:
+				fmt.Fprintf(w, "    %s: changed\n", cmdutil.Escape(m.Member))
+			case ofEvents && c.Kind == configfile.Channels:
+				fmt.Fprintf(w, "    %s %s: %s\n", cmdutil.Plural(len(eventNames(m)), "event type"), cmdutil.Escape(how), someNames(eventNames(m)))
+			case c.Action == "create":
+				fmt.Fprintf(w, "    %s: %s%s\n", cmdutil.Escape(m.Member), shownValue(m.After), map[string]string{configfile.Profiles: " (default)"}[c.Kind])
+			default:
+				fmt.Fprintf(w, "    %s: %s → %s\n", cmdutil.Escape(m.Member), shownValue(m.Before), shownValue(m.After))
+			}
+		}
+	}
+}

@@ -1,0 +1,26 @@
+package server
+
+import (
+	"github.com/spf13/cobra"
+
+	"example.com/belfry/cmd/internal/cli/cmdutil"
+)
+
+// OldNames returns "belfry recover" and "belfry keys", the released names of commands that are now below
+// "belfry cluster". They are not listed. Whoever types one may mean something else, so their help begins
+// with the other meaning.
+func OldNames(o *cmdutil.Options) []*cobra.Command {
+	recovery := recoverCommand(o)
+	recovery.Hidden = true
+	recovery.Long = "To send a profile the events that it has missed, use \"belfry recover-events\".\n\n" +
+		"\"belfry recover\" is another name of \"belfry cluster recover\", which turns the last remaining node\n" +
+		"into a new cluster. Read \"belfry cluster recover --help\" before you run it."
+
+	keys := masterKeysCommand(o)
+	keys.Use, keys.Hidden = "keys", true
+	keys.Long = notAPIKeys + "\n\n\"belfry keys\" is another name of \"belfry cluster master-keys\"."
+	for _, sub := range keys.Commands() {
+		sub.Hidden = false
+	}
+	return []*cobra.Command{recovery, keys}
+}

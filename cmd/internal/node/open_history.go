@@ -1,0 +1,78 @@
+package node
+
+import (
+	"context"
+	"path/filepath"
+	"time"
+
+	"example.com/belfry/cmd/internal/node/diskguard"
+	"example.com/belfry/cmd/internal/node/eventgroup"
+	"example.com/belfry/dispatch/boltfile"
+	"example.com/belfry/dispatch/capacity"
+	"example.com/belfry/dispatch/history"
+	"example.com/belfry/dispatch/history/query"
+	"example.com/belfry/dispatch/history/repair"
+	"example.com/belfry/dispatch/observe"
+	"example.com/belfry/dispatch/publish"
+	"example.com/belfry/dispatch/stats"
+	"example.com/belfry/fsm"
+	"example.com/belfry/fsm/model"
+)
+
+// openHistory opens the logs of attempts and of unmatched events. looked has the result of checking the first.
+func (n *Node) openHistory(attempts string, looked <-chan error) (err error) {
+	downgradable := func() bool {
+		level, err := n.store.FeatureLevel()
+		return err != nil || level < model.LevelThree
+	}
+	if n.attempts, err = history.Open(history.Options{
+		Path: attempts, MaxAge: n.cfg.AttemptLogAge, MaxBytes: int64(n.cfg.AttemptLogBytes), Check: func(string) error { return <-looked },
+		NodeID: n.cfg.NodeID, Downgradable: downgradable, Retention: fsm.Shared{Store: n.store}.PayloadRetention, Logger: n.log.Named("attempts"), Reg: n.reg,
+		GoneBy: fsm.Shared{Store: n.store}.PayloadsGoneBy, Held: n.outboxes.Held, Now: n.time.Now, Agreed: n.time.Agreed,
+	}); err != nil {
+		return err
+	}
+	n.closers.add("attempt log", func(context.Context) error { return n.attempts.Close() })
+
+	// It is opened even if no events are to be kept, so that earlier ones are removed.
+	if n.unmatched, err = history.OpenUnmatched(history.Options{
+		Path: filepath.Join(n.cfg.DataDir, diskguard.UnmatchedFile), MaxBytes: max(1, int64(n.cfg.UnmatchedBytes)), Check: boltfile.Check,
+		NodeID: n.cfg.NodeID, Downgradable: downgradable, Retention: fsm.Shared{Store: n.store}.PayloadRetention, Logger: n.log.Named("unmatched"), Reg: n.reg,
+		GoneBy: fsm.Shared{Store: n.store}.PayloadsGoneBy, Now: n.time.Now, Agreed: n.time.Agreed,
+	}); err != nil {
+		return err
+	}
+	n.closers.add("unmatched events", func(context.Context) error { return n.unmatched.Close() })
+	return nil
+}
+
+// openQueries starts what reads, repairs and erases the history.
+func (n *Node) openQueries(limits publish.Admission) query.Options {
+	settled := settledHistory{n.attempts, n.dispatcher}
+	querying := query.Options{
+		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Caller: n.cluster.Caller(), Peers: n.members.others, Down: n.members.down, Whole: n.members.copies.Whole, CatchUp: n.members.catchUpEvents, Recall: n.repair.Repair, Recovered: n.repair.Recovered,
+		Deliveries: n.dispatcher, Attempts: settled, LookupHistory: settled.Lookup, Outbox: n.outboxes, Serves: n.servesHistory,
+		Stats: n.stats, Tail: n.tail, Index: n.index, Config: n.store, Profile: n.resolver.Profile, Room: eventgroup.AdmitResend(n.outboxes, limits), EndIncident: n.dispatcher.EndIncident,
+		Attempted: settled, Unmatched: n.unmatched, Uncopied: n.repair.Gaps, Subscription: n.store.Subscription, ListProfiles: n.store.ListProfiles, Processors: n.processors, Account: n.store.Account, PlainHTTP: n.plainHTTP,
+		IdempotencyWindow: n.cfg.IdempotencyWindow, HadNamesake: fsm.Shared{Store: n.store}.HadNamesake, HasErasures: fsm.Shared{Store: n.store}.HasErasures,
+	}
+	n.questions = query.New(querying)
+	repairing := repair.Options{NodeID: n.cfg.NodeID, Peers: n.members.others, History: n.attempts, Recorded: n.questions.Recorded, Logger: n.log.Named("attempts")}
+	if n.cfg.UnmatchedBytes > 0 {
+		repairing.Unmatched = n.unmatched
+	}
+	n.repair.Connect(repairing)
+	n.run("recall", n.repair.Run)
+	n.openErasures()
+	close(n.canAsk)
+	return querying
+}
+
+// newStats makes what counts the figures.
+func (n *Node) newStats() *stats.Recorder {
+	return stats.New(stats.Options{Now: n.time.Now, Agreed: n.time.Agreed, Registerer: n.reg, MaxBytes: capacity.StatsBytes(capacity.Memory()), Created: func(account, id string) uint64 {
+		return observe.Created(n.store.AppliedIndex, n.resolver.Profile, account, id)
+	}, FailingSince: func(account, id string) (since, keptFrom time.Time) {
+		return observe.FailingSince(n.outboxes, n.resolver.Profile, account, id, n.time.Now())
+	}, Decided: func() bool { return observe.Decided(n.outboxes) }})
+}

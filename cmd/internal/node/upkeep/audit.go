@@ -1,0 +1,38 @@
+package upkeep
+
+import (
+	"context"
+	"time"
+
+	"example.com/belfry/fsm"
+	"example.com/belfry/fsm/job"
+	"example.com/belfry/fsm/model"
+)
+
+// AuditRetention is the duty of the config leader to remove the audit logs of deleted
+// accounts when they expire.
+type AuditRetention struct {
+	Store  *fsm.Store
+	Writer *fsm.Writer
+	Age    time.Duration
+}
+
+// Name names the duty.
+func (AuditRetention) Name() string { return "audit logs of deleted accounts" }
+
+// Run checks until ctx ends. A check that finds nothing reads one row.
+func (a AuditRetention) Run(ctx context.Context, _ uint64) error {
+	closed := false
+	return job.Every(ctx, LevelInterval, func() error {
+		if level, err := a.Store.FeatureLevel(); err != nil || level < model.LevelThree {
+			return err
+		}
+		if !closed { // from this level on a deletion closes the log itself
+			if err := a.Writer.CloseAuditLogs(ctx); err != nil {
+				return err
+			}
+			closed = true
+		}
+		return a.Writer.ForgetAuditLogs(ctx, a.Age)
+	})
+}

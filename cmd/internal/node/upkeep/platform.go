@@ -1,0 +1,367 @@
+package upkeep
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
+
+	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/index"
+	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/dispatch/report"
+	"example.com/belfry/fsm/job"
+	"example.com/belfry/fsm/model"
+)
+
+const (
+	// platformInterval is the time between two checks for notices, and between two tries to publish them.
+	platformInterval = time.Second
+	// platformBatch is how many notices are published together.
+	platformBatch = 100
+	// forgetInterval is the time between two searches for the failures of deleted profiles.
+	forgetInterval = 10 * time.Minute
+	// hostExpiry is how long after its last failure the host of a URL given with events counts as failing. Unlike a
+	// profile, such a host cannot be deleted.
+	hostExpiry = 72 * time.Hour
+)
+
+// Accounts reads the configuration by the EventName of an account. Its methods return CodeNotFound if the account
+// or the profile is deleted. destination.Resolver implements it.
+type Accounts interface {
+	ReadAccount(account string) (model.Account, error)
+	Profile(account, profileID string) (model.Profile, error)
+}
+
+// History returns an event of an account, also one without deliveries. It is query.Service.Event.
+type History func(ctx context.Context, account, eventID string) (event.Record, error)
+
+// PlatformOptions configures a Platform. All fields but Registerer are required.
+type PlatformOptions struct {
+	Outboxes *outbox.Set
+	Index    *index.Index
+	Accounts Accounts
+	// Account reads an account by its id.
+	Account func(id string) (model.Account, error)
+	Expiry  *Expiry
+	// Notify queues a notice for an account that is at a limit. It is Notices.Notify.
+	Notify func(report.Notice)
+	// Now is the cluster's time.
+	Now        func() time.Time
+	Registerer prometheus.Registerer
+	Logger     hclog.Logger
+}
+
+// Platform is the duty of the config leader to publish the notices of all accounts to the subscriptions with
+// AllAccounts, as events of those subscriptions' own accounts. It also tells each account of its failing webhooks.
+//
+// INV node-platform-loses-nothing: each notice derives from replicated state, which gives it up only after
+// it is published. So a new leader may repeat one, under the same event id, and misses none.
+type Platform struct {
+	opts      PlatformOptions
+	log       hclog.Logger
+	seldom    model.Seldom[string] // limits the rate of log lines about errors
+	publisher Publisher
+	history   History
+	connected chan struct{}
+
+	// The following fields are reset for each leadership term.
+	listeners map[string]*listener // by EventName
+	forgot    time.Time
+	dropped   uint64 // the number of dropped notices when it was last logged
+}
+
+// listener is an account that has a subscription with AllAccounts. It tracks the notices that were published to
+// the account in this leadership term.
+type listener struct {
+	account      string
+	outages      [model.MaxEventGroups]uint64 // by event group, the number of the last published notice
+	disabled     map[string]bool              // ids of the published notices about disabled profiles; nil before the first check
+	switches     uint64                       // index.Table.Switches when disabled was built
+	certificates time.Time
+}
+
+// NewPlatform returns the duty. It does nothing before Connect.
+func NewPlatform(o PlatformOptions) *Platform {
+	p := &Platform{opts: o, log: o.Logger.Named("notices"), seldom: model.Seldom[string]{Pause: time.Minute}, connected: make(chan struct{})}
+	metrics := promauto.With(o.Registerer)
+	metrics.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "belfry_platform_notices_pending", Help: "Notices about failing and recovered webhooks that wait to be published to their accounts or to subscriptions with allAccounts.",
+	}, func() float64 { pending, _ := p.backlog(); return float64(pending) })
+	metrics.NewCounterFunc(prometheus.CounterOpts{
+		Name: "belfry_platform_notices_dropped_total", Help: "Notices about failing and recovered webhooks that the cluster dropped because too many were waiting.",
+	}, func() float64 { _, dropped := p.backlog(); return float64(dropped) })
+	return p
+}
+
+func (p *Platform) backlog() (pending, dropped uint64) {
+	for g := range p.opts.Outboxes.Stores() {
+		p.opts.Outboxes.Outages(g, func(l *outbox.OutageLedger) {
+			for _, q := range []*outbox.OutageQueue{&l.Queue, &l.Accounts} {
+				b := q.Backlog()
+				pending, dropped = pending+b.Last-b.Told, dropped+b.Dropped
+			}
+		})
+	}
+	return pending, dropped
+}
+
+// Connect gives the duty its publisher and the history, which a node opens after the cluster. Call it once.
+func (p *Platform) Connect(to Publisher, history History) {
+	p.publisher, p.history = to, history
+	close(p.connected)
+}
+
+// Name names the duty.
+func (p *Platform) Name() string { return "notices to the platform" }
+
+// Run looks for notices every second, until ctx ends.
+func (p *Platform) Run(ctx context.Context, _ uint64) error {
+	select {
+	case <-p.connected:
+	case <-ctx.Done():
+		return nil
+	}
+	p.listeners, p.forgot = nil, time.Now()
+	_, p.dropped = p.backlog()
+	return job.Every(ctx, platformInterval, func() error {
+		if err := p.publishDue(ctx); err != nil && ctx.Err() == nil {
+			if _, ok := p.seldom.Turn("", 1, time.Now()); ok {
+				p.log.Warn("cannot publish notices, will retry", "error", err)
+			}
+		}
+		return nil
+	})
+}
+
+// publishDue publishes to each listener the notices that it lacks. A listener whose notices are refused holds up
+// no other.
+func (p *Platform) publishDue(ctx context.Context) error {
+	table, now := p.opts.Index.Snapshot(), p.opts.Now()
+	if err := p.findListeners(table); err != nil {
+		return err
+	}
+	var errs []error
+	forget := time.Since(p.forgot) >= forgetInterval
+	for g := range p.opts.Outboxes.Stores() {
+		errs = append(errs, p.publishOutages(ctx, g, now), p.publishToOwners(ctx, g, now))
+		if forget {
+			p.forgot = time.Now()
+			errs = append(errs, p.forgetDeleted(ctx, g))
+		}
+	}
+	for _, l := range p.listeners {
+		errs = append(errs, p.publishDisabled(ctx, l, table, now), p.publishCertificates(ctx, l, now))
+	}
+	if _, dropped := p.backlog(); dropped > p.dropped {
+		if _, ok := p.seldom.Turn("dropped", 1, time.Now()); ok {
+			p.log.Warn("dropped the oldest notices about webhooks: too many were waiting", "notices", dropped-p.dropped)
+			p.dropped = dropped
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func (p *Platform) findListeners(table *index.Table) error {
+	found := map[string]*listener{}
+	for _, id := range table.Platforms() {
+		a, err := p.opts.Account(id)
+		if err != nil {
+			return err // deleted this moment, which the next table has
+		}
+		if name := a.EventName(); p.listeners[name] != nil {
+			found[name] = p.listeners[name]
+		} else {
+			found[name] = &listener{account: name}
+		}
+	}
+	p.listeners = found
+	return nil
+}
+
+// publishOutages publishes an event group's queued notices about failing and recovered webhooks to the listeners,
+// and removes the notices that all listeners have. Without a listener no failures are reported, so the first
+// listener hears of the webhooks that are failing by then.
+func (p *Platform) publishOutages(ctx context.Context, group int, now time.Time) error {
+	var due bool
+	p.opts.Outboxes.Outages(group, func(l *outbox.OutageLedger) { due = len(p.listeners) > 0 && l.Due(now) })
+	var errs []error
+	if due {
+		errs = append(errs, p.propose(ctx, group, outbox.OutageChange{Report: true}))
+	}
+	var before, told uint64
+	p.opts.Outboxes.Outages(group, func(l *outbox.OutageLedger) { before, told = l.Backlog().Told, l.Backlog().Last })
+	last := told
+	for _, l := range p.listeners {
+		errs = append(errs, p.catchUp(ctx, l, group, last))
+		told = min(told, l.outages[group])
+	}
+	if told > before {
+		errs = append(errs, p.propose(ctx, group, outbox.OutageChange{Told: told}))
+	}
+	return errors.Join(errs...)
+}
+
+// catchUp publishes an event group's notices to a listener, at least up to the number last.
+func (p *Platform) catchUp(ctx context.Context, l *listener, group int, last uint64) error {
+	for at := &l.outages[group]; *at < last; {
+		var owed []outbox.OutageNotice
+		p.opts.Outboxes.Outages(group, func(outages *outbox.OutageLedger) { owed = outages.Notices(*at, platformBatch) })
+		if len(owed) == 0 {
+			*at = last
+			break
+		}
+		notices := make([]platformNotice, len(owed))
+		for i := range owed {
+			notices[i] = p.waitingNotice(group, platformQueue, &owed[i])
+		}
+		if err := p.publish(ctx, l, notices); err != nil {
+			return err
+		}
+		*at = owed[len(owed)-1].Number
+	}
+	return nil
+}
+
+// forgetDeleted removes from the outbox the failures of deleted profiles and accounts, and of hosts that are no
+// longer used.
+func (p *Platform) forgetDeleted(ctx context.Context, group int) error {
+	var all, gone []outbox.OutageSubject
+	p.opts.Outboxes.Outages(group, func(l *outbox.OutageLedger) { all = l.Subjects() })
+	for _, s := range all {
+		if _, _, err := p.subject(s.Account, s.ProfileID, s.Created); model.CodeOf(err) == model.CodeNotFound || p.unused(s) {
+			gone = append(gone, s)
+		}
+	}
+	for len(gone) > 0 {
+		n := min(len(gone), outbox.MaxOutageStep)
+		if err := p.propose(ctx, group, outbox.OutageChange{Forget: gone[:n]}); err != nil {
+			return err
+		}
+		gone = gone[n:]
+	}
+	return nil
+}
+
+func (p *Platform) unused(s outbox.OutageSubject) bool {
+	if s.ProfileID != "" || p.opts.Outboxes.Levels.Due() < model.LevelFive {
+		return false
+	}
+	run, _, ok := outbox.OutageOf(p.opts.Outboxes, s.Key)
+	return ok && p.opts.Now().Sub(cmp.Or(run.Last, run.At)) > hostExpiry
+}
+
+func (p *Platform) propose(ctx context.Context, group int, c outbox.OutageChange) error {
+	ctx, cancel := context.WithTimeout(ctx, job.Timeout)
+	defer cancel()
+	_, _, err := p.opts.Outboxes.Proposer(group).Propose(ctx, outbox.Encode(&outbox.Settle{At: p.opts.Now(), Outages: c}))
+	return err
+}
+
+// publishDisabled publishes notices about the profiles that belfry has disabled. It covers only recent ones, for
+// which a repeated notice is still deduplicated by its event id.
+func (p *Platform) publishDisabled(ctx context.Context, l *listener, table *index.Table, now time.Time) error {
+	if l.disabled != nil && l.switches == table.Switches() {
+		return nil
+	}
+	var notices []platformNotice
+	recent := map[string]bool{}
+	for _, gone := range table.GoneSince(now.Add(-lookbackWithin(p.opts.Expiry.IdempotencyWindow))) {
+		a, err := p.opts.Account(gone.Account)
+		if err != nil {
+			return err
+		}
+		profile, err := p.opts.Accounts.Profile(a.EventName(), gone.ProfileID)
+		if err != nil {
+			return err
+		}
+		if profile.DisabledReason == "" { // enabled this moment
+			continue
+		}
+		n := disabledNotice(a.EventName(), gone, profile.DisabledReason)
+		recent[n.id()] = true
+		if !l.disabled[n.id()] {
+			notices = append(notices, n)
+		}
+	}
+	if err := p.publish(ctx, l, p.unpublished(ctx, l, notices)); err != nil {
+		return err
+	}
+	l.disabled, l.switches = recent, table.Switches()
+	return nil
+}
+
+// publishCertificates publishes the warnings of Expiry to a listener.
+func (p *Platform) publishCertificates(ctx context.Context, l *listener, now time.Time) error {
+	if now.Sub(l.certificates).Abs() < expiryInterval {
+		return nil
+	}
+	due, err := p.opts.Expiry.due(now)
+	if err != nil {
+		return err
+	}
+	notices := make([]platformNotice, len(due))
+	for i, n := range due {
+		n.ID += fmt.Sprint(" ", n.Fields["certificateId"], " ", n.Fields["profileId"]) // one change may create several
+		notices[i] = platformNotice{Notice: n}
+	}
+	if err := p.publish(ctx, l, p.unpublished(ctx, l, notices)); err != nil {
+		return err
+	}
+	l.certificates = now
+	return nil
+}
+
+// unpublished returns the notices that the history does not have. The outbox does not remember the id of a notice
+// that got no delivery, so a repeat would arrive in addition to the recovered original, under another webhook-id.
+func (p *Platform) unpublished(ctx context.Context, l *listener, notices []platformNotice) []platformNotice {
+	ctx, cancel := context.WithTimeout(ctx, job.Timeout)
+	defer cancel()
+	return slices.DeleteFunc(notices, func(n platformNotice) bool {
+		if ctx.Err() != nil { // a repeat is better than a loss
+			return false
+		}
+		_, err := p.history(ctx, l.account, n.id())
+		return err == nil
+	})
+}
+
+// publish publishes notices to a listener, in order. It leaves out the notices that a deletion has made obsolete.
+func (p *Platform) publish(ctx context.Context, l *listener, notices []platformNotice) error {
+	var es []*event.Event
+	now := p.opts.Now().UTC()
+	for i := range notices {
+		n := &notices[i]
+		a, profile, err := p.about(n)
+		if model.CodeOf(err) == model.CodeNotFound {
+			continue
+		}
+		var e *event.Event
+		if err == nil {
+			e, err = n.event(l.account, &a, &profile, now)
+		}
+		if err != nil {
+			return err
+		}
+		es = append(es, e)
+	}
+	for batch := range slices.Chunk(es, platformBatch) {
+		if err := p.accept(ctx, batch); err != nil {
+			return fmt.Errorf("account %s: %w", model.AccountOf(l.account), err)
+		}
+	}
+	return nil
+}
+
+func (p *Platform) accept(ctx context.Context, es []*event.Event) error {
+	ctx, cancel := context.WithTimeout(ctx, job.Timeout)
+	defer cancel()
+	_, err := p.publisher.PublishInParts(ctx, es)
+	return err
+}

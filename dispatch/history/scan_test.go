@@ -1,0 +1,199 @@
+package history
+
+import (
+	"cmp"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"example.com/belfry/dispatch/event"
+)
+
+// note records one end of a delivery of an event that was accepted at a second.
+func note(l *Log, account, id string, second int, change ...func(*event.Event, *Entry)) {
+	ev, e := sampleEvent(id), sampleEntry(1)
+	ev.Account, e.AcceptedAt = account, epoch.Add(time.Duration(second)*time.Second)
+	for _, c := range change {
+		c(ev, &e)
+	}
+	l.Record(ev, e)
+}
+
+// all follows a list to its end, and counts the Scans it took.
+func all(tb testing.TB, l *Log, account string, f event.Filter, limit int) (refs []event.Ref, scans int) {
+	tb.Helper()
+	var after event.Ref
+	for {
+		scans++
+		s, err := l.Scan(account, &f, after, limit)
+		if err != nil {
+			tb.Fatal(err)
+		}
+		for _, r := range s.Refs {
+			if !s.Done && r.After(s.Upto) {
+				tb.Fatalf("%v lies behind %v", r, s.Upto)
+			}
+		}
+		refs = append(refs, s.Refs...)
+		if s.Done {
+			return refs, scans
+		}
+		if !s.Upto.After(after) {
+			tb.Fatalf("no progress at %v", after)
+		}
+		after = s.Upto
+	}
+}
+
+func ids(refs []event.Ref) (out []string) {
+	for _, r := range refs {
+		out = append(out, r.EventID)
+	}
+	return out
+}
+
+func wantIDs(tb testing.TB, l *Log, account string, f event.Filter, want ...string) {
+	tb.Helper()
+	refs, _ := all(tb, l, account, f, 2)
+	if got := ids(refs); !slices.Equal(got, want) {
+		tb.Errorf("%s, %+v: %v, want %v", account, f, got, want)
+	}
+}
+
+// INV attemptlog-accounts-separate.
+func TestScan_order(t *testing.T) {
+	t.Parallel()
+	l := open(t, Options{})
+	note(l, "acme", "b", 2)
+	note(l, "acme", "old", 1)
+	note(l, "acme", "a", 2)
+	note(l, "acme", "c", 2)
+	note(l, "acme", "c", 2) // a second record is no second event
+	note(l, "acme", "new", 3)
+	note(l, "acm", "other", 2)
+	note(l, "acmee", "other", 2)
+	note(l, "acme", "unlisted", 0, func(_ *event.Event, e *Entry) { e.AcceptedAt = time.Time{} })
+	note(l, "acme", "ancient", 0, func(_ *event.Event, e *Entry) { e.AcceptedAt = time.Date(1901, 1, 1, 0, 0, 0, 0, time.UTC) })
+	wantIDs(t, l, "acme", event.Filter{}, "new", "c", "b", "a", "old", "ancient")
+	wantIDs(t, l, "acm", event.Filter{}, "other")
+	wantIDs(t, l, "nobody", event.Filter{})
+
+	s, err := l.Scan("acme", &event.Filter{}, event.Ref{}, 2) // ties are finished
+	if err != nil || s.Done || !slices.Equal(ids(s.Refs), []string{"new", "c", "b", "a"}) || s.Upto != (event.Ref{AcceptedAt: epoch.Add(2 * time.Second)}) {
+		t.Errorf("%+v, %v", s, err)
+	}
+	for after, want := range map[string][]string{"c": {"b", "a", "old", "ancient"}, "a": {"old", "ancient"}, "": {"old", "ancient"}} {
+		s, err := l.Scan("acme", &event.Filter{}, event.Ref{AcceptedAt: epoch.Add(2 * time.Second), EventID: after}, 0)
+		if err != nil || !s.Done || !slices.Equal(ids(s.Refs), want) {
+			t.Errorf("after %q: %+v, %v", after, s, err)
+		}
+	}
+	if err := l.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if s, err := l.Scan("acme", &event.Filter{}, event.Ref{}, 1); err != nil || !s.Done || len(s.Refs) != 0 {
+		t.Errorf("after Close: %+v, %v", s, err)
+	}
+}
+
+func TestScan_filter(t *testing.T) {
+	t.Parallel()
+	l := open(t, Options{})
+	delivery := func(id, profile, sub string, s event.Status) func(*event.Event, *Entry) {
+		return func(_ *event.Event, e *Entry) {
+			e.DeliveryID, e.ProfileID, e.SubscriptionIDs, e.Status = id, profile, []string{sub}, s
+		}
+	}
+	note(l, "a", "1", 1, delivery("d1", "p", "s", event.StatusRetrying), func(e *event.Event, _ *Entry) { e.Channel, e.Resource = "EMAIL", "res" })
+	note(l, "a", "1", 1, delivery("d2", "q", "t", event.StatusDead))
+	note(l, "a", "1", 1, delivery("d1", "p", "s", event.StatusDelivered))
+	note(l, "a", "2", 2, delivery("d3", "q", "s", event.StatusDelivered), func(e *event.Event, _ *Entry) {
+		e.Name, e.ApplicationID, e.EntityID, e.User, e.OrderingKey = "SEEN", "app", "ent", "u", "k"
+	})
+	wantIDs(t, l, "a", event.Filter{Channel: "EMAIL"}, "1")
+	wantIDs(t, l, "a", event.Filter{Resource: "res"}, "1")
+	wantIDs(t, l, "a", event.Filter{Name: "SEEN", ApplicationID: "app", EntityID: "ent"}, "2")
+	wantIDs(t, l, "a", event.Filter{User: "u", OrderingKey: "k"}, "2")
+	wantIDs(t, l, "a", event.Filter{User: "k"})
+	wantIDs(t, l, "a", event.Filter{Name: "SEEN", Resource: "res"})
+	wantIDs(t, l, "a", event.Filter{Status: event.StatusDelivered}, "2", "1")
+	wantIDs(t, l, "a", event.Filter{Status: event.StatusRetrying}) // it was
+	wantIDs(t, l, "a", event.Filter{Status: event.StatusDead, ProfileID: "q"}, "1")
+	wantIDs(t, l, "a", event.Filter{Status: event.StatusDead, ProfileID: "p"}) // of two deliveries
+	wantIDs(t, l, "a", event.Filter{SubscriptionID: "s"}, "2", "1")
+	wantIDs(t, l, "a", event.Filter{SubscriptionID: "t", ProfileID: "q"}, "1")
+	wantIDs(t, l, "a", event.Filter{From: epoch.Add(2 * time.Second)}, "2")
+	wantIDs(t, l, "a", event.Filter{To: epoch.Add(2 * time.Second)}, "1")
+	wantIDs(t, l, "a", event.Filter{From: epoch.Add(1 * time.Second), To: epoch.Add(2*time.Second + 1)}, "2", "1")
+	wantIDs(t, l, "a", event.Filter{From: epoch.Add(3 * time.Second)})
+}
+
+func TestScan_bounded(t *testing.T) {
+	t.Parallel()
+	l := open(t, Options{})
+	for i := range MaxScan + 1 {
+		note(l, "a", fmt.Sprintf("%05d", i), i)
+	}
+	f := event.Filter{From: epoch.Add(time.Second)}
+	if refs, scans := all(t, l, "a", f, 0); len(refs) != MaxScan || scans != 1 {
+		t.Errorf("at the limit: %d events in %d scans", len(refs), scans)
+	}
+	if refs, scans := all(t, l, "a", event.Filter{}, 0); len(refs) != MaxScan+1 || scans != 2 {
+		t.Errorf("one above: %d events in %d scans", len(refs), scans)
+	}
+	f = event.Filter{Channel: "VOICE"}
+	s, err := l.Scan("a", &f, event.Ref{}, 1)
+	if err != nil || s.Done || len(s.Refs) != 0 || !s.Upto.AcceptedAt.Equal(epoch.Add(time.Second)) {
+		t.Errorf("without a match: %+v, %v", s, err)
+	}
+	// The index knows the status, so no record is read.
+	if _, scans := all(t, l, "a", event.Filter{Status: event.StatusDead}, 0); scans != 1 {
+		t.Errorf("with a status: %d scans, want 1", scans)
+	}
+}
+
+// The list goes with the events.
+func TestScan_trimmed(t *testing.T) {
+	t.Parallel()
+	c := &clock{epoch}
+	l := open(t, Options{Now: c.Now, MaxAge: time.Hour})
+	note(l, "a", "old", 1)
+	c.now = epoch.Add(time.Minute)
+	note(l, "a", "young", 2)
+	wantIDs(t, l, "a", event.Filter{}, "young", "old")
+	c.now = epoch.Add(time.Hour)
+	wantIDs(t, l, "a", event.Filter{}, "young")
+	note(l, "a", "old", 1) // tried once more
+	wantIDs(t, l, "a", event.Filter{}, "young", "old")
+	c.now = epoch.Add(3 * time.Hour)
+	wantIDs(t, l, "a", event.Filter{})
+	if size := folderBytes(t, l); size != 0 {
+		t.Errorf("%d bytes are kept of nothing", size)
+	}
+	wantGap(t, l, "a", epoch.Add(2*time.Second), event.GapExpired)
+}
+
+func TestScan_random(t *testing.T) {
+	t.Parallel()
+	rng := rand.New(rand.NewPCG(7, 7))
+	for range 20 {
+		l := open(t, Options{})
+		want := map[string][]event.Ref{}
+		for i := range 300 {
+			account, second := fmt.Sprint(rng.IntN(3)), rng.IntN(40)
+			id := fmt.Sprint(i)
+			note(l, account, id, second)
+			want[account] = append(want[account], event.Ref{AcceptedAt: epoch.Add(time.Duration(second) * time.Second), EventID: id})
+		}
+		for account, refs := range want {
+			slices.SortFunc(refs, func(a, b event.Ref) int {
+				return cmp.Or(b.AcceptedAt.Compare(a.AcceptedAt), cmp.Compare(b.EventID, a.EventID))
+			})
+			if got, _ := all(t, l, account, event.Filter{}, 1+rng.IntN(20)); !slices.Equal(got, refs) {
+				t.Fatalf("account %s: %v, want %v", account, ids(got), ids(refs))
+			}
+		}
+	}
+}
