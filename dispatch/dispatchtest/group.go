@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -41,6 +42,9 @@ func (g *Group) Propose(ctx context.Context, cmd []byte) (uint64, []byte, error)
 			return 0, nil, err
 		}
 	}
+	for _, s := range g.Stores { // a store may come with entries, such as the one that raised it
+		g.index = max(g.index, s.AppliedIndex())
+	}
 	g.index++
 	var res any
 	for _, s := range g.Stores {
@@ -62,14 +66,22 @@ func (g *Group) Set(f func(cmd outbox.Command) (bool, error)) {
 	g.Before = f
 }
 
-// OpenOutbox opens a new outbox, until the end of the test.
+// OpenOutbox opens a new outbox at the current feature level, until the end of the test.
 func OpenOutbox(tb testing.TB) *outbox.Store {
+	tb.Helper()
+	return OpenOutboxAt(tb, model.FeatureLevel)
+}
+
+// OpenOutboxAt is OpenOutbox for tests of old data or of an upgrade. The first entry of the log raises the
+// outbox to level.
+func OpenOutboxAt(tb testing.TB, level uint64) *outbox.Store {
 	tb.Helper()
 	s, err := outbox.Open(outbox.Options{Path: filepath.Join(tb.TempDir(), "outbox.db"), NoSync: true})
 	if err != nil {
 		tb.Fatal(err)
 	}
 	tb.Cleanup(func() { _ = s.Close() })
+	s.Apply(&raft.Log{Index: 1, Type: raft.LogCommand, Data: outbox.Encode(&outbox.Raise{Level: level})})
 	return s
 }
 
@@ -84,9 +96,6 @@ type Slow struct {
 
 // Propose proposes a command after the delay.
 func (s Slow) Propose(ctx context.Context, cmd []byte) (uint64, []byte, error) {
-	select {
-	case <-time.After(s.Delay):
-	case <-ctx.Done():
-	}
+	job.Sleep(ctx, s.Delay)
 	return s.Proposer.Propose(ctx, cmd)
 }

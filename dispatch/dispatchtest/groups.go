@@ -22,7 +22,6 @@ func NewGroups(tb testing.TB, first *Group) *Groups {
 	gs := &Groups{tb: tb}
 	gs.Logs[0], gs.Set = first, outbox.NewSet(first.Stores[0], func(g int) outbox.Proposer { return gs.Logs[g] })
 	tb.Cleanup(func() { _ = gs.Close() })
-	gs.Must(0, &outbox.Raise{Level: model.LevelTwo})
 	return gs
 }
 
@@ -34,7 +33,7 @@ func (gs *Groups) Must(group int, c outbox.Command) {
 	}
 }
 
-// Open adds groups until there are count, and fences none.
+// Open adds groups until there are count, at the feature level of the first, and fences none.
 func (gs *Groups) Open(count int) {
 	gs.tb.Helper()
 	for n := len(gs.Stores()); n < count; n++ {
@@ -47,7 +46,7 @@ func (gs *Groups) Open(count int) {
 		if err != nil {
 			gs.tb.Fatal(err)
 		}
-		gs.Must(n, &outbox.Raise{Level: model.LevelTwo})
+		gs.Must(n, &outbox.Raise{Level: gs.Store(0).Level()})
 	}
 }
 
