@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"example.com/belfry/cluster"
-	"example.com/belfry/cluster/authority"
+	"example.com/belfry/cluster/nodetls"
 	"example.com/belfry/cluster/transport"
 )
 
@@ -31,11 +31,11 @@ func newSecureSim(t *testing.T, nodes int) *sim {
 		check(os.WriteFile(path, pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}), 0o600))
 		return path
 	}
-	ca, err := authority.New(time.Now())
+	ca, err := nodetls.NewAuthority(time.Now())
 	check(err)
-	key, err := authority.NewKey()
+	key, err := nodetls.NewKey()
 	check(err)
-	request, err := authority.Request("peer", []string{"peer"}, key)
+	request, err := nodetls.NewRequest("peer", []string{"peer"}, key)
 	check(err)
 	cert, err := ca.Issue(request, time.Now())
 	check(err)

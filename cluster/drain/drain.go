@@ -1,5 +1,5 @@
-// Package drain stops the deliveries of a node that an operator drains ([Gate]), so that its
-// partitions move without duplicates.
+// Package drain lets partitions move between nodes without duplicates. [Gate] stops the deliveries
+// of a node that an operator drains, and [Holders] tells the leader which are unfinished.
 package drain
 
 import (
@@ -10,7 +10,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"example.com/belfry/dispatch"
 	"example.com/belfry/fsm/job"
 )
 
@@ -40,15 +39,20 @@ type Gate struct {
 	closed atomic.Pointer[context.Context] // the drain that closed the gate; nil: it is open
 }
 
+// Lease is a node's permission to deliver, as cluster.Node gives it.
+type Lease interface {
+	Lease() (valid bool, until time.Time)
+}
+
 // Guard returns a lease that is valid while lease is and the gate is open.
-func (g *Gate) Guard(lease dispatch.Lease) dispatch.Lease { return guarded{lease, g} }
+func (g *Gate) Guard(lease Lease) Lease { return guarded{lease, g} }
 
 type guarded struct {
-	lease dispatch.Lease
+	lease Lease
 	gate  *Gate
 }
 
-// Lease implements dispatch.Lease.
+// Lease implements Lease.
 func (l guarded) Lease() (valid bool, until time.Time) {
 	if l.gate.closed.Load() != nil {
 		return false, time.Time{}

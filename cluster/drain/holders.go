@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"example.com/belfry/cluster"
-	"example.com/belfry/dispatch/partition"
 )
 
 const (
@@ -17,22 +16,24 @@ const (
 	MaxPatience = 5 * time.Second
 )
 
-type holders struct {
+// Holders asks nodes, including this one, for their unfinished deliveries. H is partition.Holding,
+// which travels as JSON.
+type Holders[H any] struct {
 	cluster *cluster.Node
-	own     func() partition.Holding
+	own     func() H
 }
 
 // ServeHolders registers the peer call that reports this node's unfinished deliveries to the leader. It returns
 // the client with which this node asks the others when it leads. own is dispatch.Dispatcher.Holding; patience is
 // capped at MaxPatience.
-func ServeHolders(c *cluster.Node, own func(time.Duration) partition.Holding, patience time.Duration) partition.Holders {
-	h := holders{c, func() partition.Holding { return own(min(patience, MaxPatience)) }}
+func ServeHolders[H any](c *cluster.Node, own func(time.Duration) H, patience time.Duration) Holders[H] {
+	h := Holders[H]{c, func() H { return own(min(patience, MaxPatience)) }}
 	c.Handle(MethodHolding, func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(h.own()) })
 	return h
 }
 
 // Holding implements partition.Holders.
-func (h holders) Holding(ctx context.Context, nodeID string) (holding partition.Holding, err error) {
+func (h Holders[H]) Holding(ctx context.Context, nodeID string) (holding H, err error) {
 	if nodeID == h.cluster.NodeID() {
 		return h.own(), nil
 	}

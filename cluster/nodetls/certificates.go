@@ -1,6 +1,6 @@
-// Package nodetls manages the certificates of a node: it loads, checks and reloads
-// them. With --auto-tls it also creates the cluster's certificate authority, renews the
-// node's certificate, and implements both sides of joining with a token.
+// Package nodetls loads, checks and reloads the certificates that a node presents. With
+// --auto-tls it also is the cluster's certificate authority: it issues and renews the nodes'
+// certificates, and implements both sides of joining with a token.
 //
 // See DESIGN.md.
 package nodetls
@@ -8,7 +8,6 @@ package nodetls
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"math"
@@ -20,9 +19,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/prometheus/client_golang/prometheus"
 
-	"example.com/belfry/api"
 	"example.com/belfry/cluster/transport"
-	"example.com/belfry/config"
 	"example.com/belfry/fsm/job"
 )
 
@@ -42,7 +39,7 @@ const (
 
 // Options configures Certificates.
 type Options struct {
-	Config config.Config
+	Settings Settings
 	// UseForPeers passes reloaded credentials to the peer port.
 	UseForPeers func(*transport.Credentials)
 	Reloader    *job.Reloader
@@ -53,7 +50,7 @@ type Options struct {
 // Certificates are those that a node presents to its peers and to API clients. They
 // can be replaced while it runs: open connections stay, new ones see the new certificate.
 type Certificates struct {
-	cfg      config.Config
+	settings Settings
 	log      hclog.Logger
 	usePeers func(*transport.Credentials)
 	forPeers atomic.Pointer[transport.Credentials] // nil: plaintext
@@ -66,12 +63,12 @@ type Certificates struct {
 // Load reads the certificates. One that others may reject is logged and is no error: a
 // node with an expired certificate still serves its clients and its open connections.
 func Load(o Options) (*Certificates, error) {
-	c := &Certificates{cfg: o.Config, log: o.Logger, usePeers: o.UseForPeers}
-	if t := PeerTLS(c.cfg); t != nil {
+	c := &Certificates{settings: o.Settings, log: o.Logger, usePeers: o.UseForPeers}
+	if t := c.settings.PeerTLS(); t != nil {
 		o.Reloader.Add("peer certificate", c.reloadPeers, t.CertFile, t.KeyFile, t.CAFile)
 	}
-	if c.cfg.APITLSCert != "" {
-		o.Reloader.Add("API certificate", c.reloadAPI, c.cfg.APITLSCert, c.cfg.APITLSKey)
+	if c.settings.APICert != "" {
+		o.Reloader.Add("API certificate", c.reloadAPI, c.settings.APICert, c.settings.APIKey)
 	}
 	if err := c.read(); err != nil {
 		return nil, err
@@ -87,18 +84,18 @@ func Load(o Options) (*Certificates, error) {
 
 // read reads the files before the listeners use them.
 func (c *Certificates) read() error {
-	if t := PeerTLS(c.cfg); t != nil {
+	if t := c.settings.PeerTLS(); t != nil {
 		p, err := t.Read()
-		if err != nil && c.cfg.AutoTLS {
-			return autoFiles{c.cfg}.notReplaced(err)
+		if err != nil && c.settings.AutoTLS {
+			return autoFiles{c.settings}.notReplaced(err)
 		}
 		if err != nil {
 			return fmt.Errorf("--peer-tls-cert: %w", err)
 		}
 		c.forPeers.Store(p)
 	}
-	if c.cfg.APITLSCert != "" {
-		pair, err := transport.ReadKeyPair(c.cfg.APITLSCert, c.cfg.APITLSKey)
+	if c.settings.APICert != "" {
+		pair, err := transport.ReadKeyPair(c.settings.APICert, c.settings.APIKey)
 		if err != nil {
 			return fmt.Errorf("--api-tls-cert: %w", err)
 		}
@@ -107,11 +104,14 @@ func (c *Certificates) read() error {
 	return nil
 }
 
+// ForAPI returns the current certificate of the API.
+func (c *Certificates) ForAPI() *tls.Certificate { return c.forAPI.Load() }
+
 // Health reports on every certificate in use.
-func (c *Certificates) Health() []api.CertificateHealth {
-	var out []api.CertificateHealth
+func (c *Certificates) Health() []Health {
+	var out []Health
 	if peers := c.forPeers.Load(); peers != nil {
-		out = checkPeer(peers, peerHost(c.cfg), time.Now())
+		out = checkPeer(peers, c.settings.peerHost(), time.Now())
 	}
 	if pair := c.forAPI.Load(); pair != nil {
 		out = append(out, checkAPI(pair, time.Now()))
@@ -164,11 +164,11 @@ func (c *Certificates) logProblems() {
 // reloadPeers loads new files for the peer port. It rejects files with a problem if the
 // old ones have none: one step of a change came too early.
 func (c *Certificates) reloadPeers(context.Context) error {
-	next, err := PeerTLS(c.cfg).Read()
+	next, err := c.settings.PeerTLS().Read()
 	if err != nil {
 		return err
 	}
-	if err := newProblems(checkPeer(c.forPeers.Load(), peerHost(c.cfg), time.Now()), checkPeer(next, peerHost(c.cfg), time.Now())); err != nil {
+	if err := newProblems(checkPeer(c.forPeers.Load(), c.settings.peerHost(), time.Now()), checkPeer(next, c.settings.peerHost(), time.Now())); err != nil {
 		return err
 	}
 	c.usePeers(next)
@@ -179,11 +179,11 @@ func (c *Certificates) reloadPeers(context.Context) error {
 
 // reloadAPI loads new files for the API.
 func (c *Certificates) reloadAPI(context.Context) error {
-	next, err := transport.ReadKeyPair(c.cfg.APITLSCert, c.cfg.APITLSKey)
+	next, err := transport.ReadKeyPair(c.settings.APICert, c.settings.APIKey)
 	if err != nil {
 		return err
 	}
-	if err := newProblems([]api.CertificateHealth{checkAPI(c.forAPI.Load(), time.Now())}, []api.CertificateHealth{checkAPI(&next, time.Now())}); err != nil {
+	if err := newProblems([]Health{checkAPI(c.forAPI.Load(), time.Now())}, []Health{checkAPI(&next, time.Now())}); err != nil {
 		return err
 	}
 	c.forAPI.Store(&next)
@@ -192,8 +192,8 @@ func (c *Certificates) reloadAPI(context.Context) error {
 }
 
 // newProblems returns the problems of next, if old has none.
-func newProblems(old, next []api.CertificateHealth) error {
-	problem := func(h api.CertificateHealth) bool { return h.Problem != "" }
+func newProblems(old, next []Health) error {
+	problem := func(h Health) bool { return h.Problem != "" }
 	if slices.ContainsFunc(old, problem) {
 		return nil
 	}
@@ -204,24 +204,4 @@ func newProblems(old, next []api.CertificateHealth) error {
 		}
 	}
 	return errors.Join(errs...)
-}
-
-// WebhookCAs returns the CAs that verify webhooks: the system's and those in the file of
-// --webhook-ca. Without a file it returns nil, which means the system's alone.
-func WebhookCAs(file string) (*x509.CertPool, error) {
-	if file == "" {
-		return nil, nil
-	}
-	own, err := transport.ReadCertificates(file)
-	if err != nil {
-		return nil, err
-	}
-	pool, err := x509.SystemCertPool()
-	if err != nil {
-		return nil, fmt.Errorf("cannot read the system's CA certificates: %w", err)
-	}
-	for _, c := range own {
-		pool.AddCert(c)
-	}
-	return pool, nil
 }

@@ -2,6 +2,7 @@ package nodetls
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -19,7 +20,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/belfry/cluster/transport"
-	"example.com/belfry/config"
 	"example.com/belfry/dispatch/dispatchtest"
 )
 
@@ -100,10 +100,9 @@ func TestCheck(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			files := pems{t, t.TempDir()}
-			cfg := config.Default()
-			cfg.PeerAdvertise = c.advertise
+			cfg := Settings{PeerAddress: cmp.Or(c.advertise, "127.0.0.1:8700")}
 			cert, key := files.pair("n1", ca.Issue(t, c.cert))
-			cfg.PeerTLSCert, cfg.PeerTLSKey, cfg.PeerTLSCA = cert, key, files.file("ca.pem", c.roots)
+			cfg.PeerCert, cfg.PeerKey, cfg.PeerCA = cert, key, files.file("ca.pem", c.roots)
 			warnings, err := Check(cfg)
 			if (err == nil) != (len(c.says) == 0) {
 				t.Errorf("peers: %v", err)
@@ -116,8 +115,7 @@ func TestCheck(t *testing.T) {
 			if w := strings.Join(warnings, "\n"); (w == "") != (c.warns == "") || !strings.Contains(w, c.warns) {
 				t.Errorf("warnings %q, want %q", w, c.warns)
 			}
-			apiCfg := config.Default()
-			apiCfg.APITLSCert, apiCfg.APITLSKey = cert, key
+			apiCfg := Settings{APIAddress: "127.0.0.1:8600", APICert: cert, APIKey: key}
 			if _, err := Check(apiCfg); (err == nil) != (c.api == "") || err != nil && !strings.Contains(err.Error(), c.api) {
 				t.Errorf("API: %v, want %q", err, c.api)
 			}
@@ -130,7 +128,7 @@ func TestCheck_api(t *testing.T) {
 	t.Parallel()
 	ca, other := dispatchtest.NewCA(t), dispatchtest.NewCA(t)
 	files := pems{t, t.TempDir()}
-	cfg := config.Default()
+	var cfg Settings
 	leaf := ca.Issue(t, nodeCertificate(60))
 	for name, c := range map[string]struct {
 		chain     []*x509.Certificate
@@ -141,19 +139,18 @@ func TestCheck_api(t *testing.T) {
 		"wrong issuer": {chain: []*x509.Certificate{other.Certificate()}, err: "certificate 2 of the file is not the issuer"},
 		"other name":   {advertise: "api.example.com:443", warn: "does not contain api.example.com"},
 	} {
-		cfg.APITLSCert, cfg.APITLSKey = files.pair("api", leaf, c.chain...)
-		cfg.APIAdvertise = c.advertise
+		cfg.APICert, cfg.APIKey = files.pair("api", leaf, c.chain...)
+		cfg.APIAddress = cmp.Or(c.advertise, "127.0.0.1:8600")
 		warnings, err := Check(cfg)
 		if (err == nil) != (c.err == "") || err != nil && !strings.Contains(err.Error(), c.err) || !strings.Contains(strings.Join(warnings, ""), c.warn) || len(warnings) > 0 != (c.warn != "") {
 			t.Errorf("%s: %v, %q", name, err, warnings)
 		}
 	}
-	cfg.APIAdvertise = ""
-	cfg.APITLSCert = files.file("other-order.pem", certPEM(ca.Certificate(), leaf.Leaf, leaf.Leaf))
+	cfg.APICert = files.file("other-order.pem", certPEM(ca.Certificate(), leaf.Leaf, leaf.Leaf))
 	if _, err := Check(cfg); err != nil {
 		t.Errorf("the authority is first: %v", err)
 	}
-	pair, err := transport.ReadKeyPair(cfg.APITLSCert, cfg.APITLSKey)
+	pair, err := transport.ReadKeyPair(cfg.APICert, cfg.APIKey)
 	if err != nil || len(pair.Certificate) != 2 || !bytes.Equal(pair.Certificate[0], leaf.Leaf.Raw) {
 		t.Errorf("%d certificates are served, %v", len(pair.Certificate), err)
 	}
@@ -191,30 +188,4 @@ func TestCertificates_logProblems(t *testing.T) {
 		c.forAPI.Store(&renewed)
 		expect("renewed", 100*24*time.Hour, 14, 2)
 	})
-}
-
-// The authorities of --webhook-ca join those of the system. A file that cannot be
-// used ends the start, and "config check" names it.
-func TestWebhookCAs(t *testing.T) {
-	t.Parallel()
-	files, ca := pems{t, t.TempDir()}, dispatchtest.NewCA(t)
-	if pool, err := WebhookCAs(""); pool != nil || err != nil {
-		t.Errorf("without a file: %v, %v", pool, err)
-	}
-	c := config.Default()
-	c.WebhookCA = files.file("ca.pem", certPEM(ca.Certificate()))
-	pool, err := WebhookCAs(c.WebhookCA)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := ca.Server(t, "hooks.example").Leaf.Verify(x509.VerifyOptions{Roots: pool, DNSName: "hooks.example"}); err != nil {
-		t.Error(err)
-	}
-	if _, err := Check(c); err != nil {
-		t.Error(err)
-	}
-	c.WebhookCA = files.file("junk.pem", "junk")
-	if _, err := Check(c); err == nil || !strings.Contains(err.Error(), "--webhook-ca: ") {
-		t.Errorf("got %v", err)
-	}
 }

@@ -1,21 +1,16 @@
 package nodetls
 
 import (
-	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
-	"example.com/belfry/api"
-	"example.com/belfry/cluster/authority"
 	"example.com/belfry/cluster/transport"
-	"example.com/belfry/config"
 )
 
 // A certificate expires soon in the last sixth of its lifetime, but at most 30 days ahead.
@@ -24,13 +19,26 @@ const (
 	soonShare  = 6
 )
 
-// Check checks the certificates that a configuration names, as a start does. The error
+// Health describes a certificate that a node presents or depends on.
+type Health struct {
+	// Use is "peer", "peerAuthority" or "api".
+	Use     string
+	Subject string
+	// NotAfter is the earliest expiry time in the certificate's chain.
+	NotAfter time.Time
+	// EndsSoon reports whether the certificate is due for renewal.
+	EndsSoon bool
+	// Problem explains why others reject the certificate.
+	Problem string
+}
+
+// Check checks the certificates that the settings name, as a start does. The error
 // lists what makes one unusable, the warnings what may.
-func Check(c config.Config) (warnings []string, err error) {
+func Check(c Settings) (warnings []string, err error) {
 	now := time.Now()
 	var errs []error
 	fail := func(flag string, err error) { errs = append(errs, fmt.Errorf("%s: %w", flag, err)) }
-	report := func(flag string, found ...api.CertificateHealth) {
+	report := func(flag string, found ...Health) {
 		for _, f := range found {
 			switch {
 			case f.Problem != "":
@@ -41,25 +49,25 @@ func Check(c config.Config) (warnings []string, err error) {
 		}
 	}
 	if !c.JoinToken.IsZero() {
-		if _, err := authority.ParseToken(c.JoinToken); err != nil {
+		if _, err := ParseToken(c.JoinToken); err != nil {
 			errs = append(errs, fmt.Errorf("--join-token %w", err))
 		}
 	}
 	// With --auto-tls the first start creates the certificate.
-	if t := PeerTLS(c); t != nil && (!c.AutoTLS || !missing(c.OwnCertificate())) {
+	if t := c.PeerTLS(); t != nil && (!c.AutoTLS || !missing(c.OwnCertificate)) {
 		switch creds, err := t.Read(); {
 		case c.AutoTLS && err != nil:
 			warnings = append(warnings, fmt.Sprintf("--auto-tls: %v; a member that has its master key file issues a new certificate when it starts", err))
 		case c.AutoTLS:
-			report("--auto-tls", checkPeer(creds, peerHost(c), now)...)
+			report("--auto-tls", checkPeer(creds, c.peerHost(), now)...)
 		case err != nil:
 			fail("--peer-tls-cert", err)
 		default:
-			report("--peer-tls-cert", checkPeer(creds, peerHost(c), now)...)
+			report("--peer-tls-cert", checkPeer(creds, c.peerHost(), now)...)
 		}
 	}
-	if c.APITLSCert != "" {
-		if pair, err := transport.ReadKeyPair(c.APITLSCert, c.APITLSKey); err != nil {
+	if c.APICert != "" {
+		if pair, err := transport.ReadKeyPair(c.APICert, c.APIKey); err != nil {
 			fail("--api-tls-cert", err)
 		} else {
 			if w := checkAPIName(c, pair.Leaf); w != "" {
@@ -68,47 +76,14 @@ func Check(c config.Config) (warnings []string, err error) {
 			report("--api-tls-cert", checkAPI(&pair, now))
 		}
 	}
-	if _, err := WebhookCAs(c.WebhookCA); err != nil {
-		fail("--webhook-ca", err)
-	}
-	if _, err := WebhookCAs(c.EgressProxyCA); err != nil {
-		fail("--egress-proxy-ca", err)
-	}
-	if _, err := c.ProxyCredentials(); err != nil {
-		errs = append(errs, err)
-	}
 	return warnings, errors.Join(errs...)
 }
 
 func formatTime(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 MST") }
 
-// PeerTLS returns the files of the peer port, or nil if peers use plaintext.
-func PeerTLS(c config.Config) *transport.TLS {
-	if c.AutoTLS {
-		return &transport.TLS{CertFile: c.OwnCertificate(), KeyFile: c.OwnCertificate(), CAFile: filepath.Join(c.OwnTLSDir(), caFile), ServerName: authority.PeerName}
-	}
-	if c.PeerTLSCert == "" {
-		return nil
-	}
-	return &transport.TLS{CertFile: c.PeerTLSCert, KeyFile: c.PeerTLSKey, CAFile: c.PeerTLSCA}
-}
-
-// peerHost is the name or address that peers dial and the certificate must carry.
-func peerHost(c config.Config) string {
-	if c.AutoTLS {
-		return authority.PeerName
-	}
-	addr := cmp.Or(c.PeerAdvertise, c.PeerAddr)
-	host, _, err := net.SplitHostPort(addr)
-	if err != nil {
-		return addr
-	}
-	return host
-}
-
 // checkPeer verifies the certificate of a node as its peers will, which trust the same
 // CAs. It also reports on the CAs that the certificate depends on.
-func checkPeer(c *transport.Credentials, host string, now time.Time) []api.CertificateHealth {
+func checkPeer(c *transport.Credentials, host string, now time.Time) []Health {
 	own, chain := earliest(usePeer, &c.Certificate, now)
 	leaf := c.Certificate.Leaf
 	roots, intermediates := x509.NewCertPool(), x509.NewCertPool()
@@ -142,7 +117,7 @@ func checkPeer(c *transport.Credentials, host string, now time.Time) []api.Certi
 	problems = slices.DeleteFunc(problems, func(p string) bool { return p == "" })
 	slices.Sort(problems)
 	own.Problem = strings.Join(problems, "; ")
-	found := []api.CertificateHealth{own}
+	found := []Health{own}
 	for _, a := range c.Authorities {
 		// An authority that nothing here depends on may be about to be removed.
 		if slices.ContainsFunc(chains, func(chain []*x509.Certificate) bool { return chain[len(chain)-1].Equal(a) }) {
@@ -153,7 +128,7 @@ func checkPeer(c *transport.Credentials, host string, now time.Time) []api.Certi
 }
 
 // checkAPI checks the certificate of the API. Whether to trust it is up to the clients.
-func checkAPI(pair *tls.Certificate, now time.Time) api.CertificateHealth {
+func checkAPI(pair *tls.Certificate, now time.Time) Health {
 	own, chain := earliest(useAPI, pair, now)
 	leaf := pair.Leaf
 	for i, c := range chain[1:] {
@@ -170,8 +145,8 @@ func checkAPI(pair *tls.Certificate, now time.Time) api.CertificateHealth {
 
 // checkAPIName warns when the certificate does not carry the advertised name; a load
 // balancer may have another.
-func checkAPIName(c config.Config, leaf *x509.Certificate) string {
-	host, _, err := net.SplitHostPort(cmp.Or(c.APIAdvertise, c.APIAddr))
+func checkAPIName(c Settings, leaf *x509.Certificate) string {
+	host, _, err := net.SplitHostPort(c.APIAddress)
 	if err != nil || leaf.VerifyHostname(host) == nil {
 		return ""
 	}
@@ -179,7 +154,7 @@ func checkAPIName(c config.Config, leaf *x509.Certificate) string {
 }
 
 // earliest reports on the certificate of a chain that expires first.
-func earliest(use string, pair *tls.Certificate, now time.Time) (api.CertificateHealth, []*x509.Certificate) {
+func earliest(use string, pair *tls.Certificate, now time.Time) (Health, []*x509.Certificate) {
 	chain := []*x509.Certificate{pair.Leaf}
 	for _, der := range pair.Certificate[1:] {
 		if c, err := x509.ParseCertificate(der); err == nil { // ReadKeyPair has parsed it
@@ -189,8 +164,8 @@ func earliest(use string, pair *tls.Certificate, now time.Time) (api.Certificate
 	return checkDates(use, slices.MinFunc(chain, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }), now), chain
 }
 
-func checkDates(use string, c *x509.Certificate, now time.Time) api.CertificateHealth {
-	h := api.CertificateHealth{Use: use, Subject: subject(c), NotAfter: c.NotAfter.UTC()}
+func checkDates(use string, c *x509.Certificate, now time.Time) Health {
+	h := Health{Use: use, Subject: subject(c), NotAfter: c.NotAfter.UTC()}
 	soon := min(soonAtMost, c.NotAfter.Sub(c.NotBefore)/soonShare)
 	switch {
 	case now.After(c.NotAfter):

@@ -10,19 +10,15 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 
-	"example.com/belfry/cluster/authority"
 	"example.com/belfry/cluster/transport"
 	"example.com/belfry/fsm/datafile"
 	"example.com/belfry/fsm/job"
-	"example.com/belfry/fsm/keyring"
 	"example.com/belfry/fsm/model"
-	"example.com/belfry/fsm/seal"
 )
 
 const (
@@ -52,8 +48,8 @@ type (
 
 // enroll gets the certificate of this node and the master keys in exchange for its token.
 // Its errors continue a sentence that begins with "--join-token".
-func (f autoFiles) enroll(ctx context.Context, log hclog.Logger) error {
-	token, err := authority.ParseToken(f.cfg.JoinToken)
+func (f autoFiles) enroll(ctx context.Context, saveMasterKeys func([]byte) error, log hclog.Logger) error {
+	token, err := ParseToken(f.JoinToken)
 	if err != nil {
 		return err
 	}
@@ -61,11 +57,11 @@ func (f autoFiles) enroll(ctx context.Context, log hclog.Logger) error {
 	if err != nil {
 		return err
 	}
-	csr, err := authority.Request(f.cfg.NodeID, allHosts(f.cfg), key)
+	csr, err := NewRequest(f.NodeID, f.allHosts(), key)
 	if err != nil {
 		return err
 	}
-	request, err := json.Marshal(enrollRequest{NodeID: f.cfg.NodeID, Secret: []byte(token.Secret().Reveal()), Request: csr})
+	request, err := json.Marshal(enrollRequest{NodeID: f.NodeID, Secret: []byte(token.Secret().Reveal()), Request: csr})
 	if err != nil {
 		return err
 	}
@@ -77,7 +73,7 @@ func (f autoFiles) enroll(ctx context.Context, log hclog.Logger) error {
 	if err := json.Unmarshal(response, &e); err != nil {
 		return errors.New("is valid, but the cluster's response cannot be read: start this node with the same version of belfry as the others")
 	}
-	if err := f.save(e, key); err != nil {
+	if err := f.save(e, key, saveMasterKeys); err != nil {
 		return err
 	}
 	log.Info("the cluster has accepted the join token, which is no longer needed", "members", strings.Join(e.Members, ","))
@@ -95,7 +91,7 @@ func (f autoFiles) joinKey() (*ecdsa.PrivateKey, error) {
 			}
 		}
 	}
-	key, err := authority.NewKey()
+	key, err := NewKey()
 	if err != nil {
 		return nil, err
 	}
@@ -108,7 +104,7 @@ func (f autoFiles) joinKey() (*ecdsa.PrivateKey, error) {
 
 // askMembers calls the members that the token names, in turn, until one accepts it or
 // a retry cannot help.
-func askMembers(ctx context.Context, token authority.Token, request []byte) ([]byte, error) {
+func askMembers(ctx context.Context, token Token, request []byte) ([]byte, error) {
 	var reasons []string
 	for try := range enrollTries {
 		if try > 0 && !job.Sleep(ctx, enrollPause) {
@@ -136,11 +132,11 @@ func askMembers(ctx context.Context, token authority.Token, request []byte) ([]b
 }
 
 // save writes the response to files. The node belongs to the cluster once all of them exist.
-func (f autoFiles) save(e enrollResponse, key *ecdsa.PrivateKey) error {
-	if err := removeAll(f.cfg.OwnCertificate()); err != nil { // from a CA that no cluster uses
+func (f autoFiles) save(e enrollResponse, key *ecdsa.PrivateKey, saveMasterKeys func([]byte) error) error {
+	if err := removeAll(f.OwnCertificate); err != nil { // from a CA that no cluster uses
 		return err
 	}
-	if err := f.saveMasterKeys(e.MasterKeys); err != nil {
+	if err := saveMasterKeys(e.MasterKeys); err != nil {
 		return err
 	}
 	if err := datafile.Write(f.path(membersFile), []byte(strings.Join(e.Members, "\n")+"\n")); err != nil {
@@ -153,30 +149,6 @@ func removeAll(paths ...string) error {
 	for _, p := range paths {
 		if err := os.Remove(p); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
-		}
-	}
-	return nil
-}
-
-// saveMasterKeys writes the master key file. An existing one must have all keys of the
-// cluster: no key is ever overwritten.
-func (f autoFiles) saveMasterKeys(text []byte) error {
-	ring, err := seal.ParseRing(text)
-	if err != nil {
-		return fmt.Errorf("the master keys of the cluster: %w", err)
-	}
-	path := keyring.Path(f.cfg)
-	err = seal.WriteRing(path, ring)
-	if !errors.Is(err, fs.ErrExist) {
-		return err
-	}
-	own, err := seal.LoadRing(path)
-	if err != nil {
-		return fmt.Errorf("is valid, but the master key file of this node cannot be used: %w", err)
-	}
-	for _, k := range ring.Keys() {
-		if !slices.Contains(own.Keys(), k) {
-			return fmt.Errorf("is valid, but the master key file %s does not match the cluster: move it aside, keep it, and restart the node, which then receives the cluster's keys", path)
 		}
 	}
 	return nil

@@ -12,12 +12,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"example.com/belfry/api"
 	"example.com/belfry/cluster"
-	"example.com/belfry/cluster/authority"
-	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/job"
-	"example.com/belfry/fsm/keyring"
 	"example.com/belfry/fsm/model"
 )
 
@@ -34,14 +30,18 @@ type Cluster interface {
 type JoinTokens struct {
 	NodeID  string
 	AutoTLS bool
-	Store   *fsm.Store
-	Writer  *fsm.Writer
-	Keys    *keyring.Keyring
+	Store   Store
+	Writer  Writer
+	Sealer  Sealer
 	Cluster Cluster
-	Logger  hclog.Logger
+	// MasterKeys returns the content of the master key file, which an admitted node receives.
+	MasterKeys func() []byte
+	// CheckToken is the rule by which the state machine accepts a token, and ErrNoTokens its
+	// refusal in a cluster without a CA.
+	CheckToken  func(token model.JoinToken, hash, nodeKey []byte, now time.Time) error
+	ErrNoTokens error
+	Logger      hclog.Logger
 }
-
-var _ api.JoinTokens = JoinTokens{}
 
 // Admit returns a certificate, the master keys and the members' addresses to a node with a
 // valid token. That node then joins like any other.
@@ -52,7 +52,7 @@ func (j JoinTokens) Admit(ctx context.Context, request []byte) ([]byte, error) {
 	if err := json.Unmarshal(request, &q); err != nil || !nodeIDPattern.MatchString(q.NodeID) {
 		return nil, model.Errorf(model.CodeInvalid, "the join request cannot be read: start both nodes with the same version of belfry")
 	}
-	hash := authority.HashSecret(model.NewSecret(string(q.Secret)))
+	hash := hashSecret(model.NewSecret(string(q.Secret)))
 	known, err := j.Store.JoinTokens()
 	if err != nil {
 		return nil, err
@@ -66,10 +66,10 @@ func (j JoinTokens) Admit(ctx context.Context, request []byte) ([]byte, error) {
 		sum := sha256.Sum256(r.RawSubjectPublicKeyInfo)
 		key = sum[:]
 	}
-	if err := fsm.CheckJoinToken(token, hash, key, j.Cluster.Now()); err != nil {
+	if err := j.CheckToken(token, hash, key, j.Cluster.Now()); err != nil {
 		return nil, err
 	}
-	a, err := openCA(j.Store, j.Keys.Sealer())
+	a, err := openCA(j.Store, j.Sealer)
 	if err != nil {
 		return nil, err
 	}
@@ -82,7 +82,7 @@ func (j JoinTokens) Admit(ctx context.Context, request []byte) ([]byte, error) {
 		return nil, err
 	}
 	j.Logger.Info("admitted a node with a join token", "node", q.NodeID, "token", token.ID)
-	return json.Marshal(enrollResponse{Certificate: cert, Authority: a.Certificate.Raw, MasterKeys: j.Keys.Ring().Bytes(), Members: j.peerAddresses()})
+	return json.Marshal(enrollResponse{Certificate: cert, Authority: a.Certificate.Raw, MasterKeys: j.MasterKeys(), Members: j.peerAddresses()})
 }
 
 // peerAddresses returns those of the live members, this node's first.
@@ -103,13 +103,13 @@ func joinTokenID(hash []byte) string { return hex.EncodeToString(hash[:5]) }
 func (j JoinTokens) CreateJoinToken(ctx context.Context, by model.Actor) (model.JoinToken, model.Secret, error) {
 	a, err := j.Store.Authority()
 	if model.CodeOf(err) == model.CodeNotFound || err == nil && !j.AutoTLS {
-		return model.JoinToken{}, model.Secret{}, fsm.ErrNoTokens
+		return model.JoinToken{}, model.Secret{}, j.ErrNoTokens
 	}
 	if err != nil {
 		return model.JoinToken{}, model.Secret{}, err
 	}
-	t := authority.NewToken(authority.Pin(a.Certificate), j.peerAddresses())
-	hash := authority.HashSecret(t.Secret())
+	t := newToken(pin(a.Certificate), j.peerAddresses())
+	hash := hashSecret(t.Secret())
 	made, err := j.Writer.CreateJoinToken(ctx, by, joinTokenID(hash), hash)
 	return made, t.Encode(), err
 }

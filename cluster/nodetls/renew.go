@@ -11,12 +11,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"example.com/belfry/cluster/authority"
-	"example.com/belfry/config"
-	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
-	"example.com/belfry/fsm/seal"
 )
 
 const (
@@ -29,25 +25,12 @@ const (
 // Renewer renews the certificate of a node with --auto-tls. Every node has the CA and the
 // master key, so it needs no other node for that, even if its certificate has expired.
 type Renewer struct {
-	Config       config.Config
-	Store        *fsm.Store
-	Sealer       *seal.Sealer
+	Settings     Settings
+	Store        Store
+	Sealer       Sealer
 	Certificates *Certificates
 	Now          func() time.Time // the cluster's time
 	Logger       hclog.Logger
-}
-
-// openCA decrypts the CA of the cluster from the local state.
-func openCA(store *fsm.Store, sealer *seal.Sealer) (*authority.Authority, error) {
-	a, err := store.Authority()
-	if err != nil {
-		return nil, err
-	}
-	key, err := sealer.Open(model.DefaultAccount, model.EntityAuthority, a.ID, model.FieldPrivateKey, a.Key)
-	if err != nil {
-		return nil, fmt.Errorf("cannot decrypt the key of the cluster's CA: %w", err)
-	}
-	return authority.Open(a.Certificate, key)
 }
 
 // issueIfDue writes a new certificate if the current one is unreadable, is old, lacks a name or is from another CA.
@@ -59,15 +42,15 @@ func (r Renewer) issueIfDue(now time.Time) (renewed bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	if own, err := PeerTLS(r.Config).Read(); err != nil {
+	if own, err := r.Settings.PeerTLS().Read(); err != nil {
 		r.Logger.Warn("the certificate files of this node cannot be read, so it issues new ones", "error", err)
 	} else {
 		leaf := own.Certificate.Leaf
 		ofCluster := slices.ContainsFunc(own.Authorities, func(c *x509.Certificate) bool {
 			return string(c.Raw) == string(stored.Certificate) && leaf.CheckSignatureFrom(c) == nil
 		})
-		named := !slices.ContainsFunc(configuredHosts(r.Config), func(name string) bool { return leaf.VerifyHostname(name) != nil })
-		if ofCluster && named && now.Before(leaf.NotBefore.Add(authority.RenewAfter)) && now.After(leaf.NotBefore) {
+		named := !slices.ContainsFunc(r.Settings.configuredHosts(), func(name string) bool { return leaf.VerifyHostname(name) != nil })
+		if ofCluster && named && now.Before(leaf.NotBefore.Add(RenewAfter)) && now.After(leaf.NotBefore) {
 			return false, nil
 		}
 	}
@@ -75,7 +58,7 @@ func (r Renewer) issueIfDue(now time.Time) (renewed bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	return true, autoFiles{r.Config}.issue(a, now)
+	return true, autoFiles{r.Settings}.issue(a, now)
 }
 
 // RenewAtStart renews the certificate, if it is due, before Load reads it. A
@@ -85,7 +68,7 @@ func (r Renewer) RenewAtStart() error {
 	if err == nil {
 		return nil
 	}
-	if _, unreadable := PeerTLS(r.Config).Read(); unreadable != nil {
+	if _, unreadable := r.Settings.PeerTLS().Read(); unreadable != nil {
 		return fmt.Errorf("--auto-tls: replace the unreadable certificate of this node: %w", err)
 	}
 	r.Logger.Error("cannot renew the certificate of this node", "error", err)
@@ -96,7 +79,7 @@ func (r Renewer) RenewAtStart() error {
 func (r Renewer) Renew(ctx context.Context) {
 	renewed, err := r.issueIfDue(r.Now())
 	if renewed && err == nil {
-		if err = r.Certificates.reloadPeers(ctx); err == nil && r.Config.APITLS == "auto" {
+		if err = r.Certificates.reloadPeers(ctx); err == nil && r.Settings.APICert == r.Settings.OwnCertificate {
 			err = r.Certificates.reloadAPI(ctx)
 		}
 		r.Logger.Info("the cluster has issued a new certificate to this node")
@@ -116,8 +99,8 @@ func (r Renewer) Run(ctx context.Context) error {
 
 // StoreCA stores the CA in the cluster, encrypted, if this node has created it. A cluster
 // that was restored from a backup keeps the one it has. catchUp makes the local state current.
-func (r Renewer) StoreCA(ctx context.Context, w *fsm.Writer, catchUp func(context.Context) error) error {
-	f := autoFiles{r.Config}
+func (r Renewer) StoreCA(ctx context.Context, w Writer, catchUp func(context.Context) error) error {
+	f := autoFiles{r.Settings}
 	if !f.has(caKeyFile) {
 		return nil
 	}
@@ -140,8 +123,8 @@ func (r Renewer) StoreCA(ctx context.Context, w *fsm.Writer, catchUp func(contex
 	return nil
 }
 
-func (f autoFiles) proposeCA(ctx context.Context, w *fsm.Writer) error {
-	own, err := PeerTLS(f.cfg).Read()
+func (f autoFiles) proposeCA(ctx context.Context, w Writer) error {
+	own, err := f.PeerTLS().Read()
 	if err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"example.com/belfry/api"
 	"example.com/belfry/cluster/nodetls"
@@ -21,8 +22,19 @@ func CheckMachine(ctx context.Context, c config.Config) (warnings []string, err 
 	return warnings, errors.Join(err, unread)
 }
 
-// CheckCertificates checks the certificates of a configuration, see nodetls.Check.
-func CheckCertificates(c config.Config) (warnings []string, err error) { return nodetls.Check(c) }
+// CheckCertificates checks the node's own certificates, and the files for its outgoing connections.
+func CheckCertificates(c config.Config) (warnings []string, err error) {
+	warnings, err = nodetls.Check(tlsSettings(c))
+	errs := []error{err}
+	if _, err := trustedCAs(c.WebhookCA); err != nil {
+		errs = append(errs, fmt.Errorf("--webhook-ca: %w", err))
+	}
+	if _, err := trustedCAs(c.EgressProxyCA); err != nil {
+		errs = append(errs, fmt.Errorf("--egress-proxy-ca: %w", err))
+	}
+	_, err = c.ProxyCredentials()
+	return warnings, errors.Join(append(errs, err)...)
+}
 
 // RequestAdminKey asks the node of a data directory for an admin key, see adminkey.Request.
 func RequestAdminKey(dataDir string) (key string, done func() bool, err error) {

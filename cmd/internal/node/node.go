@@ -129,12 +129,12 @@ type Node struct {
 	tracer       tracer // nil: no traces
 
 	startup            lifecycle.Startup
-	apiTLS             nodetls.API
+	apiTLS             apiTLS
 	apiServer          *http.Server
 	adminListener      net.Listener // nil without --admin-addr
 	apiAddr, adminAddr string
 	bootstrapKey       string
-	bootstrapsAlone    bool        // by the operator's settings, to which nodetls.Prepare adds
+	bootstrapsAlone    bool        // by the operator's settings, to which prepareTLS adds
 	begun              atomic.Bool // bootstrap is over
 }
 
@@ -243,7 +243,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 	if !n.cfg.JoinToken.IsZero() {
 		n.startup.Step("waiting for the cluster to accept its join token", nil)
 	}
-	if n.cfg, err = nodetls.Prepare(ctx, n.cfg, n.log); err != nil {
+	if n.cfg, err = prepareTLS(ctx, n.cfg, n.log); err != nil {
 		return err
 	}
 	n.startup.Step("reading its keys, certificates and data directory", nil)

@@ -82,7 +82,7 @@ func (n *Node) openCluster(ctx context.Context) error {
 		Remedy:  func(err error) error { return datadir.WithRemedy(err, n.cfg.DataDir) },
 		Quiesce: n.drainer.Quiesce, Logger: n.log, Registerer: n.reg,
 	}
-	o.TLS = nodetls.PeerTLS(n.cfg)
+	o.TLS = tlsSettings(n.cfg).PeerTLS()
 	if n.cfg.AutoTLS {
 		o.Newcomer, o.CertificateRejected = n.admit, nodetls.ErrLostData
 	}

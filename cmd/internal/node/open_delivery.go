@@ -11,7 +11,6 @@ import (
 	"example.com/belfry/api"
 	"example.com/belfry/cluster"
 	"example.com/belfry/cluster/drain"
-	"example.com/belfry/cluster/nodetls"
 	"example.com/belfry/cmd/internal/node/consistency"
 	"example.com/belfry/cmd/internal/node/destination"
 	"example.com/belfry/cmd/internal/node/identity"
@@ -56,7 +55,7 @@ func (n *Node) openDelivery() (err error) {
 	})
 	updater := destination.Updater{Store: n.store, Writer: n.writer, Notify: n.notices.Notify, Logger: n.log}
 	seen := job.Checksum(n.cfg.WebhookCA)
-	roots, err := nodetls.WebhookCAs(n.cfg.WebhookCA)
+	roots, err := trustedCAs(n.cfg.WebhookCA)
 	if err != nil {
 		return fmt.Errorf("--webhook-ca: %w", err)
 	}
@@ -75,7 +74,7 @@ func (n *Node) openDelivery() (err error) {
 	}
 	if n.cfg.WebhookCA != "" {
 		n.reloader.AddSince(seen, "webhook authorities", func(context.Context) error {
-			roots, err := nodetls.WebhookCAs(n.cfg.WebhookCA)
+			roots, err := trustedCAs(n.cfg.WebhookCA)
 			if err == nil {
 				n.sender.UseAuthorities(roots)
 			}

@@ -8,7 +8,6 @@ import (
 	"example.com/belfry/api"
 	"example.com/belfry/api/console"
 	"example.com/belfry/api/sso"
-	"example.com/belfry/cluster/nodetls"
 	"example.com/belfry/config"
 	"example.com/belfry/fsm/job"
 )
@@ -25,7 +24,7 @@ func readSSO(c config.Config) (f sso.Files, err error) {
 	if f.Rules, err = sso.ParseRules(rules); err != nil {
 		return f, fmt.Errorf("--oidc-rules %s: %w", c.OIDCRules, err)
 	}
-	if f.RootCAs, err = nodetls.WebhookCAs(c.OIDCCA); err != nil {
+	if f.RootCAs, err = trustedCAs(c.OIDCCA); err != nil {
 		return f, fmt.Errorf("--oidc-ca: %w", err)
 	}
 	return f, nil

@@ -3,9 +3,10 @@ package node
 import (
 	"context"
 
-	"example.com/belfry/api"
+	"example.com/belfry/api/client"
 	"example.com/belfry/cluster/nodetls"
 	"example.com/belfry/cluster/transport"
+	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/model"
 )
 
@@ -17,18 +18,18 @@ func (n *Node) openCertificates() (err error) {
 		}
 	}
 	if n.certificates, err = nodetls.Load(nodetls.Options{
-		Config: n.cfg, Reloader: &n.reloader, Logger: n.log, Registerer: n.reg,
+		Settings: tlsSettings(n.cfg), Reloader: &n.reloader, Logger: n.log, Registerer: n.reg,
 		UseForPeers: func(c *transport.Credentials) { n.cluster.UseCredentials(c) }, // the cluster is opened later
 	}); err != nil {
 		return err
 	}
-	n.apiTLS.Use(n.certificates)
+	n.apiTLS.use(n.certificates)
 	n.run("certificate expiry", n.certificates.Run)
 	return nil
 }
 
 func (n *Node) renewer() nodetls.Renewer {
-	return nodetls.Renewer{Config: n.cfg, Store: n.store, Sealer: n.keys.Sealer(), Certificates: n.certificates, Now: n.time.Now, Logger: n.log}
+	return nodetls.Renewer{Settings: tlsSettings(n.cfg), Store: n.store, Sealer: n.keys.Sealer(), Certificates: n.certificates, Now: n.time.Now, Logger: n.log}
 }
 
 // startRenewer stores the CA in a new cluster, and keeps the certificate of --auto-tls renewed.
@@ -48,7 +49,10 @@ func (n *Node) startRenewer(ctx context.Context) error {
 }
 
 func (n *Node) joinTokens() nodetls.JoinTokens {
-	return nodetls.JoinTokens{NodeID: n.cfg.NodeID, AutoTLS: n.cfg.AutoTLS, Store: n.store, Writer: n.writer, Keys: n.keys, Cluster: n.cluster, Logger: n.log}
+	return nodetls.JoinTokens{
+		NodeID: n.cfg.NodeID, AutoTLS: n.cfg.AutoTLS, Store: n.store, Writer: n.writer, Sealer: n.keys.Sealer(), Cluster: n.cluster,
+		MasterKeys: func() []byte { return n.keys.Ring().Bytes() }, CheckToken: fsm.CheckJoinToken, ErrNoTokens: fsm.ErrNoTokens, Logger: n.log,
+	}
 }
 
 // admit serves nodes with a join token. The peer port is open before the parts that this needs.
@@ -60,4 +64,9 @@ func (n *Node) admit(ctx context.Context, request []byte) ([]byte, error) {
 }
 
 // certificateHealth says when this node's certificates expire.
-func (n *Node) certificateHealth() []api.CertificateHealth { return n.certificates.Health() }
+func (n *Node) certificateHealth() (health []client.CertificateHealth) {
+	for _, h := range n.certificates.Health() {
+		health = append(health, client.CertificateHealth(h))
+	}
+	return health
+}

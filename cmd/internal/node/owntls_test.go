@@ -14,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"example.com/belfry/cluster/authority"
 	"example.com/belfry/cluster/nodetls"
 	"example.com/belfry/cmd/internal/node"
 	"example.com/belfry/cmd/internal/node/nodetest"
@@ -38,11 +37,11 @@ func ageCertificate(t *testing.T, n *nodetest.Node, d time.Duration) {
 	check(err)
 	caKey, err := n.Keys().Sealer().Open(model.DefaultAccount, model.EntityAuthority, stored.ID, model.FieldPrivateKey, stored.Key)
 	check(err)
-	ca, err := authority.Open(stored.Certificate, caKey)
+	ca, err := nodetls.OpenAuthority(stored.Certificate, caKey)
 	check(err)
-	key, err := authority.NewKey()
+	key, err := nodetls.NewKey()
 	check(err)
-	request, err := authority.Request(n.Settings().NodeID, []string{"localhost", "127.0.0.1", "::1"}, key)
+	request, err := nodetls.NewRequest(n.Settings().NodeID, []string{"localhost", "127.0.0.1", "::1"}, key)
 	check(err)
 	cert, err := ca.Issue(request, time.Now().Add(-d))
 	check(err)
@@ -54,7 +53,7 @@ func ageCertificate(t *testing.T, n *nodetest.Node, d time.Duration) {
 
 func certificateEnd(t *testing.T, n *nodetest.Node) time.Time {
 	t.Helper()
-	c, err := nodetls.PeerTLS(*n.Settings()).Read()
+	c, err := n.Renewer().Settings.PeerTLS().Read()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -67,13 +66,13 @@ func TestOwnTLS_renews(t *testing.T) {
 	t.Parallel()
 	c := nodetest.NewCluster(t, 1, ownTLSOnly)
 	n := c.Nodes[0]
-	fresh := time.Now().Add(authority.NodeLifetime - time.Minute)
-	ageCertificate(t, n, authority.RenewAfter-2*time.Hour)
+	fresh := time.Now().Add(nodetls.NodeLifetime - time.Minute)
+	ageCertificate(t, n, nodetls.RenewAfter-2*time.Hour)
 	n.Renewer().Renew(t.Context())
 	if end := certificateEnd(t, n); !end.Before(fresh) || strings.Contains(c.Log.String(), "cannot renew") {
 		t.Errorf("renewed too early, or failed: it ends %s", end)
 	}
-	ageCertificate(t, n, authority.RenewAfter)
+	ageCertificate(t, n, nodetls.RenewAfter)
 	n.Renewer().Renew(t.Context())
 	if end := certificateEnd(t, n); end.Before(fresh) {
 		t.Errorf("the certificate was not renewed, it ends %s", end)
@@ -81,7 +80,7 @@ func TestOwnTLS_renews(t *testing.T) {
 	if h := n.Certificates().Health(); len(h) != 2 || h[0].Problem != "" || h[0].NotAfter.Before(fresh) {
 		t.Errorf("the node works with %+v", h)
 	}
-	ageCertificate(t, n, authority.NodeLifetime+time.Hour)
+	ageCertificate(t, n, nodetls.NodeLifetime+time.Hour)
 	c.Restart(0)
 	if end := certificateEnd(t, c.Nodes[0]); end.Before(fresh) {
 		t.Errorf("a certificate that had ended was not renewed, it ends %s", end)
@@ -132,7 +131,7 @@ func TestOwnTLS_renewsForAPI(t *testing.T) {
 		return c.ConnectionState().PeerCertificates[0]
 	}
 	first := shown()
-	ageCertificate(t, &nodetest.Node{Node: nd}, authority.RenewAfter)
+	ageCertificate(t, &nodetest.Node{Node: nd}, nodetls.RenewAfter)
 	nd.Renewer().Renew(t.Context())
 	if now := shown(); now.Equal(first) || now.NotAfter.Before(first.NotAfter) {
 		t.Errorf("the API shows a certificate until %s, and showed one until %s", now.NotAfter, first.NotAfter)
@@ -148,17 +147,17 @@ func TestAdmit(t *testing.T) {
 	if a := c.Do(n, http.MethodPost, "/cluster/1/join-tokens", nil); a.Status != http.StatusCreated || json.Unmarshal(a.Body, &made) != nil {
 		t.Fatal(a)
 	}
-	token, err := authority.ParseToken(model.NewSecret(made.Token))
+	token, err := nodetls.ParseToken(model.NewSecret(made.Token))
 	if err != nil {
 		t.Fatal(err)
 	}
 	question := func(secret string) []byte {
 		t.Helper()
-		key, err := authority.NewKey()
+		key, err := nodetls.NewKey()
 		if err != nil {
 			t.Fatal(err)
 		}
-		r, err := authority.Request("n2", nil, key)
+		r, err := nodetls.NewRequest("n2", nil, key)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"example.com/belfry/cluster/nodetls"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch/history/query"
 	"example.com/belfry/dispatch/webhook"
@@ -39,7 +38,7 @@ func readProxy(c config.Config) (o webhook.ProxyOptions, err error) {
 	if o.ExceptNetworks, o.ExceptDomains, err = c.ProxyExceptions(); err != nil {
 		return o, err
 	}
-	if o.RootCAs, err = nodetls.WebhookCAs(c.EgressProxyCA); err != nil {
+	if o.RootCAs, err = trustedCAs(c.EgressProxyCA); err != nil {
 		return o, fmt.Errorf("--egress-proxy-ca: %w", err)
 	}
 	o.Credentials, err = c.ProxyCredentials()

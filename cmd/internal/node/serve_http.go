@@ -58,7 +58,7 @@ func (n *Node) openAPI(ctx context.Context) error {
 	}
 	n.closers.add("API listener", closeListener(l))
 	server := api.StartingServer(n.cfg.NodeID, api.Limits{IdleTimeout: n.cfg.APIIdleTimeout}, n.log, n.startup.Reason)
-	server.Handler, server.TLSConfig = n.startup.Handler(server.Handler), n.apiTLS.ServerTLS(n.cfg)
+	server.Handler, server.TLSConfig = n.startup.Handler(server.Handler), n.apiTLS.config(n.cfg)
 	n.apiServer, n.apiAddr = server, l.Addr().String()
 	n.serve("API", server, func() error {
 		if server.TLSConfig != nil {

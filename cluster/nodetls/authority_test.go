@@ -1,4 +1,4 @@
-package authority
+package nodetls
 
 import (
 	"crypto/x509"
@@ -12,7 +12,7 @@ import (
 func TestAuthority(t *testing.T) {
 	t.Parallel()
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
-	a, err := New(now)
+	a, err := NewAuthority(now)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -20,14 +20,14 @@ func TestAuthority(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if a, err = Open(a.Certificate.Raw, secret); err != nil {
+	if a, err = OpenAuthority(a.Certificate.Raw, secret); err != nil {
 		t.Fatal(err)
 	}
 	key, err := NewKey()
 	if err != nil {
 		t.Fatal(err)
 	}
-	request, err := Request("n1", []string{"n1.internal", "10.0.0.1", "::1"}, key)
+	request, err := NewRequest("n1", []string{"n1.internal", "10.0.0.1", "::1"}, key)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +41,7 @@ func TestAuthority(t *testing.T) {
 	}
 	roots := x509.NewCertPool()
 	roots.AddCert(a.Certificate)
-	for _, host := range []string{PeerName, "n1.internal", "10.0.0.1", "::1"} {
+	for _, host := range []string{peerName, "n1.internal", "10.0.0.1", "::1"} {
 		for _, at := range []time.Time{now.Add(-backdate), now.Add(NodeLifetime)} {
 			for _, use := range []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {
 				if _, err := cert.Verify(x509.VerifyOptions{Roots: roots, DNSName: host, CurrentTime: at, KeyUsages: []x509.ExtKeyUsage{use}}); err != nil {
@@ -57,15 +57,15 @@ func TestAuthority(t *testing.T) {
 		t.Errorf("a certificate outlives its authority: %v, %v", cert.NotAfter, err)
 	}
 
-	other, err := New(now)
+	other, err := NewAuthority(now)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Open(other.Certificate.Raw, secret); err == nil {
+	if _, err := OpenAuthority(other.Certificate.Raw, secret); err == nil {
 		t.Error("a key opens another authority")
 	}
-	for n, want := range map[int]model.Code{MaxNames: "", MaxNames + 1: model.CodeInvalid} {
-		request, err := Request("n1", strings.Split(strings.Repeat("x,", n-1)+"x", ","), key)
+	for n, want := range map[int]model.Code{maxNames: "", maxNames + 1: model.CodeInvalid} {
+		request, err := NewRequest("n1", strings.Split(strings.Repeat("x,", n-1)+"x", ","), key)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -81,7 +81,7 @@ func TestAuthority(t *testing.T) {
 
 func TestToken(t *testing.T) {
 	t.Parallel()
-	made := NewToken(Pin([]byte("x")), []string{"n1:1", "n2:2", "[::1]:3", "4:4", "5:5", "6:6"})
+	made := newToken(pin([]byte("x")), []string{"n1:1", "n2:2", "[::1]:3", "4:4", "5:5", "6:6"})
 	text := made.Encode().Reveal()
 	half := len(text) / 2
 	for name, given := range map[string]string{
@@ -98,8 +98,8 @@ func TestToken(t *testing.T) {
 		"another character":    {text[:half] + string(text[half]^1) + text[half+1:], "is damaged"},
 		"nothing behind":       {tokenPrefix, "is damaged"},
 		"an API key":           {"0123456789abcdef", "must begin with belfry-join-1-"},
-		"as long as it may be": {strings.Repeat("x", MaxToken), "must begin with"},
-		"too long":             {strings.Repeat("x", MaxToken+1), "is longer than 4096 bytes"},
+		"as long as it may be": {strings.Repeat("x", maxToken), "must begin with"},
+		"too long":             {strings.Repeat("x", maxToken+1), "is longer than 4096 bytes"},
 	} {
 		if _, err := ParseToken(model.NewSecret(c.given)); err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), text[half:]) {
 			t.Errorf("%s: %v", name, err)

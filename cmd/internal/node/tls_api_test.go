@@ -1,25 +1,27 @@
-package nodetls
+package node
 
 import (
-	"crypto/tls"
 	"crypto/x509"
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/prometheus/client_golang/prometheus"
 
+	"example.com/belfry/cluster/nodetls"
 	"example.com/belfry/config"
+	"example.com/belfry/fsm/job"
 )
 
 // The API has the best certificate that there is at each moment of a start.
-func TestAPI_ServerTLS(t *testing.T) {
+func TestAPITLS(t *testing.T) {
 	t.Parallel()
-	var a API
+	var a apiTLS
 	c := config.Config{NodeID: "n1", DataDir: t.TempDir(), AutoTLS: true, Bootstrap: true}
-	if a.ServerTLS(c) != nil {
+	if a.config(c) != nil {
 		t.Error("TLS without a setting")
 	}
 	c.APITLS = "auto"
-	server := a.ServerTLS(c)
+	server := a.config(c)
 	forLocalhost := func() bool {
 		pair, err := server.GetCertificate(nil)
 		if err != nil {
@@ -34,13 +36,16 @@ func TestAPI_ServerTLS(t *testing.T) {
 	if forLocalhost() {
 		t.Error("the stand-in names a host")
 	}
-	if _, err := Prepare(t.Context(), c, hclog.NewNullLogger()); err != nil || !forLocalhost() {
-		t.Errorf("the certificate in the file is not used: %v", err)
+	c, err := prepareTLS(t.Context(), c, hclog.NewNullLogger())
+	if err != nil || !forLocalhost() {
+		t.Fatalf("the certificate in the file is not used: %v", err)
 	}
-	loaded, current := &Certificates{}, &tls.Certificate{}
-	a.Use(loaded)
-	loaded.forAPI.Store(current)
-	if got, err := server.GetCertificate(nil); got != current {
+	loaded, err := nodetls.Load(nodetls.Options{Settings: tlsSettings(c), Reloader: &job.Reloader{}, Registerer: prometheus.NewRegistry()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	a.use(loaded)
+	if got, err := server.GetCertificate(nil); got != loaded.ForAPI() {
 		t.Errorf("the loaded certificate is not used: %v", err)
 	}
 }

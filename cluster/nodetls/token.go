@@ -1,4 +1,4 @@
-package authority
+package nodetls
 
 import (
 	"crypto/rand"
@@ -13,10 +13,10 @@ import (
 )
 
 const (
-	// MaxTokenAddresses is how many peer addresses a token names.
-	MaxTokenAddresses = 5
-	// MaxToken is how long the text of a token may be, in bytes.
-	MaxToken = 4 << 10
+	// maxTokenAddresses is how many peer addresses a token names.
+	maxTokenAddresses = 5
+	// maxToken is how long the text of a token may be, in bytes.
+	maxToken = 4 << 10
 
 	tokenPrefix = "belfry-join-1-" //nolint:gosec // says what follows
 	secretSize  = 16
@@ -27,14 +27,14 @@ const (
 type Token struct {
 	// Addresses are peer addresses of members.
 	Addresses []string
-	// Authority is the Pin of the cluster's authority.
+	// Authority is the pin of the cluster's authority.
 	Authority [sha256.Size]byte
 	secret    [secretSize]byte
 }
 
-// NewToken makes a token with a random secret.
-func NewToken(authority [sha256.Size]byte, addresses []string) Token {
-	t := Token{Addresses: addresses[:min(len(addresses), MaxTokenAddresses)], Authority: authority}
+// newToken makes a token with a random secret.
+func newToken(authority [sha256.Size]byte, addresses []string) Token {
+	t := Token{Addresses: addresses[:min(len(addresses), maxTokenAddresses)], Authority: authority}
 	_, _ = rand.Read(t.secret[:]) // never fails
 	return t
 }
@@ -42,9 +42,9 @@ func NewToken(authority [sha256.Size]byte, addresses []string) Token {
 // Secret is what the new node shows to the cluster.
 func (t Token) Secret() model.Secret { return model.NewSecret(string(t.secret[:])) }
 
-// HashSecret gives what the cluster stores of a token's secret. It is random, so a
+// hashSecret gives what the cluster stores of a token's secret. It is random, so a
 // fast hash does.
-func HashSecret(secret model.Secret) []byte {
+func hashSecret(secret model.Secret) []byte {
 	sum := sha256.Sum256([]byte("belfry join token" + secret.Reveal()))
 	return sum[:]
 }
@@ -62,8 +62,8 @@ var errMangled = errors.New("is damaged: copy the whole token again, as one line
 // terminals and chats add, are no part of it. Errors complete a sentence that
 // begins with the name of the setting.
 func ParseToken(text model.Secret) (t Token, err error) {
-	if len(text.Reveal()) > MaxToken {
-		return t, fmt.Errorf("is longer than %d bytes: it must be what \"belfry cluster token\" printed", MaxToken)
+	if len(text.Reveal()) > maxToken {
+		return t, fmt.Errorf("is longer than %d bytes: it must be what \"belfry cluster token\" printed", maxToken)
 	}
 	s := strings.Map(func(r rune) rune {
 		if unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) || strings.ContainsRune("\"'`“”„«»‘’\\", r) {

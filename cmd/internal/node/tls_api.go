@@ -1,4 +1,4 @@
-package nodetls
+package node
 
 import (
 	"crypto/rand"
@@ -10,22 +10,24 @@ import (
 	"sync/atomic"
 	"time"
 
-	"example.com/belfry/cluster/authority"
+	"example.com/belfry/cluster/nodetls"
 	"example.com/belfry/cluster/transport"
 	"example.com/belfry/config"
 )
 
-// API provides the certificate of the API's address, which must answer before Load can be called. The zero value
-// is ready for use.
-type API struct{ loaded atomic.Pointer[Certificates] }
+// apiTLS provides the certificate of the API's address, which must answer before the certificates can be
+// loaded. The zero value is ready for use.
+type apiTLS struct {
+	loaded atomic.Pointer[nodetls.Certificates]
+}
 
-// Use makes all further handshakes use the current certificate of c.
-func (a *API) Use(c *Certificates) { a.loaded.Store(c) }
+// use makes all further handshakes use the current certificate of c.
+func (a *apiTLS) use(c *nodetls.Certificates) { a.loaded.Store(c) }
 
-// ServerTLS returns the TLS configuration of the API, or nil for plaintext. Before Use is called, it serves the
+// config returns the TLS configuration of the API, or nil for plaintext. Before use is called, it serves the
 // certificate in the configured files. A node that still waits for its first certificate uses a self-signed one,
 // which is enough for probes that do not verify it, such as those of Kubernetes.
-func (a *API) ServerTLS(c config.Config) *tls.Config {
+func (a *apiTLS) config(c config.Config) *tls.Config {
 	certFile, keyFile := c.APITLSCert, c.APITLSKey
 	if c.APITLS == "auto" {
 		certFile, keyFile = c.OwnCertificate(), c.OwnCertificate()
@@ -36,9 +38,9 @@ func (a *API) ServerTLS(c config.Config) *tls.Config {
 	standIn := sync.OnceValues(selfSigned)
 	return &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 		if loaded := a.loaded.Load(); loaded != nil {
-			return loaded.forAPI.Load(), nil
+			return loaded.ForAPI(), nil
 		}
-		if regular(certFile) && regular(keyFile) { // a pipe can be read only once, by Load
+		if isRegularFile(certFile) && isRegularFile(keyFile) { // a pipe can be read only once, by nodetls.Load
 			pair, err := transport.ReadKeyPair(certFile, keyFile)
 			return &pair, err
 		}
@@ -46,13 +48,13 @@ func (a *API) ServerTLS(c config.Config) *tls.Config {
 	}}
 }
 
-func regular(path string) bool {
+func isRegularFile(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && info.Mode().IsRegular()
 }
 
 func selfSigned() (*tls.Certificate, error) {
-	key, err := authority.NewKey()
+	key, err := nodetls.NewKey()
 	if err != nil {
 		return nil, err
 	}

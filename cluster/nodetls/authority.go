@@ -1,9 +1,4 @@
-// Package authority implements a cluster's own certificate authority, and the join tokens with
-// which new nodes find and trust the cluster.
-//
-// [New] creates an [Authority] and [Open] loads one. [NewToken] and [ParseToken] handle tokens.
-// The caller stores the key and the certificates.
-package authority
+package nodetls
 
 import (
 	"crypto"
@@ -24,8 +19,8 @@ import (
 )
 
 const (
-	// Lifetime is how long an authority lasts.
-	Lifetime = 10 * 365 * 24 * time.Hour
+	// authorityLifetime is how long an authority lasts.
+	authorityLifetime = 10 * 365 * 24 * time.Hour
 	// NodeLifetime is how long a certificate of a node lasts.
 	NodeLifetime = 90 * 24 * time.Hour
 	// RenewAfter is when a node renews its certificate.
@@ -33,11 +28,11 @@ const (
 	// backdate is how far the clock of another machine may be behind.
 	backdate = time.Hour
 
-	// PeerName is the name that every node's certificate carries and that peers ask
+	// peerName is the name that every node's certificate carries and that peers ask
 	// for, whatever the address: nodes may change those.
-	PeerName = "peer.belfry.internal"
-	// MaxNames is how many names and addresses a certificate may have besides.
-	MaxNames = 64
+	peerName = "peer.belfry.internal"
+	// maxNames is how many names and addresses a certificate may have besides.
+	maxNames = 64
 )
 
 // Authority signs the certificates of a cluster's nodes.
@@ -46,8 +41,8 @@ type Authority struct {
 	key         crypto.Signer
 }
 
-// New makes an authority with a random key.
-func New(now time.Time) (*Authority, error) {
+// NewAuthority makes an authority with a random key.
+func NewAuthority(now time.Time) (*Authority, error) {
 	key, err := NewKey()
 	if err != nil {
 		return nil, err
@@ -55,7 +50,7 @@ func New(now time.Time) (*Authority, error) {
 	serial := serialNumber()
 	t := &x509.Certificate{
 		SerialNumber: serial, Subject: pkix.Name{CommonName: "belfry cluster " + hex.EncodeToString(serial.Bytes()[:4])},
-		NotBefore: now.Add(-backdate), NotAfter: now.Add(Lifetime),
+		NotBefore: now.Add(-backdate), NotAfter: now.Add(authorityLifetime),
 		KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign, IsCA: true, BasicConstraintsValid: true, MaxPathLenZero: true,
 	}
 	der, err := x509.CreateCertificate(rand.Reader, t, t, key.Public(), key)
@@ -66,8 +61,8 @@ func New(now time.Time) (*Authority, error) {
 	return &Authority{cert, key}, err
 }
 
-// Open is the authority with a certificate (DER) and the key that Key gave.
-func Open(certificate []byte, key model.Secret) (*Authority, error) {
+// OpenAuthority is the authority with a certificate (DER) and the key that Key gave.
+func OpenAuthority(certificate []byte, key model.Secret) (*Authority, error) {
 	cert, err := x509.ParseCertificate(certificate)
 	if err != nil {
 		return nil, fmt.Errorf("the certificate of the cluster's authority: %w", err)
@@ -96,8 +91,8 @@ func (a *Authority) Issue(request []byte, now time.Time) ([]byte, error) {
 	if err != nil {
 		return nil, model.Errorf(model.CodeInvalid, "the certificate request is invalid: %v", err)
 	}
-	if n := len(r.DNSNames) + len(r.IPAddresses); n > MaxNames+1 {
-		return nil, model.Errorf(model.CodeInvalid, "a certificate may have %d names and addresses, not %d", MaxNames, n-1)
+	if n := len(r.DNSNames) + len(r.IPAddresses); n > maxNames+1 {
+		return nil, model.Errorf(model.CodeInvalid, "a certificate may have %d names and addresses, not %d", maxNames, n-1)
 	}
 	end := now.Add(NodeLifetime)
 	if end.After(a.Certificate.NotAfter) {
@@ -113,9 +108,9 @@ func (a *Authority) Issue(request []byte, now time.Time) ([]byte, error) {
 // NewKey makes the key of a certificate.
 func NewKey() (*ecdsa.PrivateKey, error) { return ecdsa.GenerateKey(elliptic.P256(), rand.Reader) }
 
-// Request asks for a certificate of a node that is known by hosts, which are names
+// NewRequest asks for a certificate of a node that is known by hosts, which are names
 // and IP addresses.
-func Request(nodeID string, hosts []string, key crypto.Signer) ([]byte, error) {
+func NewRequest(nodeID string, hosts []string, key crypto.Signer) ([]byte, error) {
 	t := &x509.CertificateRequest{Subject: pkix.Name{CommonName: nodeID}}
 	t.DNSNames, t.IPAddresses = split(hosts)
 	return x509.CreateCertificateRequest(rand.Reader, t, key)
@@ -123,7 +118,7 @@ func Request(nodeID string, hosts []string, key crypto.Signer) ([]byte, error) {
 
 // split tells names from addresses.
 func split(hosts []string) (names []string, addresses []net.IP) {
-	names = []string{PeerName}
+	names = []string{peerName}
 	for _, h := range hosts {
 		if ip := net.ParseIP(h); ip != nil {
 			addresses = append(addresses, ip)
@@ -134,8 +129,8 @@ func split(hosts []string) (names []string, addresses []net.IP) {
 	return names, addresses
 }
 
-// Pin identifies the certificate of an authority.
-func Pin(certificate []byte) [sha256.Size]byte { return sha256.Sum256(certificate) }
+// pin identifies the certificate of an authority.
+func pin(certificate []byte) [sha256.Size]byte { return sha256.Sum256(certificate) }
 
 func serialNumber() *big.Int {
 	b := make([]byte, 16)
