@@ -16,8 +16,6 @@ const MaxTermFile = 2 << 20
 
 var (
 	lineEnd = regexp.MustCompile("\r\n|[\r\n\u0085\u2028]")
-	// formula matches the form in which exports keep a spreadsheet from changing a number: ="0911234567".
-	formula = regexp.MustCompile(`^="(.*)"$`)
 	// reformatted is a number that a spreadsheet has changed: 3.85911E+11 or 385911234567.0.
 	reformatted = regexp.MustCompile(`^\d[.,]\d+[Ee]\+\d+$|^\d+[.,]00?$`)
 	// heading is the usual name of a column of ids, which would pass for a value.
@@ -29,17 +27,11 @@ var (
 	title = regexp.MustCompile(`\pL:? `)
 )
 
-// ReadErasureTerms returns the terms of a text or a spreadsheet's column, one per line, as editors
-// and spreadsheets save them. check is CheckErasureSearch or CheckErasureValue. An error names the
-// line and does not repeat it.
-func ReadErasureTerms(file []byte, check func(string) string) (terms []string, _ error) {
-	terms, _, err := ReadErasureLines(file, check)
-	return terms, err
-}
-
-// ReadErasureLines is ReadErasureTerms that also returns the line number of each term.
+// ReadErasureLines returns the terms of a text or a spreadsheet's column, one per line, and the number
+// of each one's line. check is CheckErasureSearch or CheckErasureValue. An error names the line and
+// does not repeat it.
 func ReadErasureLines(file []byte, check func(string) string) (terms []string, numbers []int, _ error) {
-	text := bytes.TrimRight(model.PlainText(file), "\x1a") // the end of a DOS file
+	text := model.PlainText(file)
 	if bytes.IndexByte(text, 0) >= 0 {
 		return nil, nil, errors.New("is not a text file: save it as CSV or text in UTF-8")
 	}
@@ -49,8 +41,10 @@ func ReadErasureLines(file []byte, check func(string) string) (terms []string, n
 		term, problem := onlyCell(trimPasted(line))
 		switch {
 		case problem != "":
-		case term == "" || strings.HasPrefix(term, "sep=") && i == 0:
+		case term == "":
 			continue
+		case strings.HasPrefix(term, `="`):
+			problem = "has a spreadsheet formula: format the column as text and export its values"
 		case reformatted.MatchString(term):
 			problem = "has a number that a spreadsheet has reformatted: format the column as text and export it again"
 		case terms == nil && isHeading(term, lines[i+1:]), titled && !title.MatchString(term) && isHeading(term, lines[i+1:]):
@@ -113,8 +107,8 @@ func onlyCell(row string) (cell, problem string) {
 	} else if strings.ContainsAny(row, ",;\t") && !reformatted.MatchString(row) {
 		return "", "has several columns: write one term per line, in double quotes if it has a comma or semicolon"
 	}
-	row = formula.ReplaceAllString(trimPasted(row), "$1")
-	if rest, ok := strings.CutPrefix(row, "'"); ok { // marks a cell as text, or is a quote
+	row = trimPasted(row)
+	if rest, ok := strings.CutPrefix(row, "'"); ok { // marks a cell as text, also in belfry's own exports
 		row = strings.TrimSuffix(rest, "'")
 	}
 	return row, ""
