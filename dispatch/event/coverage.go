@@ -73,8 +73,8 @@ func (c Coverage) Besides(counted Skipped) Coverage {
 	return c
 }
 
-// Given returns the coverage of an answer with these unreachable nodes. It differs from c for
-// a server of release 0.2, which sends none and has each record on one node.
+// Given returns the coverage of an answer with these unreachable nodes. An answer that names some
+// and says nothing of the history is incomplete.
 func (c Coverage) Given(unreachable []string) Coverage {
 	if len(unreachable) > 0 && c.HistoryFrom.IsZero() && !c.Incomplete {
 		c.Add(Gap{Reason: GapUnreachable})

@@ -23,22 +23,6 @@ func (e *Event) declare(c *model.Catalogue) model.EventType {
 	return t
 }
 
-// xmlChanged reports whether release 0.3 has another XML form for the event, or none.
-func (e *Event) xmlChanged() bool {
-	return e.Name == "DELIVERY" && (e.Channel == "ZALO" || e.Channel == model.ChannelInstagram) || e.Name == "CAP_CHECK" && e.Channel == "RCS"
-}
-
-// XMLForm returns the result that model.XMLForm had when the event was accepted.
-func (e *Event) XMLForm() (root, item string, ok bool) {
-	switch {
-	case e.RevisedXML || !e.xmlChanged():
-		return model.XMLForm(e.Channel, e.Name)
-	case e.Channel == "ZALO":
-		return model.XMLForm("SMS", e.Name)
-	}
-	return "", "", false
-}
-
 // Batches reports whether the payload is an element of a "results" array, and can share a
 // request. Otherwise it is sent alone, as it is.
 func (e *Event) Batches() bool {

@@ -5,11 +5,8 @@ import (
 	"encoding/binary"
 )
 
-// The first thing hashed, by which the digests of two forms differ.
-const (
-	digestVersion   = "belfry event v1"
-	identityVersion = "belfry event v2"
-)
+// identityVersion is the first thing hashed, by which an Identity differs from a Digest.
+const identityVersion = "belfry event v2"
 
 // Identity is a SHA-256 over what makes an event the event it is: two events of
 // one account with the same id and identity are the same event. How its payload
@@ -31,34 +28,6 @@ func Identity(e *Event) (sum [32]byte) {
 
 // identityZeros is how many zeros an identity begins with.
 const identityZeros = 2
-
-// IsIdentity tells an Identity from a Digest by its first bytes. It errs for one
-// digest in 65,536.
-func IsIdentity(digest [16]byte) bool { return [identityZeros]byte(digest[:]) == [identityZeros]byte{} }
-
-// Digest is a SHA-256 over an event as it was sent: everything but ReceivedAt.
-// Below feature level 2 event ids are remembered with it, so that the released
-// build agrees. Instants count, not their zones; of the payload, white space
-// between tokens does not count once Decode removed it, all else does.
-func Digest(e *Event) (sum [32]byte) {
-	var at []byte
-	if !e.OccurredAt.IsZero() {
-		at = binary.BigEndian.AppendUint64(at, uint64(e.OccurredAt.Unix()))       //nolint:gosec // any bits will do
-		at = binary.BigEndian.AppendUint32(at, uint32(e.OccurredAt.Nanosecond())) //nolint:gosec // below 1e9
-	}
-	webhook := "none"
-	if w := e.Webhook; w != nil {
-		switch {
-		case w.Notify == nil:
-			webhook = "default"
-		case *w.Notify:
-			webhook = "notify"
-		default:
-			webhook = "silent"
-		}
-	}
-	return digest(appendMember(appendTexts(make([]byte, 0, usualTexts), digestVersion, e), string(at)), webhook, e.Webhook, e.Payload)
-}
 
 // usualTexts bytes hold what is hashed of most events beside their payload.
 const usualTexts = 512

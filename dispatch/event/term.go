@@ -97,19 +97,6 @@ func (t Term) Hashes() []uint32 {
 	return slices.Compact(hashes)
 }
 
-// UnfoldedHashes is Hashes for an index of release 0.3, which has each value only as it was posted.
-// It adds the term as it was typed, and with the white space that is usual around a value.
-func (t Term) UnfoldedHashes() []uint32 {
-	hashes := append(t.Hashes(), ValueHash([]byte(t.typed)), ValueHash([]byte(strings.TrimSpace(t.typed))))
-	for _, before := range []string{"", " "} {
-		for _, after := range []string{"", " ", "  ", "\n", "\r\n", "\t", "\u00a0", "\u200b"} {
-			hashes = append(hashes, ValueHash([]byte(before+t.String()+after)))
-		}
-	}
-	slices.Sort(hashes)
-	return slices.Compact(hashes)
-}
-
 // Hash is one of the Event.ValueHashes of every value that the term finds as it was typed.
 func (t Term) Hash() uint32 { return ValueHash(appendFolded(nil, []byte(t.typed))) }
 
@@ -148,8 +135,8 @@ func hashValue(value []byte) (hash uint32, plain bool) {
 	return hash, plain
 }
 
-// yieldHashes yields the hash of a value as it is written, which release 0.3 looks for, and the hash of
-// its folded form if that differs.
+// yieldHashes yields the hash of a value as it is written, and the hash of its folded form if that
+// differs.
 func yieldHashes(value []byte, yield func(uint32) bool) bool {
 	hash, plain := hashValue(value)
 	if !plain {
@@ -265,7 +252,7 @@ func (p payload) values(yield func([]byte) bool) {
 		if s.take(':') || len(value) > MaxSearchedBytes && !mayFitDecoded(value) {
 			continue
 		}
-		if 0 < len(value) && len(value) <= MaxSearchedBytes { // longer ones push out none that release 0.3 finds
+		if 0 < len(value) && len(value) <= MaxSearchedBytes { // only values that are short as written count
 			n++
 		}
 		if bytes.IndexByte(value, '\\') >= 0 {

@@ -58,7 +58,7 @@ func TestValueHash_stable(t *testing.T) {
 	if got := ValueHash([]byte("FooBar")); got != 0xbf9cf968 {
 		t.Errorf("got %#x", got)
 	}
-	// Release 0.3 looks for the second.
+	// The second is of the value as it is written.
 	got := slices.Collect((&Event{Payload: []byte(`{"a":"FooBar\u00a0"}`)}).ValueHashes)
 	if !slices.Equal(got, []uint32{0xbf9cf968, (0xbf9cf968 ^ 0xa0) * 16777619 % (1 << 32)}) {
 		t.Errorf("got %#x", got)

@@ -94,7 +94,7 @@ type HeaderField struct {
 }
 
 // Attempt is the view of one attempt of a delivery.
-type Attempt struct { //nolint:recvcheck // Confirmed was released with a value receiver
+type Attempt struct { //nolint:recvcheck // api/client exposes Confirmed with a value receiver
 	Attempt    int       `json:"attempt"` // from 1; a replay goes on counting
 	At         time.Time `json:"at"`
 	DurationMs int64     `json:"durationMs"`
