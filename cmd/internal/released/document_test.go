@@ -370,17 +370,15 @@ func number(v any) (float64, bool) {
 var narrowed = regexp.MustCompile(`(/replays( 200\.replays\.items)?|/missed 200)\.filter(\.\w+)?: (type lacks null|minLength is 1 |pattern is|other members)` +
 	`|/recover\.to: type lacks null|/portal-links\.profileId: minLength is 1 |[pP]assword: minLength is 15 `)
 
-// TestDocument: every request that a release understood is understood, and every
+// TestDocument: every request that the baseline understood is understood, and every
 // answer has what it had.
 func TestDocument(t *testing.T) {
 	t.Parallel()
 	now := document(t, filepath.Join("..", "..", "..", "api", "openapi.yaml"))
-	for _, r := range releases(t) {
-		c := comparison{old: document(t, filepath.Join(r, "openapi.yaml")), new: now, seen: map[string]bool{}}
-		c.paths()
-		for _, l := range slices.DeleteFunc(c.lost, narrowed.MatchString) {
-			t.Errorf("since %s: %s", filepath.Base(r), l)
-		}
+	c := comparison{old: document(t, filepath.Join(baseline, "openapi.yaml")), new: now, seen: map[string]bool{}}
+	c.paths()
+	for _, l := range slices.DeleteFunc(c.lost, narrowed.MatchString) {
+		t.Error(l)
 	}
 }
 

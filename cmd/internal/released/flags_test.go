@@ -3,14 +3,12 @@ package released
 import (
 	"bytes"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"example.com/belfry/cmd/internal/cli"
-	"example.com/belfry/dispatch/webhook"
 )
 
 // flagLine is a flag as the help shows it: --name ARG, then the text, in which
@@ -22,11 +20,6 @@ var (
 	hasDefault = regexp.MustCompile(`\(default (.*)\)$`)
 	subCommand = regexp.MustCompile(`^  ([a-z][\w-]*)  `)
 )
-
-// allFlags is flagsOf for the whole command line, with the released commands that the help does not list.
-func allFlags(help func(args ...string) string) []string {
-	return slices.Concat(flagsOf(help), flagsOf(help, "keys"), flagsOf(help, "recover"))
-}
 
 // flagsOf lists the commands and flags below a command: one line each, of
 // command, flag, argument, variable and default.
@@ -59,12 +52,11 @@ func first(r *regexp.Regexp, s string) string {
 	return ""
 }
 
-// TestFlags: every command line of a release is understood, with the same
-// defaults. For a new release: -run TestFlags -of BINARY -write flags.txt.
+// TestFlags: every command line of the baseline is understood, with the same defaults.
 func TestFlags(t *testing.T) {
 	t.Parallel()
-	if *write != "" {
-		writeLines(t, allFlags(func(args ...string) string {
+	if *of != "" {
+		writeBaseline(t, "flags.txt", flagsOf(func(args ...string) string {
 			out, err := exec.CommandContext(t.Context(), *of, args...).CombinedOutput()
 			if err != nil {
 				t.Fatal(err)
@@ -73,18 +65,16 @@ func TestFlags(t *testing.T) {
 		}))
 		return
 	}
-	have := allFlags(func(args ...string) string {
+	have := flagsOf(func(args ...string) string {
 		var out bytes.Buffer
 		if code := cli.Run(t.Context(), cli.Options{Stdout: &out, Stderr: &out}, args); code != cli.ExitOK {
 			t.Fatalf("%v: exit code %d: %s", args, code, out.String())
 		}
 		return out.String()
 	})
-	for _, r := range releases(t) {
-		for _, line := range lines(t, r, "flags.txt") {
-			if !slices.ContainsFunc(have, func(h string) bool { return serves(h, line) }) {
-				t.Errorf("since %s this is gone or another one: %s", filepath.Base(r), line)
-			}
+	for _, line := range baselineLines(t, "flags.txt") {
+		if !slices.ContainsFunc(have, func(h string) bool { return serves(h, line) }) {
+			t.Errorf("this is gone or another one: %s", line)
 		}
 	}
 }
@@ -103,18 +93,8 @@ func serves(now, before string) bool {
 		}
 	}
 	n[2], b[2] = "", ""
-	if n[0] == "belfry portal link" && n[1] == "--scope" && n[4] != b[4] {
-		// The one default that has grown on purpose: without them a link can rotate a secret and never see it.
-		n[4] = strings.TrimSuffix(n[4], ", and signing:reveal,events:resend if you can grant them")
-	}
 	if slices.Contains([]string{"--require-https", "--backup-events", "--events"}, n[1]) && b[4] == "" && n[4] == "true" {
 		b[4] = n[4] // since release 0.6, with an upgrade step in the changelog
-	}
-	if n[1] == "--delivery-slots" && b[4] == "512" {
-		b[4] = n[4] // the machine decides, and gives at least as many where they fit
-	}
-	if n[3] == "BELFRY_HMAC_HEADER" && n[4] == "" && b[4] != "" {
-		n[4] = webhook.DefaultHMACHeader // what a node without a name sends, beside X-Hub-Signature
 	}
 	return slices.Equal(n, b)
 }

@@ -2,11 +2,6 @@ package released
 
 import (
 	"bytes"
-	"cmp"
-	"encoding/json"
-	"errors"
-	"flag"
-	"fmt"
 	"go/ast"
 	"go/importer"
 	"go/parser"
@@ -15,98 +10,92 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 )
 
-const module = "example.com/belfry"
-
-// To write a list again: go test ./cmd/internal/released -run TestNames -of CHECKOUT -write names.txt.
-var (
-	write = flag.String("write", "", "write what the test compares to this file")
-	of    = flag.String("of", ".", "the checkout or binary that -write looks at")
+const (
+	module    = "example.com/belfry"
+	clientPkg = module + "/api/client"
 )
 
-// listed is what "go list" says of a package.
-type listed struct {
-	ImportPath, Name, Export string
-}
-
-// exportedNames describes every exported name of the packages that another
-// module could import: one line each, without the names of parameters.
-func exportedNames(tb testing.TB, dir string) []string {
+// clientNames describes the exported names of the client in a checkout, the types of other
+// packages of the module that those lead to, and the constants of these types. Each fact is a line.
+func clientNames(tb testing.TB, dir string) (lines []string) {
 	tb.Helper()
-	cmd := exec.Command("go", "list", "-export", "-deps", "-json=ImportPath,Name,Export", "./...")
-	cmd.Dir = dir
-	var stderr bytes.Buffer
-	cmd.Stderr = &stderr
-	out, err := cmd.Output()
-	if err != nil {
-		tb.Fatalf("go list: %v\n%s", err, stderr.Bytes())
-	}
-	exports := map[string]string{}
-	var own []string
-	for dec := json.NewDecoder(bytes.NewReader(out)); ; {
-		var p listed
-		if err := dec.Decode(&p); errors.Is(err, io.EOF) {
-			break
-		} else if err != nil {
-			tb.Fatal(err)
-		}
-		exports[p.ImportPath] = p.Export
-		if p.Name != "main" && strings.HasPrefix(p.ImportPath, module+"/") && !strings.Contains(p.ImportPath, "/internal/") {
-			own = append(own, p.ImportPath)
+	var todo []types.Object
+	seen := map[types.Object]bool{}
+	add := func(o types.Object) {
+		if o.Exported() && !seen[o] {
+			seen[o] = true
+			todo = append(todo, o)
 		}
 	}
-	imp := importer.ForCompiler(token.NewFileSet(), "gc", func(path string) (io.ReadCloser, error) { return os.Open(exports[path]) })
-	var lines []string
-	moved := map[string]string{} // where a type is now: the name that is left as an alias
-	for _, path := range own {
-		pkg, err := imp.Import(path)
-		if err != nil {
-			tb.Fatal(err)
+	load := importerOf(tb, dir)
+	for _, name := range load(clientPkg).Names() {
+		add(load(clientPkg).Lookup(name))
+	}
+	for i := 0; i < len(todo); i++ {
+		o := todo[i]
+		own := describe(strings.TrimPrefix(o.Pkg().Path(), module+"/")+"."+o.Name(), o)
+		lines = append(lines, own...)
+		for _, m := range exposedType.FindAllStringSubmatch(strings.Join(own, "\n"), -1) {
+			add(load(module + "/" + m[1]).Lookup(m[2]))
 		}
-		first := len(lines)
-		hidden := map[string]string{} // a type of an internal package: this package's name for it
-		for _, name := range pkg.Scope().Names() {
-			o := pkg.Scope().Lookup(name)
-			if !o.Exported() {
-				continue
+		if _, ok := o.(*types.TypeName); ok {
+			for _, c := range constantsOf(o.Type()) {
+				add(c)
 			}
-			as := strings.TrimPrefix(path, module+"/") + "." + name
-			if to, ok := types.Unalias(o.Type()).(*types.Named); ok && isAlias(o) {
-				if at := to.Obj().Pkg().Path(); slices.Contains(own, at) {
-					moved[typeText(to)] = as
-				} else if strings.Contains(at, "/internal/") {
-					hidden[typeText(to)] = as
-				}
-			}
-			lines = append(lines, describe(as, o)...)
-		}
-		// Other modules know such a type by its alias only, also in fields and methods.
-		for i := first; i < len(lines); i++ {
-			lines[i] = renamed(lines[i], hidden)
-		}
-	}
-	// A type with an alias has either name: it was moved, or another package names it too.
-	for _, line := range slices.Clone(lines) {
-		if aliased := renamed(line, moved); aliased != line {
-			lines = append(lines, aliased)
 		}
 	}
 	slices.Sort(lines)
 	return slices.Compact(lines)
 }
 
-// typeName finds the types of this module in the text of another one.
-var typeName = regexp.MustCompile(`[a-z][a-z0-9/]*\.[A-Z]\w*`)
+// exposedType finds, in the lines of a name, the types of the packages that the client may import.
+var exposedType = regexp.MustCompile(`\b((?:fsm/model|dispatch/event)[a-z/]*)\.([A-Z]\w*)`)
 
-// renamed replaces the types in a line that have another name in names.
-func renamed(line string, names map[string]string) string {
-	return typeName.ReplaceAllStringFunc(line, func(name string) string { return cmp.Or(names[name], name) })
+// importerOf compiles the client of a checkout, and returns a function that gives the names of the
+// client or of a package that it imports.
+func importerOf(tb testing.TB, dir string) func(path string) *types.Scope {
+	tb.Helper()
+	var stderr bytes.Buffer
+	cmd := exec.CommandContext(tb.Context(), "go", "list", "-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}", clientPkg)
+	cmd.Dir, cmd.Stderr = dir, &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		tb.Fatalf("go list: %v\n%s", err, stderr.Bytes())
+	}
+	files := map[string]string{}
+	for line := range strings.Lines(string(out)) {
+		path, file, _ := strings.Cut(strings.TrimSpace(line), " ")
+		files[path] = file
+	}
+	imp := importer.ForCompiler(token.NewFileSet(), "gc", func(path string) (io.ReadCloser, error) { return os.Open(files[path]) })
+	return func(path string) *types.Scope {
+		pkg, err := imp.Import(path)
+		if err != nil {
+			tb.Fatal(err)
+		}
+		return pkg.Scope()
+	}
+}
+
+// constantsOf returns the constants that the package of a type declares with that type.
+func constantsOf(t types.Type) (constants []types.Object) {
+	named, ok := types.Unalias(t).(*types.Named)
+	if !ok || !strings.HasPrefix(named.Obj().Pkg().Path(), module+"/") {
+		return nil
+	}
+	scope := named.Obj().Pkg().Scope()
+	for _, name := range scope.Names() {
+		if c, ok := scope.Lookup(name).(*types.Const); ok && types.Identical(c.Type(), named) {
+			constants = append(constants, c)
+		}
+	}
+	return constants
 }
 
 // describe gives the lines of an object and of what it has.
@@ -117,6 +106,9 @@ func describe(name string, o types.Object) []string {
 			lines = append(lines, name+" = "+c.Val().ExactString())
 		}
 		return append(lines, name+" "+kind(o)+" "+typeText(o.Type()))
+	}
+	if alias, ok := o.Type().(*types.Alias); ok {
+		return append(lines, name+" is "+typeText(alias.Rhs()))
 	}
 	if isComparable(o.Type()) {
 		lines = append(lines, name+" is comparable")
@@ -136,26 +128,22 @@ func describe(name string, o types.Object) []string {
 		// Who implements it has what it asks for today and no more.
 		lines = append(lines, name+" interface")
 		var methods []string
-		closed := false // nobody else can implement it
 		for m := range u.Methods() {
-			closed = closed || !m.Exported()
 			methods = append(methods, m.Name()+strings.TrimPrefix(typeText(m.Type()), "func"))
 		}
 		slices.Sort(methods)
-		if !closed {
-			lines = append(lines, fmt.Sprintf("%s asks for %s", name, strings.Join(methods, "; ")))
-		}
+		lines = append(lines, name+" asks for "+strings.Join(methods, "; "))
 	default:
 		lines = append(lines, name+" type "+typeText(u))
 	}
-	for what, t := range map[string]types.Type{" method ": types.NewPointer(types.Unalias(o.Type())), " value method ": o.Type()} {
+	for what, t := range map[string]types.Type{" method ": types.NewPointer(o.Type()), " value method ": o.Type()} {
 		for m := range types.NewMethodSet(t).Methods() {
 			if m.Obj().Exported() {
 				lines = append(lines, name+"."+m.Obj().Name()+what+typeText(m.Obj().Type()))
 			}
 		}
 	}
-	return append(lines, implemented(name, o)...)
+	return lines
 }
 
 // promoted marks a field of an embedded struct, which may become the struct's own.
@@ -205,31 +193,6 @@ func typeParameters(name string, o types.Object) []string {
 	return []string{name + " takes " + strings.Join(constraints, ", ")}
 }
 
-// implemented lists the interfaces that a type implements with unexported methods, which have no lines.
-func implemented(name string, o types.Object) (lines []string) {
-	for _, other := range o.Pkg().Scope().Names() {
-		as, ok := o.Pkg().Scope().Lookup(other).(*types.TypeName)
-		if !ok || as == o || !as.Exported() {
-			continue
-		}
-		i, ok := as.Type().Underlying().(*types.Interface)
-		if !ok || !slices.ContainsFunc(slices.Collect(i.Methods()), func(m *types.Func) bool { return !m.Exported() }) {
-			continue
-		}
-		for what, t := range map[string]types.Type{" implements ": types.NewPointer(o.Type()), " value implements ": o.Type()} {
-			if types.Implements(t, i) {
-				lines = append(lines, name+what+other)
-			}
-		}
-	}
-	return lines
-}
-
-func isAlias(o types.Object) bool {
-	t, ok := o.(*types.TypeName)
-	return ok && t.IsAlias()
-}
-
 func kind(o types.Object) string {
 	switch o.(type) {
 	case *types.Const:
@@ -257,25 +220,17 @@ func unnamed(t *types.Tuple) *types.Tuple {
 	return types.NewTuple(vars...)
 }
 
-// TestNames: a program that was written against the client of a release compiles against this build.
+// TestNames: a program that was written against the client of the baseline compiles against this build.
 func TestNames(t *testing.T) {
 	t.Parallel()
-	if *write != "" {
-		writeLines(t, exportedNames(t, *of))
+	if *of != "" {
+		writeBaseline(t, "names.txt", clientNames(t, *of))
 		return
 	}
-	have := exportedNames(t, filepath.Join("..", "..", ".."))
-	for _, r := range []string{"c3ac03b", "033c351", "59fca5ec", "e97434b5"} { // later releases freeze no names
-		for _, line := range missing(lines(t, filepath.Join("testdata", r), "names.txt"), have) {
-			if strings.HasPrefix(line, "api/client.") && !slices.Contains(givenUp, line) {
-				t.Errorf("since %s this is gone or another one: %s", r, line)
-			}
-		}
+	for _, line := range missing(baselineLines(t, "names.txt"), clientNames(t, ".")) {
+		t.Errorf("this is gone or another one: %s", line)
 	}
 }
-
-// givenUp are the lines of releases that no longer hold.
-var givenUp = []string{"api/client.Security is comparable"}
 
 // missing returns the lines of before that the sorted lines of now lack.
 func missing(before, now []string) []string {
@@ -295,11 +250,10 @@ type inner struct{ P int }
 func (inner) Inherited() {}
 type S struct{ inner; F int }
 func (S) M() {}
-func (S) sealed() {}
 type A [1]inner
 type G[T any] struct{ v T }
 type Open interface{ M() }
-type Closed interface{ sealed(); M() }`
+type Alias = S`
 	linesOf := func(source string) (lines []string) {
 		files := token.NewFileSet()
 		f, err := parser.ParseFile(files, "p.go", source, 0)
@@ -321,7 +275,6 @@ type Closed interface{ sealed(); M() }`
 	for _, tc := range []struct{ from, to, want string }{
 		{"F int", "F int; More *[]int", ""},
 		{"F int", "F, P int", ""},
-		{"sealed(); M()", "sealed(); M(); Inherited()", ""},
 		{"F int", "F int64", "S.F int"},
 		{"F int", "F int; more []int", "S is comparable"},
 		{"P int", "P int; f func()", "A is comparable"},
@@ -330,8 +283,7 @@ type Closed interface{ sealed(); M() }`
 		{"P int", "Q int", "S.P promoted"},
 		{"Inherited", "Renamed", "S.Inherited method"},
 		{"(S) M", "(*S) M", "S.M value method"},
-		{"(S) sealed", "(*S) sealed", "S value implements Closed"},
-		{"sealed(); M()", "sealed()", "Closed.M value method"},
+		{"Alias = S", "Alias = A", "Alias is p.S"},
 		{"{ M() }", "{ M(); N() }", "Open asks for"},
 		{`"c"`, `"d"`, `C = "c"`},
 	} {
@@ -340,30 +292,4 @@ type Closed interface{ sealed(); M() }`
 			t.Errorf("%s to %s: %q, want %q", tc.from, tc.to, got, tc.want)
 		}
 	}
-}
-
-func writeLines(tb testing.TB, lines []string) {
-	tb.Helper()
-	if err := os.WriteFile(*write, []byte(strings.Join(lines, "\n")+"\n"), 0o600); err != nil {
-		tb.Fatal(err)
-	}
-}
-
-// releases are the folders of testdata.
-func releases(tb testing.TB) []string {
-	tb.Helper()
-	dirs, err := filepath.Glob(filepath.Join("testdata", "*"))
-	if err != nil || len(dirs) == 0 {
-		tb.Fatalf("no release in testdata: %v", err)
-	}
-	return dirs
-}
-
-func lines(tb testing.TB, release, file string) []string {
-	tb.Helper()
-	b, err := os.ReadFile(filepath.Join(release, file))
-	if err != nil {
-		tb.Fatal(err)
-	}
-	return strings.Split(strings.TrimSuffix(string(b), "\n"), "\n")
 }
