@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"example.com/belfry/fsm/model"
 )
 
 // The options of a BucketURL have the names that "aws s3 cp" gives them.
@@ -58,11 +60,11 @@ func ParseBucketURL(text string) (BucketURL, error) {
 	var err error
 	switch {
 	case !s3:
-		err = fmt.Errorf("must be s3://BUCKET/PREFIX or a directory, is %q; the address of an S3 server goes in AWS_ENDPOINT_URL", clip(place))
+		err = fmt.Errorf("must be s3://BUCKET/PREFIX or a directory, is %q; the address of an S3 server goes in AWS_ENDPOINT_URL", model.Shorten(place, maxQuoted))
 	case !bucketPattern.MatchString(bucket):
-		err = fmt.Errorf("must have a bucket name of 3 to 63 characters of a-z 0-9 . -, is %q", clip(place))
+		err = fmt.Errorf("must have a bucket name of 3 to 63 characters of a-z 0-9 . -, is %q", model.Shorten(place, maxQuoted))
 	case !prefixPattern.MatchString(u.Prefix) || slices.Contains(strings.Split(prefix, "/"), ".."):
-		err = fmt.Errorf("must have a prefix of at most 512 characters of A-Z a-z 0-9 ! _ . = / - without /../, is %q", clip(place))
+		err = fmt.Errorf("must have a prefix of at most 512 characters of A-Z a-z 0-9 ! _ . = / - without /../, is %q", model.Shorten(place, maxQuoted))
 	case len(options[optionSSE]) > 1 || len(options[optionKMSKey]) > 1:
 		err = errors.New("must have each option only once")
 	case options.Has(optionSSE) && !slices.Contains([]string{"AES256", "aws:kms", "aws:kms:dsse"}, u.Encryption):

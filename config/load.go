@@ -23,6 +23,8 @@ const (
 	maxFile = 1 << 20
 	// maxSecretFile is the size of the largest file with one secret, in bytes.
 	maxSecretFile = 4 << 10
+	// maxQuoted is how many bytes of a value a message repeats.
+	maxQuoted = 64
 	// fileFlag and fileEnv name the configuration file itself.
 	fileFlag = "config"
 	fileEnv  = "BELFRY_CONFIG"
@@ -263,7 +265,7 @@ func parseFile(c *Config, b []byte) ([]string, error) {
 		if errors.Is(err, io.EOF) {
 			return nil, nil
 		}
-		return nil, errors.New(strings.TrimPrefix(err.Error(), "yaml: ") + copied(string(model.PlainText(b))))
+		return nil, errors.New(strings.TrimPrefix(err.Error(), "yaml: "))
 	}
 	var more yaml.Node
 	if err := dec.Decode(&more); !errors.Is(err, io.EOF) {
@@ -282,7 +284,7 @@ func parseFile(c *Config, b []byte) ([]string, error) {
 		k, v := root.Content[i], root.Content[i+1]
 		at := slices.IndexFunc(table, func(f *field) bool { return f.key == k.Value })
 		if at < 0 || k.Kind != yaml.ScalarNode {
-			return nil, fmt.Errorf("line %d: unknown key %q%s", k.Line, clip(k.Value), suggestion(k.Value))
+			return nil, fmt.Errorf("line %d: unknown key %q%s", k.Line, model.Shorten(k.Value, maxQuoted), suggestion(k.Value))
 		}
 		f := table[at]
 		if first, dup := seen[f.key]; dup {
@@ -333,15 +335,6 @@ func plainScalar(n *yaml.Node) error {
 	return nil
 }
 
-// clip bounds what of a foreign text is repeated in a message.
-func clip(s string) string {
-	const most = 64
-	if len(s) > most {
-		return s[:most] + "…"
-	}
-	return s
-}
-
 // suggestion names the key that is meant, when one is near.
 func suggestion(key string) string {
 	flat := func(s string) string {
@@ -349,7 +342,7 @@ func suggestion(key string) string {
 	}
 	best, bestDistance := "", 3
 	for _, f := range table {
-		if d := distance(flat(clip(key)), flat(f.key)); d < bestDistance {
+		if d := distance(flat(model.Shorten(key, maxQuoted)), flat(f.key)); d < bestDistance {
 			best, bestDistance = f.key, d
 		}
 	}
@@ -401,7 +394,7 @@ func unknownVariables(env map[string]string) []string {
 			// Kubernetes makes these for a service called belfry.
 			strings.HasPrefix(k, "BELFRY_SERVICE_") || k == "BELFRY_PORT" || strings.HasPrefix(k, "BELFRY_PORT_")
 		if !known {
-			out = append(out, "the environment variable "+clip(k)+" is not a setting; \"belfry config docs\" lists the names")
+			out = append(out, "the environment variable "+model.Shorten(k, maxQuoted)+" is not a setting; \"belfry config docs\" lists the names")
 		}
 	}
 	slices.Sort(out)

@@ -49,11 +49,11 @@ func (v *validator) oidc() {
 	}
 	u, err := url.Parse(c.OIDCConsoleURL)
 	if c.OIDCConsoleURL != "" && (err != nil || !framePattern.MatchString(c.OIDCConsoleURL) || strings.Contains(u.Host, "*") || !secureOrLocal(c.OIDCConsoleURL, u)) {
-		v.add("--oidc-console-url", "must be an https origin in lower case and without a path, such as https://belfry.example.com; http works on loopback only; is %q", clip(c.OIDCConsoleURL))
+		v.add("--oidc-console-url", "must be an https origin in lower case and without a path, such as https://belfry.example.com; http works on loopback only; is %q", model.Shorten(c.OIDCConsoleURL, maxQuoted))
 	}
 	for _, s := range c.OIDCScope {
 		if !oauthScopePattern.MatchString(s) {
-			v.add("--oidc-scope", "must be one scope of the provider, such as groups, is %q: repeat the flag for several", clip(s))
+			v.add("--oidc-scope", "must be one scope of the provider, such as groups, is %q: repeat the flag for several", model.Shorten(s, maxQuoted))
 		}
 	}
 }

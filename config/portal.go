@@ -22,14 +22,14 @@ func (v *validator) portal() {
 		v.add("--portal-name", "%s", msg)
 	}
 	if c.PortalColor != "" && !colorPattern.MatchString(c.PortalColor) {
-		v.add("--portal-color", "must be # and six hexadecimal digits, such as #0b5fff, is %q", clip(c.PortalColor))
+		v.add("--portal-color", "must be # and six hexadecimal digits, such as #0b5fff, is %q", model.Shorten(c.PortalColor, maxQuoted))
 	}
 	if c.PortalURL != "" && (!framePattern.MatchString(c.PortalURL) || strings.Contains(c.PortalURL, "*")) {
-		v.add("--portal-url", "must be an origin in lower case and without a path, such as https://webhooks.example.com, is %q", clip(c.PortalURL))
+		v.add("--portal-url", "must be an origin in lower case and without a path, such as https://webhooks.example.com, is %q", model.Shorten(c.PortalURL, maxQuoted))
 	}
 	for _, o := range c.PortalFrameOrigin {
 		if !framePattern.MatchString(o) {
-			v.add("--portal-frame-origin", "must be an origin in lower case and without a path, such as https://app.example.com or https://*.example.com, is %q", clip(o))
+			v.add("--portal-frame-origin", "must be an origin in lower case and without a path, such as https://app.example.com or https://*.example.com, is %q", model.Shorten(o, maxQuoted))
 		}
 	}
 }

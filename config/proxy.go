@@ -103,7 +103,7 @@ func (c Config) ProxyExceptions() (networks []netip.Prefix, domains []string, er
 		case domainPattern.MatchString(domain) && (e[0] != '*' || domain[0] == '.'):
 			domains = append(domains, domain)
 		default:
-			return nil, nil, fmt.Errorf("--egress-proxy-except must be a domain, an address or a network without a port, such as example.com, .example.com or 10.1.0.0/16, is %q", clip(e))
+			return nil, nil, fmt.Errorf("--egress-proxy-except must be a domain, an address or a network without a port, such as example.com, .example.com or 10.1.0.0/16, is %q", model.Shorten(e, maxQuoted))
 		}
 	}
 	return networks, domains, nil

@@ -11,16 +11,12 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// unwrap takes off what surrounds a value and is never part of it: white space,
-// line ends, a byte order mark, and the plain quotes that env files of Docker and
-// lists of arguments keep.
+// unwrap takes off white space, and the plain quotes that env files of Docker and lists of arguments
+// keep.
 func unwrap(text string) string {
-	trim := func(s string) string {
-		return strings.TrimFunc(s, func(r rune) bool { return unicode.IsSpace(r) || r == '\ufeff' })
-	}
-	s := trim(text)
-	if n := len(s); n >= 2 && (s[0] == '"' || s[0] == '\'') && s[n-1] == s[0] && strings.Count(s, s[:1]) == 2 {
-		return trim(s[1 : n-1])
+	s := strings.TrimSpace(text)
+	if m := quoted.FindStringSubmatch(s); m != nil {
+		return strings.TrimSpace(m[1] + m[2])
 	}
 	return s
 }
@@ -42,6 +38,7 @@ func exists(path string) bool {
 const quotes = "\"'`“”„‟«»‹›‘’‚‛"
 
 var (
+	quoted    = regexp.MustCompile(`^"([^"]*)"$|^'([^']*)'$`)
 	templates = regexp.MustCompile(`\$\{|\$\(|\{\{`)
 	variables = regexp.MustCompile(`(^|/)\$[A-Za-z_]|%[A-Za-z_][A-Za-z0-9_]*%`)
 	homes     = regexp.MustCompile(`^~[A-Za-z0-9._-]*(/|$)`)
@@ -53,12 +50,10 @@ var (
 // misread says what in a value only a shell, a template or a word processor
 // understands, or "". Of paths and addresses it knows more.
 func misread(s string, place bool) string {
-	switch r := invisible(s); {
-	case s == "":
-		return ""
-	case r != 0:
-		return fmt.Sprintf("contains the invisible character U+%04X: type the value again", r)
-	case strings.ContainsAny(firstAndLast(s), quotes):
+	switch {
+	case strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) }):
+		return "contains an invisible character: type the value again"
+	case strings.Trim(s, quotes) != s:
 		return "begins or ends with a quotation mark: write the value without quotes"
 	case templates.MatchString(s):
 		return "contains an unexpanded variable such as ${NAME}: write the value itself"
@@ -66,37 +61,6 @@ func misread(s string, place bool) string {
 		return "contains an unexpanded variable such as $NAME: write the value itself"
 	case place && homes.MatchString(s):
 		return "begins with ~, which only a shell expands: write the full path"
-	}
-	return ""
-}
-
-func firstAndLast(s string) string {
-	r := []rune(s)
-	return string([]rune{r[0], r[len(r)-1]})
-}
-
-// invisible is the first character of s that cannot be seen, or 0.
-func invisible(s string) rune {
-	for _, r := range s {
-		if unicode.Is(unicode.Cf, r) || r != ' ' && unicode.IsSpace(r) {
-			return r
-		}
-	}
-	return 0
-}
-
-// copied names what a file that is no YAML brought along from a page or a chat.
-func copied(file string) string {
-	n := 0
-	for line := range strings.Lines(file) {
-		n++
-		line = strings.Trim(line, "\t\r\n")
-		if r := invisible(line); r != 0 {
-			return fmt.Sprintf("; line %d contains the invisible character U+%04X: replace it with a space or remove it", n, r)
-		}
-		if strings.HasPrefix(line, "```") {
-			return fmt.Sprintf("; line %d is a Markdown code fence: remove it", n)
-		}
 	}
 	return ""
 }
@@ -114,9 +78,9 @@ func (o *Loaded) checkTexts() error {
 			switch {
 			case reason == "":
 			case f.path() && exists(s):
-				o.Warnings = append(o.Warnings, fmt.Sprintf("%s %s; %q exists and is used: rename it", o.givenName(f), reason, clip(s)))
+				o.Warnings = append(o.Warnings, fmt.Sprintf("%s %s; %q exists and is used: rename it", o.givenName(f), reason, model.Shorten(s, maxQuoted)))
 			default:
-				found = append(found, fmt.Sprintf("%s %s; it is %q", o.givenName(f), reason, clip(s)))
+				found = append(found, fmt.Sprintf("%s %s; it is %q", o.givenName(f), reason, model.Shorten(s, maxQuoted)))
 			}
 		}
 	}

@@ -45,8 +45,8 @@ func TestLoad_misread(t *testing.T) {
 		{"DATA_DIR", "{{ data_dir }}", "variable such as ${NAME}"},
 		{"DATA_DIR", "“/var/lib/belfry”", "quotation mark"},
 		{"DATA_DIR", `"/var/lib/belfry`, "quotation mark"},
-		{"DATA_DIR", "/var/lib/\u200bbelfry", "invisible character U+200B"},
-		{"DATA_DIR", "/var/lib/my\u00a0belfry", "invisible character U+00A0"},
+		{"DATA_DIR", "/var/lib/\u200bbelfry", `invisible character: type the value again; it is "/var/lib/\u200bbelfry"`},
+		{"DATA_DIR", "/var/lib/my\u00a0belfry", `my\u00a0belfry`},
 		{"API_ADDR", "$(POD_IP):8600", "BELFRY_API_ADDR contains an unexpanded variable"},
 		{"JOIN", "$HOST:8700", "BELFRY_JOIN contains an unexpanded variable"},
 		{"MASTER_KEY_FILE", "~/master.keys", "BELFRY_MASTER_KEY_FILE begins with ~"},
@@ -59,7 +59,7 @@ func TestLoad_misread(t *testing.T) {
 	}
 }
 
-// A released node made directories of such names and keeps its data there.
+// Nodes of release 0.1 made directories of such names, and keep their data there.
 func TestLoad_existingDirectory(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "“data”")
@@ -75,11 +75,12 @@ func TestLoad_existingDirectory(t *testing.T) {
 	}
 }
 
+// What a page or a chat has added to a file is never read as a setting.
 func TestParseFile_copied(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
-		"nodeId: n1\ndataDir:\u00a0data\nlogLevel: info\n": "line 2 contains the invisible character U+00A0",
-		"```yaml\nnodeId: n1\n```\n":                       "line 1 is a Markdown code fence",
+		"nodeId: n1\ndataDir:\u00a0data\nlogLevel: info\n": "line 2: could not find expected ':'",
+		"```yaml\nnodeId: n1\n```\n":                       "character that cannot start any token",
 	} {
 		if _, err := parseFile(new(Config), []byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v", text, err)

@@ -135,13 +135,13 @@ func (v *validator) addresses() {
 		host, port, msg := splitAddr(a.addr)
 		switch {
 		case msg != "":
-			v.add(a.name, "%s; it is %q", msg, clip(a.addr))
+			v.add(a.name, "%s; it is %q", msg, model.Shorten(a.addr, maxQuoted))
 			continue
 		case a.dialled && (port == 0 || wildcard(host)):
-			v.add(a.name, "must be an address that other nodes can dial, with a host and a port; it is %q", clip(a.addr))
+			v.add(a.name, "must be an address that other nodes can dial, with a host and a port; it is %q", model.Shorten(a.addr, maxQuoted))
 			continue
 		case c.Dev && !loopback(host): // INV config-peer-tls
-			v.add(a.name, "must be a loopback address such as 127.0.0.1 with --dev, is %q: change it, or omit --dev and configure TLS", clip(a.addr))
+			v.add(a.name, "must be a loopback address such as 127.0.0.1 with --dev, is %q: change it, or omit --dev and configure TLS", model.Shorten(a.addr, maxQuoted))
 		}
 		if a.dialled || port == 0 {
 			continue
@@ -217,7 +217,7 @@ func (v *validator) plainAPI() {
 		v.add("--api-tls off", "cannot be used with --api-tls-cert: keep one of them")
 	case c.APITLS == "cert" && exposed && !certified && len(c.TrustedProxy) == 0:
 		v.add("--api-addr", "%s is not a loopback address, so the API needs TLS: set --api-tls auto (with --auto-tls) or --api-tls-cert and --api-tls-key, "+
-			"or list the proxy that terminates TLS in --trusted-proxy. To send API keys over this network in clear text, set --api-tls off", clip(c.APIAddr))
+			"or list the proxy that terminates TLS in --trusted-proxy. To send API keys over this network in clear text, set --api-tls off", model.Shorten(c.APIAddr, maxQuoted))
 	}
 }
 
@@ -252,7 +252,7 @@ func (v *validator) network(name, text string) (netip.Prefix, bool) {
 	p, err := netip.ParsePrefix(text)
 	switch {
 	case err != nil:
-		v.add(name, "must be a network such as 10.1.0.0/16, is %q", clip(text))
+		v.add(name, "must be a network such as 10.1.0.0/16, is %q", model.Shorten(text, maxQuoted))
 	case p != p.Masked():
 		v.add(name, "has bits set beyond its mask: write %s as %s", p, p.Masked())
 	default:
@@ -281,13 +281,13 @@ func (v *validator) origins() {
 		switch {
 		case o == "*":
 		case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || strings.Contains(u.Host, "*"):
-			v.add("--cors-origin", "must be an origin such as https://app.example.com, or * for every origin, is %q", clip(o))
+			v.add("--cors-origin", "must be an origin such as https://app.example.com, or * for every origin, is %q", model.Shorten(o, maxQuoted))
 		case strings.ContainsFunc(u.Host, func(r rune) bool { return r > unicode.MaxASCII }):
-			v.add("--cors-origin", "must have its host as browsers send it, in ASCII (xn--…), is %q", clip(o))
+			v.add("--cors-origin", "must have its host as browsers send it, in ASCII (xn--…), is %q", model.Shorten(o, maxQuoted))
 		default:
 			port := map[string]string{"http": ":80", "https": ":443"}[u.Scheme] // which they leave out
 			if sent := u.Scheme + "://" + strings.TrimSuffix(strings.ToLower(u.Host), port); o != sent {
-				v.add("--cors-origin", "must match what browsers send: write %q as %s", clip(o), sent)
+				v.add("--cors-origin", "must match what browsers send: write %q as %s", model.Shorten(o, maxQuoted), sent)
 			}
 		}
 	}
