@@ -9,7 +9,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"strings"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -42,7 +41,7 @@ func (s *settings) checkCredentials() error {
 		return errors.New("AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY must be set together")
 	case p.RoleARN != "" && p.MFASerial != "":
 		return errors.New("mfa_serial in the AWS profile needs somebody to type a code: use a role without it, or credential_process")
-	case s.unusable == nil && !s.profileHasCredentials() && !podRole && s.env.EC2IMDSClientEnableState == imds.ClientDisabled:
+	case !s.profileHasCredentials() && !podRole && s.env.EC2IMDSClientEnableState == imds.ClientDisabled:
 		return errors.New(noCredentials)
 	}
 	return nil
@@ -64,9 +63,6 @@ func retrieve(ctx context.Context, transport *http.Transport) (aws.Credentials, 
 	}
 	if s.env.Credentials.HasKeys() {
 		return s.env.Credentials, nil
-	}
-	if s.unusable != nil {
-		return aws.Credentials{}, &credentialsError{s.unusable.Error()}
 	}
 	source, err := s.source(ctx, transport)
 	if err != nil {
@@ -93,9 +89,6 @@ func (s *settings) source(ctx context.Context, transport *http.Transport) (aws.C
 			t.TLSClientConfig.RootCAs = roots.Clone()
 		}
 	})
-	if provider := s.containerProvider(client); provider != nil {
-		return provider, nil
-	}
 	endpoint, err := s.endpoint("STS")
 	if err != nil && s.profile.RoleARN != "" {
 		return nil, &credentialsError{err.Error()}
@@ -115,6 +108,7 @@ func (s *settings) source(ctx context.Context, transport *http.Transport) (aws.C
 	}
 	options := []func(*awsconfig.LoadOptions) error{
 		awsconfig.WithHTTPClient(client), awsconfig.WithRetryer(retryer), awsconfig.WithLogger(logging.Nop{}),
+		awsconfig.WithSharedConfigFiles([]string{s.configFile}), awsconfig.WithSharedCredentialsFiles([]string{s.credentialsFile}),
 		awsconfig.WithRegion(cmp.Or(s.region(), "aws-global")),
 		awsconfig.WithDefaultsMode(aws.DefaultsModeLegacy), // "auto" asks the metadata service
 		awsconfig.WithEndpointCredentialOptions(func(o *endpointcreds.Options) { o.HTTPClient = client }),
@@ -130,49 +124,8 @@ func (s *settings) source(ctx context.Context, transport *http.Transport) (aws.C
 	if s.profileHasCredentials() { // naming the profile puts it before the role of the pod
 		options = append(options, awsconfig.WithSharedConfigProfile(s.profile.Profile))
 	}
-	var loaded aws.Config
-	err = s.withFiles(func(config, credentials []string) (err error) {
-		loaded, err = awsconfig.LoadDefaultConfig(ctx, append(options, awsconfig.WithSharedConfigFiles(config), awsconfig.WithSharedCredentialsFiles(credentials))...)
-		return err
-	})
+	loaded, err := awsconfig.LoadDefaultConfig(ctx, options...)
 	return s.withoutShell(loaded.Credentials), err
-}
-
-// containerProvider returns a provider for the container credentials endpoint, to which a pod sends
-// its token file. It returns nil if the settings name another source. The SDK's own choice would
-// refuse plain HTTP to any host but this machine and Amazon's agents.
-func (s *settings) containerProvider(client endpointcreds.HTTPClient) aws.CredentialsProvider {
-	address, file := s.env.ContainerCredentialsEndpoint, os.Getenv("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE")
-	if address == "" || file == "" || s.profileHasCredentials() || s.profile.RoleARN+s.env.WebIdentityTokenFilePath+s.env.ContainerCredentialsRelativePath != "" {
-		return nil
-	}
-	return endpointcreds.New(address, func(o *endpointcreds.Options) {
-		o.HTTPClient, o.Retryer = client, retryer()
-		o.AuthorizationTokenProvider = endpointcreds.TokenProviderFunc(func() (string, error) {
-			token, err := os.ReadFile(file) //nolint:gosec // the operator names it
-			return strings.TrimSpace(string(token)), err
-		})
-	})
-}
-
-// commentStripper is a provider that removes a trailing comment or enclosing quotes from the secret
-// key, as in KEY;note or `KEY`. Servers other than Amazon's allow all these characters in a key, so
-// only the server can tell which form is meant.
-type commentStripper struct{ aws.CredentialsProvider }
-
-// Retrieve implements aws.CredentialsProvider.
-func (u commentStripper) Retrieve(ctx context.Context) (aws.Credentials, error) {
-	keys, err := u.CredentialsProvider.Retrieve(ctx)
-	keys.SecretAccessKey = withoutComment(keys.SecretAccessKey)
-	return keys, err
-}
-
-func withoutComment(value string) string {
-	if bare := strings.Trim(value, "`\""); !strings.HasPrefix(value, bare) && !strings.HasSuffix(value, bare) {
-		return bare // quotes at both ends protect it
-	}
-	value, _, _ = strings.Cut(strings.ReplaceAll(value, "#", ";"), ";")
-	return strings.Trim(value, `"'`)
 }
 
 // withoutShell replaces the SDK's provider for credential_process with a [process]. It returns other
@@ -199,6 +152,8 @@ func (s *settings) explain(err error) *credentialsError {
 		text = `cannot assume the role_arn of the AWS profile: check it with "aws sts get-caller-identity"`
 	} else if s.profileHasCredentials() {
 		text = `cannot get credentials from the AWS profile: check it with "aws configure list"`
+	} else if s.env.ContainerCredentialsEndpoint != "" && s.env.WebIdentityTokenFilePath == "" {
+		text = "cannot get credentials from AWS_CONTAINER_CREDENTIALS_FULL_URI, which needs https on another host than Amazon's agent, and a token without a line end"
 	}
 	if token := cmp.Or(s.profile.WebIdentityTokenFile, s.env.WebIdentityTokenFilePath); token != "" && status(err) == 0 {
 		_, unreadable := os.ReadFile(token) //nolint:gosec // the operator names it

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -54,16 +53,11 @@ func TestBucket_credentials(t *testing.T) {
 		env  string
 		want []string
 	}{
-		"web identity":            {pod, []string{"POST |WebIdentityToken=pod-token", "PUT |=from-AssumeRoleWithWebIdentity/"}},
-		"a profile before a pod":  {pod + " " + keysFile(t, "[default]\n"+keys), []string{"PUT |=from-file/"}},
-		"a pod, no named profile": {pod + " AWS_PROFILE=default", []string{"POST ", "PUT |=from-AssumeRoleWithWebIdentity/"}},
+		"web identity":           {pod, []string{"POST |WebIdentityToken=pod-token", "PUT |=from-AssumeRoleWithWebIdentity/"}},
+		"a profile before a pod": {pod + " " + keysFile(t, "[default]\n"+keys), []string{"PUT |=from-file/"}},
 		"a container": {
 			"AWS_CONTAINER_CREDENTIALS_FULL_URI=" + s.URL + "/container AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE=" + file(t, "task"),
 			[]string{"GET |Authorization: task", "PUT |=from-container/"},
-		},
-		"a container, a stray secret": {
-			"AWS_CONTAINER_CREDENTIALS_FULL_URI=" + s.URL + "/container " + keysFile(t, "[default]\naws_secret_access_key = s\n"),
-			[]string{"GET ", "PUT |=from-container/"},
 		},
 		"SSO": {
 			"HOME=" + home + " " + configFile(t, "[default]\nsso_session = work\nsso_account_id = 1\nsso_role_name = r\n[sso-session work]\nsso_region = eu-west-1\nsso_start_url = "+s.URL),
@@ -108,15 +102,15 @@ func TestBucket_credentialsFail(t *testing.T) {
 	}
 	for want, env := range map[string]string{
 		`get-caller-identity": the server returned 403 AccessDenied`: configFile(t, "[default]\nrole_arn = forbidden\nsource_profile = default\naws_access_key_id = a\naws_secret_access_key = s\n"),
-		`"aws configure list"`:        "AWS_CONTAINER_CREDENTIALS_FULL_URI=" + s.URL + "/container " + keysFile(t, "[default]\naws_access_key_id = "+canary),
-		"no such file":                "AWS_ROLE_ARN=a AWS_WEB_IDENTITY_TOKEN_FILE=" + t.TempDir() + "/gone",
-		"connection refused":          "AWS_CONTAINER_CREDENTIALS_FULL_URI=http://127.0.0.1:1/?" + canary,
-		"give the machine or pod":     "AWS_CONTAINER_CREDENTIALS_FULL_URI=" + s.URL + "/garbled",
-		"ended with exit status 3":    program("echo $1; echo $1 >&2; exit 3"),
-		"must print JSON":             program("echo $1"),
-		"printed more than 1048576":   program(fmt.Sprintf("printf '%%%ds' '%s'", maxOutput+1, processKeys)),
-		"":                            program(fmt.Sprintf("printf '%%%ds' '%s'", maxOutput, processKeys)),
-		"names no program that this ": configFile(t, "[default]\ncredential_process = "+t.TempDir()+"/gone "+canary),
+		"a token without a line end":                                 "AWS_CONTAINER_CREDENTIALS_FULL_URI=" + s.URL + "/container AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE=" + file(t, canary+"\n"),
+		"no such file":                                               "AWS_ROLE_ARN=a AWS_WEB_IDENTITY_TOKEN_FILE=" + t.TempDir() + "/gone",
+		"connection refused":                                         "AWS_CONTAINER_CREDENTIALS_FULL_URI=http://127.0.0.1:1/?" + canary,
+		"cannot get credentials from AWS_CONTAINER":                  "AWS_CONTAINER_CREDENTIALS_FULL_URI=" + s.URL + "/garbled",
+		"ended with exit status 3":                                   program("echo $1; echo $1 >&2; exit 3"),
+		"must print JSON":                                            program("echo $1"),
+		"printed more than 1048576":                                  program(fmt.Sprintf("printf '%%%ds' '%s'", maxOutput+1, processKeys)),
+		"":                                                           program(fmt.Sprintf("printf '%%%ds' '%s'", maxOutput, processKeys)),
+		"names no program that this ":                                configFile(t, "[default]\ncredential_process = "+t.TempDir()+"/gone "+canary),
 	} {
 		t.Run(want, func(t *testing.T) {
 			environment(t, s.URL, noKeys, env)
@@ -146,7 +140,6 @@ func TestProcess_forms(t *testing.T) {
 		plain + " $HOME/a ~/b":         dir + "/a," + dir + "/b",
 		`"` + spaced + `" "${HOME}/a"`: dir + "/a",
 		plain + " a | " + plain + " b": "b",
-		plain + ";note":                "",
 		"~/keys a":                     "a",
 	} {
 		environment(t, s.URL, noKeys, "HOME="+dir, "PATH="+dir, configFile(t, "[default]\ncredential_process = "+line+"\n"))
@@ -184,17 +177,6 @@ func TestProcess_hangs(t *testing.T) {
 	expectError(t, <-left, "")
 }
 
-func TestBucket_agentOnAnotherHost(t *testing.T) {
-	s := serve(t, issuer)
-	environment(t, s.URL, noKeys, "AWS_CONTAINER_CREDENTIALS_FULL_URI=http://192.0.2.1/container", "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE="+file(t, "task\n"))
-	b := mustOpen(t, "s3://history")
-	b.server.transport.DialContext = func(ctx context.Context, network, _ string) (net.Conn, error) {
-		return dial(ctx, network, s.Listener.Addr().String()) // whatever host it names
-	}
-	expectError(t, b.Put(t.Context(), "a", nil), "")
-	s.expect(t, "GET 192.0.2.1 |Authorization: task\n", "PUT |=from-container/")
-}
-
 // signedWith reports whether that secret key has signed r.
 func signedWith(r *http.Request, secret string) bool {
 	at, _ := time.Parse("20060102T150405Z", r.Header.Get("X-Amz-Date"))
@@ -205,17 +187,10 @@ func signedWith(r *http.Request, secret string) bool {
 }
 
 func TestBucket_secretWithComment(t *testing.T) {
-	for _, tt := range []struct {
-		line, secret, want string
-		requests           int // of two files
-	}{
-		{"a#b;c", "a#b;c", "", 2},
-		{"a ; note", "a", "", 2},
-		{"a;note", "a", "", 3},
-		{`"a"#note`, "a", "", 3},
-		{"`a#b`", "a#b", "", 3},
-		{"a", "b", "SignatureDoesNotMatch", 2},
-		{"a;note", "b", "SignatureDoesNotMatch", 2 * (1 + maxCorrections)},
+	for _, tt := range []struct{ line, secret, want string }{
+		{"a#b;c", "a#b;c", ""},
+		{"a ; note", "a", ""},
+		{"a;note", "a", "a comment needs a space before it"},
 	} {
 		s := serve(t, func(w http.ResponseWriter, r *http.Request, _ string) {
 			if !signedWith(r, tt.secret) {
@@ -223,9 +198,8 @@ func TestBucket_secretWithComment(t *testing.T) {
 			}
 		})
 		environment(t, s.URL, noKeys, keysFile(t, "[default]\naws_access_key_id = a\naws_secret_access_key = "+tt.line))
-		b := mustOpen(t, "s3://history")
-		expectError(t, errors.Join(b.Put(t.Context(), "a", []byte("a")), b.Put(t.Context(), "b", []byte("b"))), tt.want)
-		s.expect(t, slices.Repeat([]string{"PUT "}, tt.requests)...)
+		expectError(t, mustOpen(t, "s3://history").Put(t.Context(), "a", []byte("a")), tt.want)
+		s.expect(t, "PUT ")
 	}
 }
 

@@ -26,7 +26,7 @@ var errUnconfirmed = errors.New("the response has no ETag of S3, so the file may
 var remedies = map[string]string{ //nolint:gosec // names of errors, not credentials
 	"NoSuchBucket":                 "create the bucket",
 	"InvalidAccessKeyId":           "check the AWS credentials",
-	"SignatureDoesNotMatch":        "check the AWS credentials",
+	"SignatureDoesNotMatch":        "check the AWS credentials; in their file, a comment needs a space before it",
 	"ExpiredToken":                 "check the AWS credentials",
 	"InvalidToken":                 "check the AWS credentials",
 	"PermanentRedirect":            "set AWS_REGION to the bucket's region",

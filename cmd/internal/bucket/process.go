@@ -29,19 +29,8 @@ const (
 // and quotes its output in errors.
 type process string
 
-// Retrieve implements aws.CredentialsProvider. A # or ; that follows no space is first treated as part
-// of an argument. If the program then fails, it is run again with the line cut off there.
+// Retrieve implements aws.CredentialsProvider.
 func (p process) Retrieve(ctx context.Context) (aws.Credentials, error) {
-	keys, err := p.run(ctx)
-	if i := strings.IndexAny(string(p), "#;"); err != nil && i > 0 && !strings.ContainsAny(string(p[:i]), `"'`) {
-		if keys, err := p[:i].run(ctx); err == nil {
-			return keys, nil
-		}
-	}
-	return keys, err
-}
-
-func (p process) run(ctx context.Context) (aws.Credentials, error) {
 	fail := func(reason string) (aws.Credentials, error) {
 		return aws.Credentials{}, &credentialsError{"cannot get credentials from the AWS profile: credential_process " + reason}
 	}

@@ -18,13 +18,8 @@ import (
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 )
 
-const (
-	// defaultRegion signs requests until the server names another.
-	defaultRegion = "us-east-1"
-	// maxCorrections is how often a request is repeated with a corrected route: once for the region,
-	// and once for the form of the secret key.
-	maxCorrections = 2
-)
+// defaultRegion signs requests until the server names another.
+const defaultRegion = "us-east-1"
 
 var (
 	// amazonHost matches the names of Amazon S3, also those of VPC endpoints.
@@ -51,7 +46,6 @@ type server struct {
 type route struct {
 	region        string
 	wrongEndpoint bool // the configured endpoint is Amazon's for another region, so the SDK chooses one
-	stripComment  bool // the secret key is used without what looks like a trailing comment
 }
 
 func openServer(bucket string) (*server, error) {
@@ -127,7 +121,7 @@ func call[In, Out any](ctx context.Context, s *server, needs string, op func(*s3
 	return out, err
 }
 
-// do runs request, and repeats it if the error response shows that the route was wrong. A route is
+// do runs request, and repeats it once if the error response shows that the route was wrong. A route is
 // remembered only when it has worked. needs lists the required permissions, for the error message.
 func (s *server) do(ctx context.Context, needs string, request func(at func(*s3.Options)) error) error {
 	r := s.route.Load()
@@ -139,11 +133,7 @@ func (s *server) do(ctx context.Context, needs string, request func(at func(*s3.
 		r = &route{region: region}
 	}
 	err := request(r.apply)
-	for range maxCorrections {
-		next := s.correct(ctx, *r, err)
-		if next == *r {
-			break
-		}
+	if next := s.correct(*r, err); next != *r {
 		r = &next
 		err = request(r.apply)
 	}
@@ -156,14 +146,9 @@ func (s *server) do(ctx context.Context, needs string, request func(at func(*s3.
 
 // correct returns the route to try after a request with route r ended with err. It returns r if err
 // suggests no change.
-func (s *server) correct(ctx context.Context, r route, err error) route {
+func (s *server) correct(r route, err error) route {
 	if region := regionOf(err); region != "" {
 		r.region, r.wrongEndpoint = region, r.wrongEndpoint || status(err) < http.StatusBadRequest && publicHost.MatchString(s.endpoint.Host)
-	}
-	if refusalOf(err).code == "SignatureDoesNotMatch" {
-		if keys, err := s.client.Options().Credentials.Retrieve(ctx); err == nil && withoutComment(keys.SecretAccessKey) != keys.SecretAccessKey {
-			r.stripComment = !r.stripComment
-		}
 	}
 	return r
 }
@@ -186,9 +171,6 @@ func (s *server) locate(ctx context.Context) (string, error) {
 func (s *server) name() string { return cmp.Or(s.endpoint.String(), "Amazon S3") }
 
 func (r *route) apply(o *s3.Options) {
-	if r.stripComment {
-		o.Credentials = commentStripper{o.Credentials}
-	}
 	if r.wrongEndpoint {
 		o.BaseEndpoint = nil
 	}
@@ -200,7 +182,7 @@ func (r *route) apply(o *s3.Options) {
 }
 
 // signer makes a new signer for each request. The SDK's would keep the first secret that it has
-// seen with a key's id until midnight, also one that has been corrected or replaced.
+// seen with a key's id until midnight, also one that has been replaced.
 type signer struct{}
 
 // SignHTTP implements s3.HTTPSignerV4.

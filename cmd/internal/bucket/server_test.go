@@ -46,7 +46,7 @@ func TestBucket_settings(t *testing.T) {
 	const pair = "aws_access_key_id = from-file\naws_secret_access_key = s\n"
 	prod := configFile(t, "[default]\nregion = us-west-2\ns3 =\n  max_queue_size = 1\n[profile prod]\nregion = ap-south-1\nendpoint_url = "+s.URL+"/profile\n") +
 		" AWS_PROFILE=prod " + keysFile(t, "[prod]\naws_access_key_id = from-file\naws_secret_access_key = s\n")
-	services := configFile(t, "[default]\nendpoint_url = "+wrong+"\nservices = own\n[services own]\ns3 =\n  endpoint_url = "+s.URL+"/services # ours\n")
+	services := configFile(t, "[default]\nendpoint_url = "+wrong+"\nservices = own\n[services own]\ns3 =\n  endpoint_url = "+s.URL+"/services\n")
 	profile := func(before, after string) string {
 		return unset + " " + configFile(t, before+"[default]\nregion = ap-south-1\nendpoint_url = "+s.URL+"\n"+after)
 	}
@@ -63,19 +63,12 @@ func TestBucket_settings(t *testing.T) {
 		"any region":               {"AWS_REGION=Rack_1", "/Rack_1/s3/"},
 		"variants of Amazon's":     {"AWS_USE_FIPS_ENDPOINT=true AWS_USE_DUALSTACK_ENDPOINT=true", " /history/"},
 		"no home":                  {"HOME=" + os.DevNull, " /history/"},
-		"no default profile":       {"AWS_PROFILE=default", " /history/"},
-		"the retry mode of a CLI":  {"AWS_RETRY_MODE=legacy " + profile("", "retry_mode = legacy\ndefaults_mode = auto\n"), "/ap-south-1/s3/"},
-		"a byte order mark":        {profile("\ufeff", ""), "/ap-south-1/s3/"},
-		"comments":                 {profile("; a\r\n# b\r\n", "region: ca-west-1;near\r\n"), "/ca-west-1/s3/"},
-		"keys over a broken role":  {profile("", "role_arn = a\nsource_profile = gone\n"), "=from-variables/|/ap-south-1/s3/"},
-		"switches that it rejects": {"AWS_USE_FIPS_ENDPOINT=0 AWS_MAX_ATTEMPTS=many AWS_DEFAULTS_MODE=fast", " /history/"},
+		"settings without effect":  {profile("", "retry_mode = adaptive\ndefaults_mode = auto\n"), "/ap-south-1/s3/"},
+		"keys over a role":         {profile("", "role_arn = a\nsource_profile = default\n"+pair), "=from-variables/|/ap-south-1/s3/"},
+		"comments":                 {profile("; a\r\n# b\r\n", "region: ca-west-1 ; near\r\n"), "/ca-west-1/s3/"},
 		"no such services":         {profile("", "services = gone\n"), " /history/"},
-		"keys over half a pair":    {profile("", "aws_access_key_id = half\n"), "=from-variables/|/ap-south-1/s3/"},
 		"another profile's half":   {noKeys + " " + profile("[profile b]\naws_access_key_id = half\n", pair), "=from-file/"},
-		"a pair across the files":  {noKeys + " " + profile("", "aws_access_key_id = from-file") + " " + keysFile(t, "[default]\naws_secret_access_key = s"), "=from-file/"},
-		"no role for the source":   {noKeys + " " + profile("", pair+"source_profile = default\n"), "=from-file/"},
-		"no such SSO session":      {noKeys + " " + profile("", pair+"sso_session = gone\n"), "=from-file/"},
-		"comments on keys":         {noKeys + " " + profile("", pair+"aws_access_key_id = \"new\";note\naws_session_token = t#note\n"), "=new/|Security-Token: t\n"},
+		"comments on keys":         {noKeys + " " + profile("", pair+"aws_access_key_id = \"new\" ;note\naws_session_token = t #note\n"), "=new/|Security-Token: t\n"},
 		"lines that do not count":  {profile("", "") + " " + keysFile(t, "region = a\n[profile default]\nregion = b\n"), "/ap-south-1/s3/"},
 		"[profile default]":        {noKeys + " " + configFile(t, "[profile default]\n") + " " + keysFile(t, "[ default ]\n"+pair), "=from-file/"},
 		"in the credentials file":  {profile("", "") + " " + keysFile(t, "[default]\nendpoint_url = "+s.URL+"/keys\n"), " /keys/history/"},
@@ -99,6 +92,14 @@ func TestOpen_errors(t *testing.T) {
 		"contains no PEM certificate":    "AWS_CA_BUNDLE=" + file(t, canary),
 		"AWS_CONFIG_FILE: read":          "AWS_CONFIG_FILE=" + t.TempDir(),
 		`source_profile "gone"`:          noKeys + " " + configFile(t, "[default]\nrole_arn = a\nsource_profile = gone\n"),
+		"AWS_RETRY_MODE":                 "AWS_RETRY_MODE=legacy",
+		"retry_mode in the AWS profile":  configFile(t, "[default]\nretry_mode = "+canary),
+		"has a byte order mark":          configFile(t, "\ufeff[default]\n"),
+		"is UTF-16":                      keysFile(t, "\xff\xfe[\x00"),
+		"put a comment on a line":        "AWS_ENDPOINT_URL= " + configFile(t, "[default]\nservices = own\n[services own]\ns3 =\n  endpoint_url = http://127.0.0.1:1/a # ours\n"),
+		"both keys must be in one file":  configFile(t, "[default]\naws_access_key_id = a") + " " + keysFile(t, "[default]\naws_secret_access_key = "+canary),
+		"need role_arn":                  configFile(t, "[default]\nsource_profile = default\n"),
+		"sso_session needs its section":  configFile(t, "[default]\nsso_session = gone\n"),
 		"mfa_serial":                     noKeys + " " + configFile(t, "[default]\nrole_arn = a\ncredential_process = a\nmfa_serial = a\n"),
 		`"aws configure list"`:           noKeys + " " + configFile(t, "[default]\nrole_arn = a\nsource_profile = default\naws_access_key_id = "+canary+"\n"),
 	} {
