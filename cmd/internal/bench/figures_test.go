@@ -16,6 +16,8 @@ import (
 	"testing"
 	"time"
 
+	"example.com/belfry/fsm/job"
+
 	"example.com/belfry/api/client"
 	"example.com/belfry/chaos/drill"
 	"example.com/belfry/chaos/process"
@@ -266,7 +268,7 @@ func TestFigures_bareRaft(t *testing.T) {
 		}
 		all := (&bench{http: &http.Client{}}).watch(t.Context(), urls, o.Key)
 		before := usageOf(t.Context(), all)
-		pause(t.Context(), idle)
+		job.Sleep(t.Context(), idle)
 		var percent []float64
 		for i, u := range usageOf(t.Context(), all) {
 			percent = append(percent, 100*(u.cpu-before[i].cpu)/idle.Seconds())
@@ -310,9 +312,9 @@ func TestFigures_groups(t *testing.T) {
 		for _, size := range [][2]int{{1, 1}, {3, 1}, {3, 2}, {3, 4}} {
 			t.Run(fmt.Sprintf("batch=%d,nodes=%d,groups=%d", batch, size[0], size[1]), func(t *testing.T) {
 				c, o := open(t, size[0], Load{Accounts: 64, Connections: max(24, 384/batch), Batch: batch, Bucket: batch})
-				pause(t.Context(), 2*time.Second) // for the feature level
+				job.Sleep(t.Context(), 2*time.Second) // for the feature level
 				must(0, o.Admin.Do(t.Context(), http.MethodPut, "/cluster/1/event-groups", map[string]int{"count": size[1]}, nil))
-				pause(t.Context(), 20*time.Second) // for the leaders to spread
+				job.Sleep(t.Context(), 20*time.Second) // for the leaders to spread
 				for _, n := range c.Nodes() {
 					limit(t, n)
 				}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io"
 	"time"
+
+	"example.com/belfry/fsm/job"
 )
 
 const (
@@ -62,7 +64,7 @@ func (o *outage) backlog(tr *tracker) (size int, at time.Duration, drained bool)
 
 // await calls stop when the outage is over and its backlog has drained.
 func (o *outage) await(ctx context.Context, tr *tracker, stop func()) {
-	for pause(ctx, o.to); ctx.Err() == nil; pause(ctx, time.Second) {
+	for job.Sleep(ctx, o.to); ctx.Err() == nil; job.Sleep(ctx, time.Second) {
 		if _, _, drained := o.backlog(tr); drained {
 			stop()
 		}

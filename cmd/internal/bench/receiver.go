@@ -14,6 +14,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"example.com/belfry/fsm/job"
+
 	"github.com/hashicorp/go-hclog"
 )
 
@@ -103,7 +105,7 @@ func (r *receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	case path == hangPath:
 		<-req.Context().Done()
 	case status == http.StatusOK && r.answer > 0:
-		pause(req.Context(), answerTime(r.answer))
+		job.Sleep(req.Context(), answerTime(r.answer))
 	}
 	w.WriteHeader(status)
 }

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"example.com/belfry/fsm/job"
 )
 
 const (
@@ -90,7 +92,7 @@ func (b *bench) round(ctx context.Context, s *subject, p plan) (Round, error) {
 		posters.Go(func() { b.postFor(ctx, posting, tr, s.urls[c%len(s.urls)], p) })
 	}
 	if p.leadIn > 0 {
-		pause(ctx, p.leadIn)
+		job.Sleep(ctx, p.leadIn)
 		unaccepted := before.unaccepted // what is delayed in the lead-in delays the rest
 		before = s.sample(ctx)
 		before.unaccepted = unaccepted
@@ -134,7 +136,7 @@ func (b *bench) postFor(ctx, posting context.Context, tr *tracker, url string, p
 			return
 		}
 		if wait > 0 {
-			pause(posting, wait)
+			job.Sleep(posting, wait)
 			if posting.Err() != nil {
 				tr.drop(request)
 				return
@@ -150,7 +152,7 @@ func (b *bench) postFor(ctx, posting context.Context, tr *tracker, url string, p
 		err := b.post(ctx, url, authorization, b.body(resource, first, b.Batch, b.traffic))
 		tr.answered(request, err)
 		if err != nil {
-			pause(ctx, refusalPause)
+			job.Sleep(ctx, refusalPause)
 		}
 	}
 }
@@ -182,11 +184,4 @@ func (b *bench) post(ctx context.Context, url, authorization string, body []byte
 	}
 	_, _ = io.Copy(io.Discard, resp.Body)
 	return nil
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
 }

@@ -6,6 +6,8 @@ import (
 	"math"
 	"slices"
 	"time"
+
+	"example.com/belfry/fsm/job"
 )
 
 const (
@@ -198,7 +200,7 @@ func (tr *tracker) verdict(p plan) string {
 
 // judge stops a step as soon as it has failed, which keeps its backlog small.
 func judge(ctx context.Context, tr *tracker, p plan, stop func()) {
-	for ; ctx.Err() == nil; pause(ctx, p.length/judgements) {
+	for ; ctx.Err() == nil; job.Sleep(ctx, p.length/judgements) {
 		if tr.failure(int(float64(p.rate)*p.length.Seconds())*tr.fanOut) != "" {
 			stop()
 		}

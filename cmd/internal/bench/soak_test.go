@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"example.com/belfry/fsm/job"
+
 	"example.com/belfry/api/client"
 	"example.com/belfry/chaos/process"
 	"example.com/belfry/dispatch/event"
@@ -70,18 +72,18 @@ func TestSoak(t *testing.T) {
 	var chores sync.WaitGroup
 	for every, chore := range map[time.Duration]func(){sampleEvery: s.observe, searchEvery: s.search, eraseEvery: s.erase} {
 		chores.Go(func() {
-			for pause(ctx, max(every, choreLag)); ctx.Err() == nil; pause(ctx, every) {
+			for job.Sleep(ctx, max(every, choreLag)); ctx.Err() == nil; job.Sleep(ctx, every) {
 				chore()
 			}
 		})
 	}
 	var segments []string
 	chores.Go(func() {
-		pause(ctx, *soakFor/8)
+		job.Sleep(ctx, *soakFor/8)
 		s.nodes[2].Kill()
-		pause(ctx, sampleEvery)
+		job.Sleep(ctx, sampleEvery)
 		must(0, s.nodes[2].Start())
-		pause(ctx, *soakFor*3/8)
+		job.Sleep(ctx, *soakFor*3/8)
 		segments = segmentsOf(s.nodes...)
 	})
 	r := must(s.round(t.Context(), s.subject, plan{rate: load.Rate, length: *soakFor}))

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"sync"
 	"time"
+
+	"example.com/belfry/fsm/job"
 )
 
 const (
@@ -141,7 +143,7 @@ func (tr *tracker) await(ctx context.Context, patience time.Duration) {
 		if over {
 			return
 		}
-		pause(ctx, awaitPause)
+		job.Sleep(ctx, awaitPause)
 	}
 }
 
