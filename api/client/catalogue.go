@@ -124,8 +124,8 @@ func (c Catalogue) HideBuiltIn(ctx context.Context, hide bool) ([]ConfigurationC
 }
 
 // Load returns the result of [Catalogue.Channels] as a [model.Catalogue], for lookups by name. If
-// the node's release has no catalogue API, Load returns nil, which is a valid catalogue of the
-// built-in channels.
+// the server has no catalogue API (see Options.AnyServer), Load returns nil, which is a valid
+// catalogue of the built-in channels.
 func (c Catalogue) Load(ctx context.Context, r Read) (*model.Catalogue, error) {
 	list, err := c.list(ctx, r)
 	if model.CodeOf(err) == model.CodeNotFound {
@@ -133,29 +133,21 @@ func (c Catalogue) Load(ctx context.Context, r Read) (*model.Catalogue, error) {
 	} else if err != nil {
 		return nil, err
 	}
-	specs, level := make([]model.ChannelSpec, 0, len(list.Results)), model.LevelThree
+	specs := make([]model.ChannelSpec, 0, len(list.Results))
 	for _, ch := range list.Results {
 		spec := ch.Spec()
 		spec.Own = !ch.BuiltIn
 		specs = append(specs, spec)
-		for _, t := range ch.Events {
-			if t.BuiltIn && model.AddedAtLevelFour(ch.Name, t.Name) {
-				level = model.LevelFour
-			}
-		}
 	}
-	if list.HideBuiltIn {
-		level = model.LevelFour // from which on that is stored
-	}
-	for _, builtIn := range model.BuiltInAt(level).Channels() { // one that is not listed is hidden from the caller
+	for _, builtIn := range model.BuiltInAt(model.FeatureLevel).Channels() { // one that is not listed is hidden from the caller
 		if !slices.ContainsFunc(list.Results, func(ch Channel) bool { return ch.Name == builtIn.Name }) {
 			specs = append(specs, model.ChannelSpec{Name: builtIn.Name, Hidden: true})
 		}
 	}
 	if list.HideBuiltIn {
-		return model.NewCatalogueAt(level, specs).Hiding(), nil
+		return model.NewCatalogueAt(model.FeatureLevel, specs).Hiding(), nil
 	}
-	return model.NewCatalogueAt(level, specs), nil
+	return model.NewCatalogueAt(model.FeatureLevel, specs), nil
 }
 
 // Channel returns one channel with the examples and schemas of its event types. If events are

@@ -2,8 +2,8 @@ package client
 
 import "testing"
 
-// A node of an older release has no such route, and the built-in channels alone.
-func TestCatalogue_LoadFromOlderNode(t *testing.T) {
+// Another server with the /subscriptions/1 API has no such route, and the built-in channels alone.
+func TestCatalogue_LoadFromOtherServer(t *testing.T) {
 	t.Parallel()
 	c, _ := newScripted(t, Retry{}, []reply{{status: 404, body: "{}"}})
 	catalogue, err := c.Catalogue().Load(t.Context(), Read{})

@@ -72,8 +72,7 @@ type ErasurePreview struct {
 	// Matches lists up to five of the newest events. It is empty without the scope events:read.
 	Matches []ErasureMatch `json:"matches,omitempty"`
 	// TermCounts has an entry for each search and then for each value, in the order of the request.
-	// It is empty if a node of release 0.4 or earlier cannot tell. With UnreachableNodes, the counts
-	// may be too low.
+	// With UnreachableNodes, the counts may be too low.
 	TermCounts []ErasureTermCount `json:"termCounts,omitempty"`
 	// UnreachableNodes lists the nodes that did not respond, and may have more events.
 	UnreachableNodes []string `json:"unreachableNodes,omitempty"`

@@ -3,7 +3,6 @@ package client
 import (
 	"context"
 	"net/http"
-	"strings"
 )
 
 type (
@@ -26,8 +25,7 @@ func IfMatch(ctx context.Context, tag string) context.Context {
 
 func ifMatch(ctx context.Context) string {
 	tag, _ := ctx.Value(ifMatchKey{}).(string)
-	// A proxy that compresses marks tags as weak, and nodes of earlier versions refuse those.
-	return strings.TrimPrefix(tag, "W/")
+	return tag
 }
 
 func keepETag(ctx context.Context, resp *http.Response) {

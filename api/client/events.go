@@ -79,7 +79,7 @@ func (c *Client) Publish(ctx context.Context, es ...Event) ([]event.Receipt, err
 
 // PublishLenient is like [Client.Publish], but an event that can never succeed gets a receipt with
 // the status [event.Rejected] and the reason, and the others are accepted. An error concerns the
-// whole request. Nodes of release 0.3 and earlier treat the call as Publish.
+// whole request.
 //
 // It calls POST /events/1/events?handling=lenient and requires the scope events:write.
 func (c *Client) PublishLenient(ctx context.Context, es ...Event) ([]event.Receipt, error) {

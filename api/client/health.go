@@ -42,7 +42,7 @@ const (
 	HistoryCopied   HistoryState = "COPIED"    // all history is on two nodes
 	HistoryCopying  HistoryState = "COPYING"   // some history is on one node only
 	HistoryWaiting  HistoryState = "WAITING"   // a node has not reported which history it holds
-	HistoryNoCopies HistoryState = "NO_COPIES" // the cluster has one node, or a node of an earlier release
+	HistoryNoCopies HistoryState = "NO_COPIES" // the cluster has one node
 )
 
 // HistoryHealth describes how much of the history has a copy on a second node.
@@ -88,13 +88,11 @@ type NodeHealth struct {
 	Groups []GroupHealth `json:"groups"`
 	// Disk describes the disk that holds the node's data directory.
 	Disk DiskHealth `json:"disk"`
-	// Certificates lists the TLS certificates that the node uses. Nodes of earlier releases omit
-	// it.
+	// Certificates lists the TLS certificates that the node uses.
 	Certificates []CertificateHealth `json:"certificates,omitempty"`
-	// Kept lists the retention of each kind of data that expires. Nodes of earlier releases omit
-	// it.
+	// Kept lists the retention of each kind of data that expires.
 	Kept []KeptHealth `json:"kept,omitempty"`
-	// History is the node's view of the history's copies. Nodes of earlier releases omit it.
+	// History is the node's view of the history's copies.
 	History HistoryHealth `json:"history,omitzero"`
 	// Backups is what the node knows of the cluster's scheduled backups. It is zero without a schedule.
 	Backups BackupHealth `json:"backups,omitzero"`

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// headerNode is in every response of the API, in all releases.
+	// headerNode is in every response of the API.
 	headerNode = "Belfry-Node"
 	// maxProbeBody is how much of a probe's response is read, so that its connection can be reused.
 	maxProbeBody = 4 << 10
@@ -70,7 +70,7 @@ func (k *call) needsNode(status int, body []byte) bool {
 	case k.path == "/metrics" && bytes.Contains(body, []byte("\nbelfry_")):
 		return false // a node's --admin-addr serves these without the headers of the API
 	case status == http.StatusNotFound && strings.HasPrefix(k.path, channelsPath):
-		return true // Catalogue.Load takes it for a release without a catalogue
+		return true // Catalogue.Load takes it for a server without a catalogue
 	}
 	return status < http.StatusMultipleChoices || k.anyStatus != nil
 }

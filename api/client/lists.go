@@ -97,17 +97,13 @@ func (p *Page[T]) UnmarshalJSON(b []byte) error {
 //		return c.Profiles(ctx, client.ProfileFilter{}, r)
 //	}) {
 //
-// Nodes of earlier releases that lack cursors are read by page number. Concurrent changes can then
+// A list without cursors, such as a sorted one, is read by page number. Concurrent changes can then
 // skip or repeat objects.
 func All[T any](ctx context.Context, list func(context.Context, Read) (Page[T], error)) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		r := Read{Size: model.MaxPageSize, Walk: true}
-		for n := 0; ; n++ {
+		for {
 			p, err := list(ctx, r)
-			if r.Walk && !walks(p, n, err) {
-				r = Read{Size: r.Size, Page: n}
-				p, err = list(ctx, r)
-			}
 			if err != nil {
 				var zero T
 				yield(zero, err)
@@ -118,21 +114,12 @@ func All[T any](ctx context.Context, list func(context.Context, Read) (Page[T], 
 					return
 				}
 			}
-			if r.Walk && p.NextCursor == "" || !r.Walk && n+1 >= p.Paging.TotalPages {
+			if p.NextCursor == "" && (r.Cursor != "" || r.Page+1 >= p.Paging.TotalPages) {
 				return
 			}
-			r.Cursor, r.Page = p.NextCursor, n+1
+			r = Read{Size: r.Size, Page: r.Page + 1, Walk: p.NextCursor != "", Cursor: p.NextCursor}
 		}
 	}
-}
-
-// walks reports whether page n of a walk is one. A node of an earlier release
-// refuses the cursor or gives its first page without one.
-func walks[T any](p Page[T], n int, err error) bool {
-	if err != nil {
-		return n > 0 || model.CodeOf(err) != model.CodeInvalid
-	}
-	return p.Paging.Page == n && (n > 0 || p.NextCursor != "" || p.Paging.TotalPages <= 1)
 }
 
 // List returns one page of any list, with each object as raw JSON. The path is that of the list, as

@@ -54,18 +54,11 @@ func TestAll(t *testing.T) {
 	}
 }
 
-// Nodes of an earlier release ignore cursors, or refuse them as unknown.
+// A sorted list, and the keys of a user, come without a cursor.
 func TestAll_withoutCursors(t *testing.T) {
 	t.Parallel()
-	numbered := []reply{accountsPage(0, "ab", ""), accountsPage(1, "cd", ""), accountsPage(2, "e", "")}
-	for name, first := range map[string][]reply{
-		"ignored":    append([]reply{accountsPage(0, "ab", "")}, numbered...),
-		"refused":    append([]reply{{status: 400, body: `{"code":"invalid"}`}}, numbered...),
-		"later node": append([]reply{accountsPage(0, "ab", "c1"), accountsPage(0, "ab", "")}, numbered[1:]...),
-	} {
-		c, s := newScripted(t, Retry{}, first)
-		if ids, err := allAccounts(t, c, 99); ids != "abcde" || err != nil || s.seen[len(s.seen)-1].line != "GET /accounts/1/accounts?page=2&size=100" {
-			t.Errorf("%s: %s, %v, %+v", name, ids, err, s.seen)
-		}
+	c, s := newScripted(t, Retry{}, []reply{accountsPage(0, "ab", ""), accountsPage(1, "cd", ""), accountsPage(2, "e", "")})
+	if ids, err := allAccounts(t, c, 99); ids != "abcde" || err != nil || s.seen[2].line != "GET /accounts/1/accounts?page=2&size=100" {
+		t.Errorf("%s, %v, %+v", ids, err, s.seen)
 	}
 }

@@ -49,7 +49,7 @@ func (c *Client) switchAccount(req *http.Request, path string) {
 	case c.as != nil:
 		req.Header["Belfry-Account"] = c.as
 	case c.account == "":
-	// The search takes no accountId, and older nodes ignore it for signing secrets.
+	// The search takes no accountId. For signing secrets, the header makes a refusal name the scope they need.
 	case strings.HasPrefix(path, "/search/"), strings.HasPrefix(path, eventRoutes+"profiles/") && strings.HasSuffix(strings.TrimSuffix(path, "/rotate"), "/signing-secret"):
 		req.Header.Set("Belfry-Account", c.account)
 	}

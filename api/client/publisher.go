@@ -260,12 +260,11 @@ func (p *Publisher) post(batch []queued) {
 	}
 }
 
-// smallerMayPass reports whether a refusal may be due to one event of a batch, or to its size. Nodes of
-// release 0.3 and earlier refuse all events for an invalid one.
+// smallerMayPass reports whether a refusal may be due to one event of a batch, or to its size.
 func smallerMayPass(err error) bool {
 	code := model.CodeOf(err)
 	if e, ok := errors.AsType[*model.Error](err); ok && code == model.CodeUnavailable {
-		return len(e.Fields) > 0 // such as an event whose type comes with an upgrade
+		return len(e.Fields) > 0 // such as an event whose account has not reached the node
 	}
 	return code != model.CodeUnknownOutcome && code != model.CodeUnauthorized && code != model.CodeInternal
 }
