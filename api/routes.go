@@ -39,7 +39,7 @@ func (s *Server) routerOptions() rest.Options {
 // routes joins the tables of all areas. /docs lists the operations of a group in this order.
 func (s *Server) routes() []rest.Route {
 	o := &s.o
-	reviewer := &rest.Reviewer{Config: o.Reader, Level: o.FeatureLevel, Now: o.Now}
+	reviewer := &rest.Reviewer{Config: o.Reader, Now: o.Now}
 	probes := &healthHandler{checks: o.Ready, balancer: o.Balancer, warnings: o.Warnings, alive: o.Alive, draining: &s.draining}
 	return slices.Concat(
 		s.eventRoutes(),
@@ -62,7 +62,7 @@ func (s *Server) subscriptionRoutes(reviewer *rest.Reviewer) []rest.Route {
 		Changes: o.Changes, Renewals: renewals, Drops: o.Drops, Missed: missed, Channels: o.Channels, Defaults: o.Defaults,
 		SigningSecrets: o.SigningSecrets, SuppliedSecrets: supplied,
 		Tester: o.Tester, ProfileTester: profileTester, TokenTester: tokenTester, URLs: cmp.Or(o.StoredURLs, o.URLs),
-		Lists: s.router.Lists, Reviewer: reviewer, Processors: o.Processors, Level: o.FeatureLevel, Logger: o.Logger, Now: o.Now,
+		Lists: s.router.Lists, Reviewer: reviewer, Processors: o.Processors, Logger: o.Logger, Now: o.Now,
 		CatalogueBytes: o.Limits.CatalogueBytes,
 	})
 }
@@ -79,7 +79,7 @@ func (s *Server) eventRoutes() []rest.Route {
 		Archive: o.Archive, Counter: counter, Resender: o.Resender, SentBodies: o.SentBodies, Finder: o.Finder, Erasures: o.Erasures,
 		Watcher: o.Watcher, Meter: meter, Puller: o.Puller, Health: o.EventHealth, Destinations: o.Destinations, Activities: o.Activities,
 		Lists: s.router.Lists, Exports: s.router.Exports, Audit: s.router.Audit, Rates: s.router.Rates, Tails: s.tails, Polls: s.polls,
-		Processors: o.Processors, Registerer: o.Registerer, Level: o.FeatureLevel, Drill: o.Drill, Now: o.Now,
+		Processors: o.Processors, Registerer: o.Registerer, Drill: o.Drill, Now: o.Now,
 		Memory: o.Memory, MaxBody: o.Limits.EventBody, MaxEventBytes: o.Limits.EventBytes, MaxEvents: o.Limits.BatchEvents,
 	})
 }
@@ -92,7 +92,7 @@ func (s *Server) accountRoutes(reviewer *rest.Reviewer) []rest.Route {
 		AuditPeriods: o.AuditPeriods, DeletedAccounts: o.DeletedAccounts, DeletedAuditAge: o.DeletedAuditAge,
 		PortalLinks: o.PortalLinks, PortalOrigin: o.PortalOrigin, TrustedProxies: o.TrustedProxies,
 		Auth: s.router.Auth, Tokens: s.router.Tokens, SignOuts: s.router.SignOuts, Lists: s.router.Lists, Exports: s.router.Exports, Reviewer: reviewer,
-		Level: o.FeatureLevel, Now: o.Now,
+		Now:         o.Now,
 		KeyRequests: l.KeyRequests, SessionLifetime: l.SessionLifetime, BearerLifetime: l.BearerLifetime, SessionLimit: l.SessionLimit,
 	})
 }

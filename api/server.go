@@ -111,8 +111,6 @@ type Options struct {
 	Processors *expr.Processors
 	// Memory is how many bytes the process may use, of which compiled schemas get a share; zero: unknown.
 	Memory int64
-	// FeatureLevel is the one in force; nil: that of this build.
-	FeatureLevel func() uint64
 	// TokenKey signs session and bearer tokens.
 	TokenKey []byte
 	// TokenKeys, when it is set, gives at any time the key that signs tokens in
@@ -188,7 +186,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.router.Se
 func (s *Server) FinishSignOuts(ctx context.Context) error { return s.router.SignOuts.Run(ctx) }
 
 // FinishViews tells the audit log who signed in or opened other accounts while it could not be
-// written: without a quorum, or during an upgrade. It returns when ctx ends.
+// written for want of a quorum. It returns when ctx ends.
 func (s *Server) FinishViews(ctx context.Context) error { return s.router.Audit.Run(ctx) }
 
 // CountLeftOut logs how many lines about refused requests were left out. It returns when ctx ends.

@@ -57,7 +57,6 @@ type auditHandler struct {
 	retention time.Duration
 	lists     *rest.Lister
 	exports   *rest.Exporter
-	level     rest.FeatureLevel
 }
 
 func (h *auditHandler) routes() []rest.Route {

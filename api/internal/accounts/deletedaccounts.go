@@ -29,8 +29,6 @@ func (h *auditHandler) listDeletedAccounts(r *rest.Request) error {
 		return err
 	case h.deleted == nil:
 		return errNoDeletedAccounts()
-	case h.level.BelowThree():
-		return model.Errorf(model.CodeConflict, "listing deleted accounts requires all nodes to run this version of belfry: upgrade the other nodes first")
 	}
 	return rest.RespondList(r, l, func(d model.DeletedAccount) client.DeletedAccount {
 		return client.DeletedAccount{AccountID: d.ID, Name: d.Name, DeletedAt: d.DeletedAt, DeletedBy: d.DeletedBy, Records: d.Records, KeptUntil: d.CreatedAt.Add(h.retention)}

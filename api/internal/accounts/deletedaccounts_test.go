@@ -10,15 +10,13 @@ import (
 	"example.com/belfry/api"
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/apitest"
-	"example.com/belfry/fsm/model"
 )
 
 // INV api-deleted-audit-for-admins.
 func TestAudit_ofDeletedAccounts(t *testing.T) {
 	t.Parallel()
-	level := model.LevelThree
 	h := apitest.New(t, func(o *api.Options) {
-		o.DeletedAccounts, o.DeletedAuditAge, o.FeatureLevel = apitest.FakeDeleted{}, 48*time.Hour, func() uint64 { return level }
+		o.DeletedAccounts, o.DeletedAuditAge = apitest.FakeDeleted{}, 48*time.Hour
 	})
 	admin := apitest.ClientOf(t, h, apitest.KeyAdmin)
 	for name, tc := range map[string]struct {
@@ -47,7 +45,5 @@ func TestAudit_ofDeletedAccounts(t *testing.T) {
 	if got := h.Must(t, http.MethodGet, apitest.DeletedAccountsPath+"?cursor=", apitest.KeyAdmin, "", http.StatusOK); !strings.Contains(got, `"keptUntil":"2026-03-06T05:06:07Z"`) {
 		t.Errorf("deleted accounts: %s", got)
 	}
-	level = model.LevelTwo
-	h.Must(t, http.MethodGet, apitest.DeletedAccountsPath, apitest.KeyAdmin, "", http.StatusConflict)
 	h.Must(t, http.MethodGet, apitest.DeletedAccountsPath+"/acme/audit?cursor=", apitest.KeyAdmin, "", http.StatusOK)
 }

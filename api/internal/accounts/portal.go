@@ -85,10 +85,6 @@ func (h *portalHandler) createPortalLink(r *rest.Request) error {
 	defer cancel()
 	// The link is tried first, so that one which is refused leaves no account behind.
 	err = h.links.CreatePortalLink(ctx, r.Caller.Actor, l)
-	if e, ok := errors.AsType[*model.Error](err); ok && in.Scopes == nil && e.Code == model.CodeConflict && e.Field == "scopes" {
-		l.Scopes = model.DefaultPortalScopes() // some nodes do not know the others
-		err = h.links.CreatePortalLink(ctx, r.Caller.Actor, l)
-	}
 	if in.CreateAccount && model.CodeOf(err) == model.CodeNotFound {
 		err = h.createWithAccount(ctx, r.Caller.Actor, l)
 	}

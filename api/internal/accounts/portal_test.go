@@ -1,10 +1,8 @@
 package accounts_test
 
 import (
-	"context"
 	"encoding/json"
 	"net/http"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -59,43 +57,26 @@ func TestPortal_create(t *testing.T) {
 	}
 }
 
-// levelTwoPortal keeps links while some nodes do not know the scopes of feature level three.
-type levelTwoPortal struct{ apitest.FakePortal }
-
-func (f levelTwoPortal) CreatePortalLink(ctx context.Context, by model.Actor, l model.PortalLink) error {
-	if slices.ContainsFunc(l.Scopes, func(s model.Scope) bool { return s.Level() > model.LevelTwo }) {
-		return &model.Error{Code: model.CodeConflict, Field: "scopes", Message: "upgrade the others first"}
-	}
-	return f.FakePortal.CreatePortalLink(ctx, by, l)
-}
-
-// A link that names no scopes gains the narrow ones that its creator can give and all nodes know.
+// A link that names no scopes gains the narrow ones that its creator can give.
 func TestPortal_defaultScopes(t *testing.T) {
 	t.Parallel()
 	const creator, always = "key-of-the-creator-of-links", `"scopes":["subscriptions:manage","events:read","events:test"`
 	for _, tt := range []struct {
-		holds    model.Scope
-		levelTwo bool
-		body     string
-		status   int
-		has      string
+		holds  model.Scope
+		body   string
+		status int
+		has    string
 	}{
-		{model.ScopeAuditRead, false, `{}`, 201, always + `]`},
-		{model.ScopeSecurityReveal, false, `{}`, 201, always + `,"signing:reveal"]`},
-		{model.ScopeSigningReveal, false, `{}`, 201, always + `,"signing:reveal"]`},
-		{model.ScopeEventsWrite, false, `{}`, 201, always + `,"events:resend"]`},
-		{model.ScopeEventsResend, false, `{}`, 201, always + `,"events:resend"]`},
-		{model.ScopeAdminAccounts, false, `{}`, 201, always + `,"signing:reveal","events:resend"]`},
-		{model.ScopeAdminAccounts, false, `{` + always + `]}`, 201, always + `]`},
-		{model.ScopeEventsWrite, false, `{"scopes":["signing:reveal"]}`, 403, "/scopes/0"},
-		{model.ScopeAdminAccounts, true, `{}`, 201, always + `]`},
-		{model.ScopeAdminAccounts, true, `{"scopes":["events:read","events:resend"]}`, 409, "upgrade"},
+		{model.ScopeAuditRead, `{}`, 201, always + `]`},
+		{model.ScopeSecurityReveal, `{}`, 201, always + `,"signing:reveal"]`},
+		{model.ScopeSigningReveal, `{}`, 201, always + `,"signing:reveal"]`},
+		{model.ScopeEventsWrite, `{}`, 201, always + `,"events:resend"]`},
+		{model.ScopeEventsResend, `{}`, 201, always + `,"events:resend"]`},
+		{model.ScopeAdminAccounts, `{}`, 201, always + `,"signing:reveal","events:resend"]`},
+		{model.ScopeAdminAccounts, `{` + always + `]}`, 201, always + `]`},
+		{model.ScopeEventsWrite, `{"scopes":["signing:reveal"]}`, 403, "/scopes/0"},
 	} {
-		h := apitest.New(t, apitest.WithPortal, func(o *api.Options) {
-			if tt.levelTwo {
-				o.PortalLinks = levelTwoPortal{apitest.SamplePortal()}
-			}
-		})
+		h := apitest.New(t, apitest.WithPortal)
 		h.AddKey(t, creator, model.Key{Account: apitest.Acme, Scopes: append(model.DefaultPortalScopes(), model.ScopeAccountsManage, tt.holds)})
 		apitest.Scenario{Method: http.MethodPost, URL: apitest.AcmeLinks, Key: creator, Body: tt.body, Status: tt.status, Has: []string{tt.has}}.On(t, h)
 	}

@@ -78,10 +78,6 @@ func TestQuotas_refused(t *testing.T) {
 	h.Must(t, "GET", apitest.AccountsPath+"/other/quotas", apitest.KeyManage, "", 404)
 	h.Must(t, "GET", apitest.AccountsPath+"/none/quotas", apitest.KeyAdmin, "", 404)
 	h.Must(t, "PUT", apitest.AccountsPath+"/none/quotas", apitest.KeyAdmin, `{"keys":1}`, 404)
-	h.Config.Fail = model.Errorf(model.CodeConflict, "upgrade the others first")
-	if got := h.Must(t, "PUT", own, apitest.KeyAdmin, `{"profiles":5}`, 409); !strings.Contains(got, "upgrade the others first") {
-		t.Errorf("with older nodes: %s", got)
-	}
 	without := apitest.New(t, func(o *api.Options) { o.Quotas = nil })
 	without.Must(t, "GET", own, apitest.KeyManage, "", 503)
 }

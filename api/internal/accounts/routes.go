@@ -31,7 +31,6 @@ type Options struct {
 	Lists    *rest.Lister
 	Exports  *rest.Exporter
 	Reviewer *rest.Reviewer
-	Level    rest.FeatureLevel
 	Now      func() time.Time
 
 	PortalOrigin    string
@@ -46,13 +45,13 @@ type Options struct {
 // Routes gives each handler its dependencies and joins their tables.
 func Routes(o Options) []rest.Route {
 	sessions := &sessionHandler{
-		reader: o.Reader, writer: o.Writer, auth: o.Auth, tokens: o.Tokens, signOuts: o.SignOuts, level: o.Level,
+		reader: o.Reader, writer: o.Writer, auth: o.Auth, tokens: o.Tokens, signOuts: o.SignOuts,
 		sessionLifetime: o.SessionLifetime, bearerLifetime: o.BearerLifetime, sessionLimit: o.SessionLimit, providerLimit: o.ProviderSessionLimit,
 	}
 	userKeys := &userKeysHandler{creators: o.KeyCreators}
 	audit := &auditHandler{
 		reader: o.Reader, periods: o.AuditPeriods, deleted: o.DeletedAccounts, retention: o.DeletedAuditAge,
-		lists: o.Lists, exports: o.Exports, level: o.Level, named: o.Provider != nil,
+		lists: o.Lists, exports: o.Exports, named: o.Provider != nil,
 	}
 	return slices.Concat(
 		rest.WithAccount(rest.ByCredentials, sessions.passwordRoutes(), sessions.oauthRoutes(), newOIDCHandler(o).routes()),

@@ -25,7 +25,6 @@ type sessionHandler struct {
 	bearerLifetime  time.Duration
 	sessionLimit    time.Duration
 	providerLimit   time.Duration // sessionLimit of the identity provider's users
-	level           rest.FeatureLevel
 }
 
 func (h *sessionHandler) routes() []rest.Route {
@@ -132,9 +131,7 @@ func (h *sessionHandler) showSession(r *rest.Request) error {
 	if err != nil {
 		return err
 	}
-	if h.level == nil || h.level() >= model.LevelFour {
-		out.Routing = cmp.Or(a.Routing, model.RoutingAll)
-	}
+	out.Routing = cmp.Or(a.Routing, model.RoutingAll)
 	if c.SwitchedFrom != "" {
 		out.OwnAccountID, out.AccountName = c.SwitchedFrom, a.Name
 	}

@@ -32,8 +32,6 @@ type Review struct {
 	Account   string
 	Catalogue *model.Catalogue
 	Now       time.Time
-	// KeepsMissed says that the events of profiles that belfry has disabled are kept.
-	KeepsMissed bool
 	// Warn takes a warning, which may repeat an earlier one.
 	Warn func(string)
 
@@ -74,7 +72,7 @@ func (v *Review) Run(ctx context.Context, changes []model.ObjectOutcome, named [
 	}
 	v.warnOfShadowed(ctx, subs, rerouted)
 	for _, p := range profiles {
-		if word, effect := Halt(p.Disabled, p.DisabledReason != "" && v.KeepsMissed, p.Paused); word != "" {
+		if word, effect := Halt(p.Disabled, p.DisabledReason != "", p.Paused); word != "" {
 			v.warn("profile "+p.ID, "it is "+word+". "+effect)
 		}
 	}

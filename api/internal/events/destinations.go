@@ -68,7 +68,7 @@ func (h *destinationHandler) askActivity(ctx context.Context, account string, pr
 	go func() {
 		defer close(done)
 		if h.activities != nil {
-			// The states name the nodes that are away; one of an earlier release is not.
+			// The states name the nodes that are away.
 			latest, _ = h.activities.Activity(ctx, account, profileIDs)
 		}
 	}()

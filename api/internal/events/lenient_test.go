@@ -368,10 +368,7 @@ func TestRejections_log(t *testing.T) {
 func TestLenient_temporary(t *testing.T) {
 	t.Parallel()
 	health := &apitest.FakeEventHealth{}
-	h, b := batchesHarness(t, func(o *api.Options) {
-		o.EventHealth, o.FeatureLevel = health, func() uint64 { return model.LevelTwo }
-	})
-	h.Config.Catalogue.Store(model.NewCatalogueAt(model.LevelTwo, nil))
+	h, b := batchesHarness(t, func(o *api.Options) { o.EventHealth = health })
 	post := func(last string, status int, pointer string) {
 		t.Helper()
 		sc := lenientPost(apitest.KeyAdmin, apitest.TypeNDJSON, smsWith(`"accountId":"left"`)+"\n"+smsWith(`"accountId":"other"`)+"\n"+last)
@@ -381,9 +378,6 @@ func TestLenient_temporary(t *testing.T) {
 	b.Fail = &model.Error{Code: model.CodeLimit, Field: "/1/accountId", Message: "too fast"}
 	post(smsWith(`"accountId":"acme"`), 429, "/2/accountId")
 	wantLines(t, health.Refusals, "other: they were in the same request as other events that were rejected", "acme: too fast")
-	b.Fail = nil
-	post(strings.Replace(apitest.SmallestEvent, "SMS", model.ChannelInstagram, 1), 503, "/2/channel")
-	post(smsWith(`"webhook":{"url":"https://a.example/","contentType":"`+model.ContentTypeForm+`"}`), 503, "/2/webhook/contentType")
 	b.want(t, 0, 0)
 	if len(b.Events) > 0 {
 		t.Errorf("accepted: %v", b.Events)

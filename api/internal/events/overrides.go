@@ -4,15 +4,13 @@ import (
 	"errors"
 	"strconv"
 
-	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
 
 // overrideChecker checks the webhooks that events bring along.
 type overrideChecker struct {
-	urls  URLPolicy // nil: only the shape of a URL is checked
-	level rest.FeatureLevel
+	urls URLPolicy // nil: only the shape of a URL is checked
 }
 
 // checkAll refuses events at the first fault that check finds.
@@ -26,9 +24,6 @@ func (c overrideChecker) checkAll(es []*event.Event, single bool) error {
 			continue
 		}
 		refusal := &model.Error{Code: model.CodeInvalid, Field: fault.Pointer, Message: fault.Reason}
-		if fault.Awaited {
-			refusal.Code = model.CodeConflict
-		}
 		if !single {
 			refusal.Field = "/" + strconv.Itoa(i) + fault.Pointer
 		}
@@ -38,12 +33,10 @@ func (c overrideChecker) checkAll(es []*event.Event, single bool) error {
 }
 
 // check asks the policy about the URL that came with an event. The
-// dialer asks again, after DNS. An older node would send a form as JSON.
+// dialer asks again, after DNS.
 func (c overrideChecker) check(e *event.Event) (*event.Error, error) {
 	switch {
 	case e.Webhook == nil:
-	case model.IsForm(e.Webhook.ContentType) && c.level.BelowThree():
-		return &event.Error{Pointer: "/webhook/contentType", Reason: model.NeedsUpgrade, Awaited: true}, nil
 	case model.IsMaskedURL(e.Webhook.URL):
 		return &event.Error{Pointer: "/webhook/url", Reason: model.MaskedURLProblem}, nil
 	case c.urls != nil && e.Webhook.URL != "":

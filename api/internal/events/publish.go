@@ -241,7 +241,7 @@ func (h *eventHandler) checkStrictly(r *rest.Request, in *submission.Post, body 
 // the request as a whole must fail.
 //
 // INV api-rejected-for-good: the sender drops a rejected event, so none is rejected by a state that
-// lacks an answered change, for what an upgrade will bring, or for the credentials or account of its request.
+// lacks an answered change, or for the credentials or account of its request.
 func (h *eventHandler) checkLeniently(r *rest.Request, in *submission.Post, body []byte) error {
 	if err := r.Refresh(); err != nil {
 		return err

@@ -50,7 +50,6 @@ type Options struct {
 	Tails, Polls             *fairshare.Slots
 	Processors               *expr.Processors
 	Registerer               prometheus.Registerer
-	Level                    rest.FeatureLevel
 	Drill                    func() bool
 	Now                      func() time.Time
 	Memory, MaxBody          int64
@@ -61,7 +60,7 @@ type Options struct {
 func Routes(o Options) []rest.Route {
 	erasures := &erasureHandler{erasures: o.Erasures, events: o.Events, cluster: o.Cluster, lists: o.Lists}
 	payloads := newPayloadChecker(o.Memory, o.Registerer)
-	overrides := overrideChecker{urls: o.URLs, level: o.Level}
+	overrides := overrideChecker{urls: o.URLs}
 	routes := slices.Concat(
 		rest.WithAccount(rest.ByHeader,
 			erasures.guard((&searchHandler{reader: o.Reader, cluster: o.Cluster, archive: o.Archive, finder: o.Finder, audit: o.Audit}).routes()),

@@ -1,7 +1,6 @@
 package rest
 
 import (
-	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -54,9 +53,9 @@ func CheckCatalogue(c *model.Catalogue, channel, name, at string, v *model.Viola
 	default:
 		switch ch, ok := c.Channel(channel); {
 		case !ok:
-			v.Add(at+"channel", "%s", cmp.Or(c.Awaited(channel, ""), "is not a known channel"))
+			v.Add(at+"channel", "is not a known channel")
 		case name != "" && !ch.Has(name):
-			v.Add(at+"event", "%s", cmp.Or(c.Awaited(channel, name), "is not an event of this channel"))
+			v.Add(at+"event", "is not an event of this channel")
 		}
 	}
 }

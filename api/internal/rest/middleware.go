@@ -133,7 +133,12 @@ func (s *Router) chain(r *Request) error {
 			return err
 		}
 	}
-	return r.expressionError(r.Route.Handle(r))
+	// The refusal of an expression that may be valid gets its own code. In the handler it is a
+	// violation like any other, which keeps the request from changing anything.
+	if err := r.Route.Handle(r); r.overShare == nil {
+		return err
+	}
+	return r.overShare
 }
 
 // Identify finds out who the caller is, whether the route is for them, and in which account.

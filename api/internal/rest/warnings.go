@@ -31,7 +31,6 @@ const (
 // Reviewer gives responses the warnings that the console shows.
 type Reviewer struct {
 	Config advice.Config
-	Level  FeatureLevel
 	Now    func() time.Time
 }
 
@@ -47,7 +46,7 @@ func (w *Reviewer) ReviewChanges(r *Request, changes []model.ObjectOutcome, name
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), maxReviewTime)
 	defer cancel()
-	v := advice.Review{Config: w.Config, Account: r.Caller.Account, Catalogue: catalogue, Now: w.Now(), KeepsMissed: !w.Level.BelowThree()}
+	v := advice.Review{Config: w.Config, Account: r.Caller.Account, Catalogue: catalogue, Now: w.Now()}
 	v.Warn = func(text string) {
 		r.Warn(text)
 		if slices.Contains(r.Header().Values(headerWarning), MoreWarnings) {

@@ -63,8 +63,6 @@ func (in *Post) Failure() error {
 		switch {
 		case f.ByCredentials: // without a field, because clients drop the event that an error points to
 			return model.Errorf(model.CodeForbidden, "an event names another account than that of the credentials, which requires the scope %s: add the scope, or use other credentials", model.ScopeAdminEvents)
-		case f.Awaited:
-			return in.Repoint(&model.Error{Code: model.CodeUnavailable, Field: at, Message: f.Reason})
 		case f.ByRequest:
 			foreign.Add(at, "%s", f.Reason)
 		}

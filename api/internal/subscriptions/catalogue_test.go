@@ -196,36 +196,16 @@ func TestCatalogue_document(t *testing.T) {
 	}
 }
 
-func TestCatalogue_belowLevelFour(t *testing.T) {
-	t.Parallel()
-	h := apitest.New(t, func(o *api.Options) {
-		o.Catalogue = func() *model.Catalogue { return model.BuiltInAt(model.LevelThree) }
-	})
-	const body = `{"subscriptionId":"s","events":["DELIVERY","PROVIDER_UPDATE"],"profile":{"profileId":"p"}}`
-	for _, channel := range []string{"INSTAGRAM", "RCS"} {
-		if got := h.Must(t, "POST", apitest.ContractPrefix+"/subscription/"+channel, apitest.KeyAdmin, body, 400); !strings.Contains(got, model.NeedsUpgrade) {
-			t.Errorf("%s: %s", channel, got)
-		}
-	}
-	h.Must(t, "GET", apitest.ChannelsPath+"/INSTAGRAM", apitest.KeyAdmin, "", 404)
-	if got := h.Must(t, "GET", "/openapi.yaml", apitest.KeyAdmin, "", 200); got != string(api.OpenAPI()) {
-		t.Error("the document lost its enums, though nothing is declared")
-	}
-}
-
-// Below feature level four only the present channels are hidden. The notices never are.
+// The channels of later releases are hidden too. The notices never are.
 func TestCatalogue_hideBuiltIn(t *testing.T) {
 	t.Parallel()
-	for _, level := range []uint64{model.LevelThree, model.LevelFour} {
-		h := apitest.New(t)
-		h.Config.Catalogue.Store(model.BuiltInAt(level))
-		c := apitest.ClientOf(t, h, apitest.KeyAdmin).Catalogue()
-		apitest.Must(c.HideBuiltIn(t.Context(), true))
-		got := apitest.Must(c.Load(t.Context(), client.Read{}))
-		sms, _ := got.Channel("SMS")
-		if notices, _ := got.Channel(model.ChannelNotices); !sms.Declared.Hidden || notices.Declared.Hidden || got.HidesBuiltIn() != (level == model.LevelFour) {
-			t.Errorf("at level %d, SMS: %t, the notices: %t, later channels: %t", level, sms.Declared.Hidden, notices.Declared.Hidden, got.HidesBuiltIn())
-		}
-		apitest.Scenario{Method: "PATCH", URL: apitest.ChannelsPath, Key: apitest.KeyAdmin, Body: "{}", Status: 400, OffSpec: true, Has: []string{"send true or false"}}.On(t, h)
+	h := apitest.New(t)
+	c := apitest.ClientOf(t, h, apitest.KeyAdmin).Catalogue()
+	apitest.Must(c.HideBuiltIn(t.Context(), true))
+	got := apitest.Must(c.Load(t.Context(), client.Read{}))
+	sms, _ := got.Channel("SMS")
+	if notices, _ := got.Channel(model.ChannelNotices); !sms.Declared.Hidden || notices.Declared.Hidden || !got.HidesBuiltIn() {
+		t.Errorf("SMS: %t, the notices: %t, later channels: %t", sms.Declared.Hidden, notices.Declared.Hidden, got.HidesBuiltIn())
 	}
+	apitest.Scenario{Method: "PATCH", URL: apitest.ChannelsPath, Key: apitest.KeyAdmin, Body: "{}", Status: 400, OffSpec: true, Has: []string{"send true or false"}}.On(t, h)
 }

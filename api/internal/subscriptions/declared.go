@@ -240,7 +240,7 @@ func (d *declared) subscription(at string, in declaredSubscriptionIn) {
 	r := d.r
 	channel, ok := d.catalogue.Channel(in.Channel)
 	if !ok {
-		d.v.Add(at+".channel", "%s", cmp.Or(d.catalogue.Awaited(in.Channel, ""), "must be a known channel, such as SMS"))
+		d.v.Add(at+".channel", "must be a known channel, such as SMS")
 		return
 	}
 	old, exists, ok := take(d, at, "subscriptionId", kindSubscriptions+" "+in.Channel, in.SubscriptionID, func() (model.Subscription, error) {

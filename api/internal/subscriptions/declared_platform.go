@@ -38,8 +38,8 @@ func (d *declared) channels(in []declaredChannel, hideBuiltIn model.Opt[bool]) {
 	if len(changes) > 0 {
 		d.catalogue = d.catalogue.With(changes...)
 	}
-	// The setting is for the channels of later releases. Older nodes cannot store it.
-	if rest.Given(hideBuiltIn) && d.catalogue.Level() >= model.LevelFour && hideBuiltIn.Value != d.catalogue.HidesBuiltIn() && d.mayChangePlatform(kindHideBuiltIn) {
+	// The setting is for the channels of later releases.
+	if rest.Given(hideBuiltIn) && hideBuiltIn.Value != d.catalogue.HidesBuiltIn() && d.mayChangePlatform(kindHideBuiltIn) {
 		d.changes = append(d.changes, model.ObjectChange{At: kindHideBuiltIn, Entity: model.EntityChannel, ID: kindHideBuiltIn, HideBuiltIn: &hideBuiltIn.Value})
 	}
 }

@@ -73,18 +73,11 @@ func TestProfiles_shape(t *testing.T) {
 	}
 }
 
-// A node of an older release would send JSON under the content type of a form.
-func TestEvents_formNeedsLevelThree(t *testing.T) {
+func TestEvents_formAsContentType(t *testing.T) {
 	t.Parallel()
 	const body = `{"channel":"SMS","event":"DELIVERY","payload":{},"webhook":{"url":"https://hooks.example/","contentType":"application/x-www-form-urlencoded"}}`
-	for level, status := range map[uint64]int{model.LevelTwo: 409, model.LevelThree: 202} {
-		h := apitest.New(t, func(o *api.Options) {
-			o.Events, o.FeatureLevel = &apitest.FakeEvents{Events: map[string]*event.Event{}}, func() uint64 { return level }
-		})
-		if got := h.Must(t, "POST", apitest.EventsPath, apitest.KeyAdmin, body, status); strings.Contains(got, "/webhook/contentType") != (status == 409) {
-			t.Errorf("level %d: %s", level, got)
-		}
-	}
+	h := apitest.New(t, func(o *api.Options) { o.Events = &apitest.FakeEvents{Events: map[string]*event.Event{}} })
+	h.Must(t, "POST", apitest.EventsPath, apitest.KeyAdmin, body, 202)
 }
 
 func TestDefaults_changedMeanwhile(t *testing.T) {

@@ -16,7 +16,6 @@ type drafter struct {
 	urls       URLPolicy
 	processors *expr.Processors
 	now        func() time.Time
-	level      rest.FeatureLevel
 }
 
 // checkURL asks the policy about a URL and reports whether it may be saved. The URL that the object has stored may

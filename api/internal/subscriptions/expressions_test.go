@@ -11,7 +11,6 @@ import (
 	"example.com/belfry/api"
 	"example.com/belfry/api/internal/apitest"
 	"example.com/belfry/dispatch/expr"
-	"example.com/belfry/fsm/model"
 )
 
 // storing are the requests that store an expression; the later ones need the first.
@@ -27,21 +26,13 @@ func storing(filter, transform string) []apitest.Scenario {
 	}
 }
 
-func TestExpressions_featureLevel(t *testing.T) {
+func TestExpressions_extensions(t *testing.T) {
 	t.Parallel()
-	for _, level := range []uint64{model.LevelTwo, model.LevelThree} {
-		h := apitest.New(t, func(o *api.Options) { o.FeatureLevel = func() uint64 { return level } })
-		extended := storing(`math.abs(payload.n) > 1`, `payload.transformMap(k, v, v)`)
-		for i, sc := range storing(`payload.n > 1`, `[payload.n]`) {
-			sc.Key, extended[i].Key = apitest.KeyFull, apitest.KeyFull
-			if level == model.LevelThree {
-				sc = extended[i]
-			} else if res := h.Do(t, extended[i]); res.Header().Get(apitest.HeaderErrorCode) != string(model.CodeConflict) || !strings.Contains(res.Body.String(), model.NeedsUpgrade) {
-				t.Errorf("%s %s with older nodes: %d %s", sc.Method, sc.URL, res.Code, res.Body)
-			}
-			if res := h.Do(t, sc); res.Code >= http.StatusMultipleChoices {
-				t.Errorf("%s %s at level %d: %d %s", sc.Method, sc.URL, level, res.Code, res.Body)
-			}
+	h := apitest.New(t)
+	for _, sc := range storing(`math.abs(payload.n) > 1`, `payload.transformMap(k, v, v)`) {
+		sc.Key = apitest.KeyFull
+		if res := h.Do(t, sc); res.Code >= http.StatusMultipleChoices {
+			t.Errorf("%s %s: %d %s", sc.Method, sc.URL, res.Code, res.Body)
 		}
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"reflect"
 	"slices"
-	"time"
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/certparse"
@@ -28,7 +27,6 @@ type profileHandler struct {
 	lists        *rest.Lister
 	drafts       *drafter
 	warnings     *warner
-	level        rest.FeatureLevel
 	missedEvents MissedEvents
 }
 
@@ -313,7 +311,7 @@ func (dr *drafter) profileMembers(r *rest.Request, in profileIn, old model.Profi
 		}
 	}
 	if in.Transform.Set {
-		p.Transform = emptyIsNull(model.Some(storedExpression(dr, r, in.Transform.Value, expr.NewTransform, prefix+"transform", v)))
+		p.Transform = emptyIsNull(model.Some(rest.CheckedExpression(dr.processors, r, in.Transform.Value, expr.NewTransform, prefix+"transform", v)))
 	}
 	p.ComputedHeaders = in.ComputedHeaders
 	if len(in.ComputedHeaders.Value) <= model.MaxHeaders { // more are rejected with the profile
@@ -373,9 +371,8 @@ func emptyIsNull(o model.Opt[string]) model.Opt[string] {
 	return o
 }
 
-// profileWire leaves out when belfry disabled a profile while its events are not kept, as health
-// does. That tells pages not to promise them. A header that cannot be decrypted is shown as the mask,
-// so that its profile can still be read and mended; its attempts say why they fail.
+// profileWire shows a header that cannot be decrypted as the mask, so that its profile can still be
+// read and mended; its attempts say why they fail.
 //
 // INV api-headers-masked: secret headers are shown only to those who may reveal secrets.
 func (h *profileHandler) profileWire(p model.Profile, reveal bool) profileOut {
@@ -386,9 +383,6 @@ func (h *profileHandler) profileWire(p model.Profile, reveal bool) profileOut {
 	}
 	out := profileWire(p)
 	out.ClientCertificateProblem = h.warnings.certificateProblem(p)
-	if h.level.BelowThree() {
-		out.DisabledAt = time.Time{}
-	}
 	return out
 }
 

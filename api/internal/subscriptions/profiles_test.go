@@ -254,3 +254,14 @@ func TestURLPolicy_everywhere(t *testing.T) {
 		}
 	}
 }
+
+func TestProfiles_disabledAt(t *testing.T) {
+	t.Parallel()
+	h := apitest.New(t)
+	h.Must(t, "POST", apitest.Profiles, apitest.KeyFull, `{"profileId":"p","webhook":{"notifyUrl":"https://example.com/"},"enabled":false,"disabledReason":"gone"}`, 201)
+	for _, url := range []string{apitest.Profiles, apitest.Profiles + "/p"} {
+		if body := h.Must(t, "GET", url, apitest.KeyFull, "", 200); !strings.Contains(body, "disabledAt") {
+			t.Errorf("%s is %s", url, body)
+		}
+	}
+}

@@ -37,7 +37,6 @@ type Options struct {
 	Lists          *rest.Lister
 	Reviewer       *rest.Reviewer
 	Processors     *expr.Processors
-	Level          rest.FeatureLevel
 	Logger         hclog.Logger
 	Now            func() time.Time
 	CatalogueBytes int64
@@ -45,11 +44,11 @@ type Options struct {
 
 // Routes gives each handler its dependencies and joins their tables.
 func Routes(o Options) []rest.Route {
-	drafts := &drafter{urls: o.URLs, processors: o.Processors, now: o.Now, level: o.Level}
+	drafts := &drafter{urls: o.URLs, processors: o.Processors, now: o.Now}
 	warnings := &warner{Reviewer: o.Reviewer, reader: o.Reader, drops: o.Drops, now: o.Now}
 	profiles := &profileHandler{
 		reader: o.Reader, writer: o.Writer, opener: o.Opener, lists: o.Lists,
-		drafts: drafts, warnings: warnings, level: o.Level, missedEvents: o.Missed,
+		drafts: drafts, warnings: warnings, missedEvents: o.Missed,
 	}
 	configuration := &configurationHandler{reader: o.Reader, older: o.Older, changes: o.Changes, drops: o.Drops, defaults: o.Defaults, drafts: drafts, warnings: warnings}
 	return slices.Concat(

@@ -57,7 +57,7 @@ func TestSigning(t *testing.T) {
 func TestSigning_needsItsRecord(t *testing.T) {
 	t.Parallel()
 	h := apitest.ContractHarness(t)
-	h.Config.Fail = model.Errorf(model.CodeConflict, "this needs all servers to run this version: the operator has to upgrade the others first")
+	h.Config.Fail = model.Errorf(model.CodeConflict, "there is no previous secret")
 	apitest.Scenario{Method: "GET", URL: signingURL, Key: apitest.KeyReveal, Status: 409, HasNot: []string{apitest.Canary}}.On(t, h)
 	h.Config.Fail = nil
 	before := h.Config.Changes()

@@ -61,7 +61,7 @@ func roomForNames(r *rest.Request) int64 {
 func (h *subscriptionHandler) channel(r *rest.Request) (model.Channel, error) {
 	c, ok := r.ChannelWith(r.Param("channel"))
 	if !ok {
-		return c, model.Invalid("channel", "%s", cmp.Or(r.Catalogue().Awaited(r.Param("channel"), ""), "is not a known channel"))
+		return c, model.Invalid("channel", "is not a known channel")
 	}
 	return c, nil
 }
@@ -303,7 +303,7 @@ func (dr *drafter) subscription(r *rest.Request, c model.Channel, in subscriptio
 	}
 	sub.Events = dr.events(r, c, in.Events, v)
 	if sub.Filter = in.Filter; sub.Filter != old.Filter {
-		sub.Filter = storedExpression(dr, r, in.Filter, expr.NewFilter, "filter", v)
+		sub.Filter = rest.CheckedExpression(dr.processors, r, in.Filter, expr.NewFilter, "filter", v)
 	}
 	model.ValidateSubscriptionOn(c, len(c.Declared.Events), sub, "", v)
 	return sub
@@ -351,13 +351,11 @@ func (dr *drafter) events(r *rest.Request, c model.Channel, in []eventWire, v *m
 			e.event = rest.Trimmed(e.event)
 		}
 		ref := model.EventRef{Event: e.event, Format: e.format}
-		switch wrong, awaited := checkSubscribable(c, e.event), r.Catalogue().Awaited(c.Name, e.event); {
+		switch wrong := checkSubscribable(c, e.event); {
 		case e.object && !c.FormatAware:
 			v.Add(rest.ItemPath("events", i), "must be an event name: this channel has no formats")
 		case wrong != "" && c.Own:
 			v.Add(rest.ItemPath("events", i), "%s", wrong)
-		case wrong != "" && awaited != "":
-			v.Add(rest.ItemPath("events", i), "%s", awaited)
 		case wrong != "":
 			ignored = append(ignored, rest.HeaderName(e.event))
 		case !taken[ref]:

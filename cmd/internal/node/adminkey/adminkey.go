@@ -162,12 +162,8 @@ func (w Watcher) poll(ctx context.Context) error {
 			return err
 		}
 	}
-	level, err := w.Store.FeatureLevel()
-	if err != nil {
-		return err
-	}
 	_, err = w.Writer.CreateKey(ctx, by, model.Key{
-		Account: a.ID, ID: req.ID, Hash: req.Hash, Scopes: model.ScopesAt(level), ExpiresAt: w.Now().Add(keyLifetime).UTC().Truncate(time.Millisecond),
+		Account: a.ID, ID: req.ID, Hash: req.Hash, Scopes: model.AllScopes(), ExpiresAt: w.Now().Add(keyLifetime).UTC().Truncate(time.Millisecond),
 		Name: fmt.Sprintf("recovered on node %s", w.NodeID),
 	})
 	if code := model.CodeOf(err); err != nil && code != model.CodeExists { // CodeExists: the response to the last try was lost
