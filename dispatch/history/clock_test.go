@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// INV attemptlog-ages-by-agreed-time.
+// INV history-ages-by-agreed-time.
 func TestLog_clockAheadAtStart(t *testing.T) {
 	t.Parallel()
 	for name, x := range map[string]struct {

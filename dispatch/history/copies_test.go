@@ -134,7 +134,7 @@ func TestOpen_hole(t *testing.T) {
 }
 
 // Whichever byte of a segment is wrong, its events are there or in a gap, and a copy mends it.
-// INV attemptlog-gaps-told.
+// INV history-gaps-told.
 func TestLog_damagedSegment(t *testing.T) {
 	t.Parallel()
 	l := open(t, Options{})

@@ -39,14 +39,14 @@ func (r *recorder) follow(upto time.Time) {
 // to upto must be in xs or have left nothing in this log. Erase calls found for each erased event, for some more
 // than once. Concurrent calls take turns by account, and work for at most half of the time.
 //
-// INV attemptlog-erased-for-good: when Erase returns nil, no file of the log contains the selected data, and no
+// INV history-erased-for-good: when Erase returns nil, no file of the log contains the selected data, and no
 // segment that contains it is accepted from another node.
 func (l *Log) Erase(ctx context.Context, upto time.Time, xs []*event.Erasure, found func(x int, ref event.Ref)) error {
 	l.rules.add(xs)
 	l.recorder.follow(upto)
 	if len(xs) > 0 {
 		if err := l.eraser.run(ctx, newSweep(xs, l.opts.Held, found), upto); err != nil {
-			return fmt.Errorf("attemptlog: erase: %w", err)
+			return fmt.Errorf("history: erase: %w", err)
 		}
 	}
 	return l.Erased(upto, nil)
@@ -114,7 +114,7 @@ func (l *Log) DropMissed(erased time.Time, ahead map[string]time.Time) (err erro
 	l.old.mu.Lock()
 	defer l.old.mu.Unlock()
 	if err := errors.Join(err, l.old.remove(), l.old.removeAsides(), l.dir.Sync()); err != nil {
-		return fmt.Errorf("attemptlog: %w", err)
+		return fmt.Errorf("history: %w", err)
 	}
 	return l.Erased(erased, ahead)
 }

@@ -34,7 +34,7 @@ func wantErased(t *testing.T, l *Log, id string, want bool) event.Record {
 	return rec
 }
 
-// INV attemptlog-erased-for-good.
+// INV history-erased-for-good.
 func TestLog_Erase(t *testing.T) {
 	t.Parallel()
 	l, peer := open(t, Options{}), open(t, Options{})
@@ -242,7 +242,7 @@ func TestLog_Erase_cloudEventIDWithSpace(t *testing.T) {
 	}
 }
 
-// INV attemptlog-erasures-take-turns.
+// INV history-erasures-take-turns.
 func TestLog_Erase_takesTurns(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -288,7 +288,7 @@ func TestLog_DropMissed_ahead(t *testing.T) {
 	}
 }
 
-// INV attemptlog-retention-never-returns.
+// INV history-retention-never-returns.
 func TestLog_retention_raised(t *testing.T) {
 	t.Parallel()
 	c, limited, goneBy := &clock{epoch}, true, time.Time{}
@@ -375,7 +375,7 @@ func TestLog_retention_outlived(t *testing.T) {
 	}
 }
 
-// INV attemptlog-retention-never-returns: the record that a killed node lacked is made later.
+// INV history-retention-never-returns: the record that a killed node lacked is made later.
 func TestLog_retention_lateRecord(t *testing.T) {
 	t.Parallel()
 	c := &clock{epoch.Add(time.Minute)}
@@ -388,7 +388,7 @@ func TestLog_retention_lateRecord(t *testing.T) {
 	}
 }
 
-// INV attemptlog-retention-removes: on a node that goes on recording, and in its copies.
+// INV history-retention-removes: on a node that goes on recording, and in its copies.
 func TestLog_retention_leavesFiles(t *testing.T) {
 	t.Parallel()
 	const promised = 15

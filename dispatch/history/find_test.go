@@ -49,7 +49,7 @@ func wantFound(t *testing.T, l *Log, account, text string, want ...string) {
 	}
 }
 
-// INV attemptlog-accounts-separate.
+// INV history-accounts-separate.
 func TestLog_Find(t *testing.T) {
 	t.Parallel()
 	o := Options{Path: filepath.Join(t.TempDir(), "a.db"), MaxBytes: 4 << 20}
@@ -89,7 +89,7 @@ func TestLog_Find(t *testing.T) {
 	check()
 }
 
-// INV attemptlog-fair-share.
+// INV history-fair-share.
 func TestUnmatched(t *testing.T) {
 	t.Parallel()
 	now := epoch

@@ -63,7 +63,7 @@ func (l *Log) AddLosses(losses ...Loss) { l.manifest.add(losses) }
 
 // Gaps returns what this log knows to be missing of an account, or of event.AnyAccount.
 //
-// INV attemptlog-gaps-told: every event that was recorded and cannot be found lies in a gap.
+// INV history-gaps-told: every event that was recorded and cannot be found lies in a gap.
 func (l *Log) Gaps(account string) (gaps []event.Gap) {
 	l.manifest.add(l.buffer.losses())
 	l.manifest.view(func(b *manifestData) {

@@ -60,7 +60,7 @@ type Options struct {
 	// in the first minute. If it is nil, Now is trusted from the start.
 	Agreed func() bool
 	// Check verifies the file at Path before Open opens it; if it fails, the file is
-	// moved aside (INV attemptlog-damaged-file-unopened). nil: only bbolt
+	// moved aside (INV history-damaged-file-unopened). nil: only bbolt
 	// checks the file, which is not memory-safe.
 	Check  func(path string) error
 	Logger hclog.Logger          // nil: none
@@ -88,10 +88,10 @@ type Options struct {
 
 func (o *Options) validate() error {
 	if o.Path == "" {
-		return errors.New("attemptlog: Options.Path is required")
+		return errors.New("history: Options.Path is required")
 	}
 	if o.MaxAge < 0 || o.MaxBytes < 0 || o.Interval < 0 || o.Sync < 0 {
-		return errors.New("attemptlog: Options must not be negative")
+		return errors.New("history: Options must not be negative")
 	}
 	o.MaxAge = cmp.Or(o.MaxAge, DefaultMaxAge)
 	o.MaxBytes = cmp.Or(o.MaxBytes, DefaultMaxBytes)
@@ -186,7 +186,7 @@ func Open(o Options) (*Log, error) {
 		return nil, err
 	}
 	dropped, window := o.metrics()
-	l := &Log{opts: o, opened: time.Now(), log: o.Logger.Named("attemptlog"), readers: model.NewTurns(1), buffer: newBuffer(dropped)}
+	l := &Log{opts: o, opened: time.Now(), log: o.Logger, readers: model.NewTurns(1), buffer: newBuffer(dropped)}
 	l.upkeep, l.recorder.l = upkeep{l: l, names: map[uint64]string{}}, l
 	l.eraser, l.rules.held = eraser{l: l, turns: model.NewTurns(1)}, o.Held
 	l.old.opts, l.old.log = &l.opts, l.log
@@ -196,7 +196,7 @@ func Open(o Options) (*Log, error) {
 		return now.Seconds()
 	})
 	if err := l.open(o.Path + FolderSuffix); err != nil {
-		return nil, errors.Join(fmt.Errorf("attemptlog: open %s: %w", o.Path, err), l.release())
+		return nil, errors.Join(fmt.Errorf("history: open %s: %w", o.Path, err), l.release())
 	}
 	if o.Reg != nil {
 		o.Reg.MustRegister(l.buffer.dropped, l.window)

@@ -65,7 +65,7 @@ func (l *Log) beginMigration() error {
 // were any. At the end it removes the file, unless a release may come back. The caller holds
 // tidyMu, or is Open.
 //
-// INV attemptlog-migrated-whole: records count as taken only once their segment is durable. A
+// INV history-migrated-whole: records count as taken only once their segment is durable. A
 // crash in between takes them twice, and a read shows them once.
 func (l *Log) migrateOne() (bool, error) {
 	r := &l.old

@@ -36,7 +36,7 @@ func releasedFile(t *testing.T, n int) (string, *Log) {
 	return path, l
 }
 
-// INV attemptlog-migrated-whole.
+// INV history-migrated-whole.
 func TestOpen_migrates(t *testing.T) {
 	t.Parallel()
 	const n = 300
@@ -138,7 +138,7 @@ func TestLog_corruptFileIsMovedAside(t *testing.T) {
 	}
 }
 
-// INV attemptlog-damaged-file-unopened: what Options.Check refuses is moved
+// INV history-damaged-file-unopened: what Options.Check refuses is moved
 // aside unopened; what it passes stays, and it is not asked about a file that
 // is not there.
 func TestLog_checkedFile(t *testing.T) {

@@ -133,7 +133,7 @@ func (r *modelRun) compare(l *Log) (lacking int) {
 
 // Whatever is recorded, copied, erased, removed and rewritten, and whenever a process is killed:
 // each log says what a list of all events says, or names a gap.
-// INV attemptlog-accounts-separate, attemptlog-gaps-told, attemptlog-erased-for-good.
+// INV history-accounts-separate, history-gaps-told, history-erased-for-good.
 //
 //test:long
 func TestLog_model(t *testing.T) {

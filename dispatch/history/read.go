@@ -105,7 +105,7 @@ func (r *reading) payloadIn(f *found) []byte {
 // records returns those of an event id in the order in which they were made. One that is in
 // two versions of a segment comes twice.
 //
-// INV attemptlog-accounts-separate: a record counts only if it names that account and event.
+// INV history-accounts-separate: a record counts only if it names that account and event.
 func (r *reading) records(account, id string, parts []*part) (all []found) {
 	hash := r.l.opts.eventHash(account, id)
 	for _, p := range parts {

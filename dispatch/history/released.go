@@ -83,7 +83,7 @@ func (r *released) load() (lost event.GapReason, err error) {
 	return event.GapDamaged, r.discard(err)
 }
 
-// check runs Options.Check. INV attemptlog-damaged-file-unopened: bbolt trusts the
+// check runs Options.Check. INV history-damaged-file-unopened: bbolt trusts the
 // pages it reads and copies keys of small buckets into memory with whatever follows
 // them, so a damaged file must not be opened.
 func (r *released) check() error {

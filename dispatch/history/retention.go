@@ -49,7 +49,7 @@ func (x expiry) of(made int64) horizon {
 
 // expiry returns the current horizons of an account.
 //
-// INV attemptlog-retention-never-returns: a record that was shown as erased stays erased, unless the cluster's
+// INV history-retention-never-returns: a record that was shown as erased stays erased, unless the cluster's
 // time was ahead then and has gone back.
 func (l *Log) expiry(account string, now time.Time) expiry {
 	var h horizon
@@ -188,7 +188,7 @@ func (hs horizons) of(account string, made int64) horizon {
 // retainOne processes one segment that may have expired payloads, and reports whether there was such a segment.
 // The caller holds tidyMu.
 //
-// INV attemptlog-retention-removes: expired payloads leave the files within retainPause plus retainInterval, and
+// INV history-retention-removes: expired payloads leave the files within retainPause plus retainInterval, and
 // the time to rewrite them.
 func (u *upkeep) retainOne() (bool, error) {
 	ages, now := u.mayExpire(), u.l.opts.Now()

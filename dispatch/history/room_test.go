@@ -88,7 +88,7 @@ func TestLog_failedWrite(t *testing.T) {
 	}
 }
 
-// INV attemptlog-gaps-told: also if the manifest cannot be saved, and the node is killed.
+// INV history-gaps-told: also if the manifest cannot be saved, and the node is killed.
 func TestLog_evict_fullDisk(t *testing.T) {
 	t.Parallel()
 	l := open(t, Options{})

@@ -104,7 +104,7 @@ type pick struct {
 // run hands the events that have a record which fits to take, an instant at a time, until that
 // returns false. It returns the last position of the last instant; zero: there are no more.
 //
-// INV attemptlog-accounts-separate: the name in a record decides, not its hash.
+// INV history-accounts-separate: the name in a record decides, not its hash.
 func (w *walk) run(r *reading, fits func(*found) bool, take func([]event.Hit) bool) (upto event.Ref) {
 	picks, more := w.picks(r)
 	var hits []event.Hit

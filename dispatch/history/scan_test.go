@@ -62,7 +62,7 @@ func wantIDs(tb testing.TB, l *Log, account string, f event.Filter, want ...stri
 	}
 }
 
-// INV attemptlog-accounts-separate.
+// INV history-accounts-separate.
 func TestScan_order(t *testing.T) {
 	t.Parallel()
 	l := open(t, Options{})

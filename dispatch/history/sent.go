@@ -53,7 +53,7 @@ func Describe(body []byte, events []*event.Event) (first, others Sent) {
 
 // Body returns the body of a request; false: it, or one of its events, is not kept.
 //
-// INV attemptlog-body-exact: it has the bytes that were sent, or is not returned.
+// INV history-body-exact: it has the bytes that were sent, or is not returned.
 func (l *Log) Body(q event.RequestRef) (body []byte, kept bool, err error) {
 	err = l.read(context.Background(), q.Account, func(r *reading) error {
 		body, kept = r.body(q)

@@ -10,7 +10,7 @@ import (
 	"example.com/belfry/dispatch/event"
 )
 
-// INV attemptlog-body-exact.
+// INV history-body-exact.
 func TestLog_Body(t *testing.T) {
 	t.Parallel()
 	l := open(t, Options{Path: filepath.Join(t.TempDir(), "a.db"), MaxBytes: 4 << 20})

@@ -86,7 +86,7 @@ func (s *sweep) candidates(p *part, o *Options, visit func(*stored) error) error
 
 // eraser runs the sweeps of a log.
 //
-// INV attemptlog-erasures-take-turns: a sweep waits for one turn of each other account, not for its end.
+// INV history-erasures-take-turns: a sweep waits for one turn of each other account, not for its end.
 type eraser struct {
 	l          *Log
 	turns      *model.Turns // guards pauseUntil

@@ -85,7 +85,7 @@ func (o *Options) agreed() bool { return o.Agreed == nil || o.Agreed() }
 
 // mayExpire reports whether records may be deleted for their age. Call it before reading the time.
 //
-// INV attemptlog-ages-by-agreed-time: a clock that is wrong at the start deletes nothing.
+// INV history-ages-by-agreed-time: a clock that is wrong at the start deletes nothing.
 func (u *upkeep) mayExpire() bool {
 	o := &u.l.opts
 	return o.Agreed == nil || o.Agreed() && time.Since(u.l.opened) >= min(startHold, o.MaxAge)
@@ -124,7 +124,7 @@ func (l *Log) makeRoom(slack int64) (err error) {
 		// accounts are over their share by an eighth of everything, and the amount copied
 		// to make room is proportional to the room gained.
 		//
-		// INV attemptlog-fair-share: an account within its share loses nothing to others.
+		// INV history-fair-share: an account within its share loses nothing to others.
 		uses := l.table.accounts()
 		share := most / 8 * 7 / int64(max(1, len(uses)))
 		over := func(account uint64) bool { return uses[account] > share }

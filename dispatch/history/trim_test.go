@@ -33,7 +33,7 @@ func foundOf(t *testing.T, l *Log, n int) (have int) {
 }
 
 // However much one account records, another one keeps what is within its share, and
-// above it about that much. INV attemptlog-fair-share, attemptlog-gaps-told.
+// above it about that much. INV history-fair-share, history-gaps-told.
 //
 //test:long
 func TestLog_greedyAccount(t *testing.T) {

@@ -108,7 +108,7 @@ func (l *Log) write() error {
 		if errors.Is(err, segment.ErrGone) { // it was removed for its age or for room
 			return nil
 		}
-		return fmt.Errorf("attemptlog: %w", err)
+		return fmt.Errorf("history: %w", err)
 	}
 	l.old.append(items, min(l.limit.Load(), l.opts.MaxBytes))
 	l.buffer.release(items)

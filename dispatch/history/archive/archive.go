@@ -44,7 +44,7 @@ const (
 	kindUnmatched  = "unmatched"
 )
 
-// Log is what the archive needs of an history.Log.
+// Log is what the archive needs of a history.Log.
 type Log interface {
 	Flush() error
 	Segments() []history.Segment

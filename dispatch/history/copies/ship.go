@@ -277,7 +277,7 @@ func (c *copier) versions(id uint64) segments {
 
 // surplus returns the copies of which two other nodes have a better one.
 //
-// INV historycopy-best-two-stay: all nodes rank the copies of a segment in the same order, and the best two
+// INV copies-best-two-stay: all nodes rank the copies of a segment in the same order, and the best two
 // are never dropped.
 func (c *copier) surplus() segments {
 	c.mu.Lock()

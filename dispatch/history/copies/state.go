@@ -220,7 +220,7 @@ func (c *copier) settle() {
 		}
 		lose(from, to)
 	}
-	// INV historycopy-unrepaired-is-lost: a log that is gone before this process has heard from it may have taken
+	// INV copies-unrepaired-is-lost: a log that is gone before this process has heard from it may have taken
 	// records along that only the previous process knew of, unless another node has recreated them.
 	if !repaired {
 		from := f.UnrepairedFrom

@@ -14,7 +14,7 @@ const (
 
 // fits reports whether the log h would keep s if its size limit were size.
 //
-// INV historycopy-no-ping-pong: a trimmed segment is sent only to a log in which it pushes nothing out.
+// INV copies-no-ping-pong: a trimmed segment is sent only to a log in which it pushes nothing out.
 func (h holdings) fits(s segment, size int64, now time.Time) bool {
 	age, needs := now.Sub(time.Unix(0, s.To)), s.Size-h.Segments.unfinished(s).Size
 	return h.Room.Used+needs <= size-size/spareShare && age <= h.Room.MaxAge-min(h.Room.MaxAge/spareShare, spareAge)
@@ -30,7 +30,7 @@ func (h holdings) smaller(other *holdings) bool {
 // logs always have such segments. That exception does not apply if all other logs are smaller than h. c.mu is
 // held.
 //
-// INV historycopy-green-is-true: the state is not COPIED while a record lacks its copy because of a full disk.
+// INV copies-green-is-true: the state is not COPIED while a record lacks its copy because of a full disk.
 func (c *copier) needsCopy(h *holdings, s segment) bool {
 	others := []*holdings{&c.self}
 	for _, p := range c.peers {

@@ -80,7 +80,7 @@ func (s *realSite) put(account, id string, kib int) {
 	s.logs["n1"].Record(&event.Event{Account: account, ID: id, Payload: payload}, history.Entry{AcceptedAt: time.Now(), DeliveryID: id, Status: event.StatusDelivered})
 }
 
-// INV historycopy-green-is-true.
+// INV copies-green-is-true.
 func TestStore_fullDiskOfOneInThree(t *testing.T) {
 	simulateStores(t, 1<<20, func(s *realSite) {
 		s.record(15)
@@ -91,7 +91,7 @@ func TestStore_fullDiskOfOneInThree(t *testing.T) {
 	})
 }
 
-// INV historycopy-green-is-true, INV historycopy-no-ping-pong.
+// INV copies-green-is-true, INV copies-no-ping-pong.
 func TestStore_copiedAgainWhenThereIsRoom(t *testing.T) { //nolint:tparallel // simulate does
 	t.Parallel()
 	for name, c := range map[string]struct{ short, free func(*realSite) }{
@@ -154,7 +154,7 @@ func TestStore_fullDiskUnderFullLog(t *testing.T) {
 	})
 }
 
-// INV attemptlog-erased-for-good.
+// INV history-erased-for-good.
 func TestStore_erasedIsNotCopiedBack(t *testing.T) {
 	simulateStores(t, 0, func(s *realSite) {
 		s.withoutThird()
@@ -216,7 +216,7 @@ func TestCopies_shorterCopyOfATrimmedSegment(t *testing.T) {
 	}
 }
 
-// INV historycopy-no-ping-pong.
+// INV copies-no-ping-pong.
 func TestCopies_trimmedOnArrivalAfterAShorterCopy(t *testing.T) {
 	simulate(t, 2, func(s *site) {
 		_, short := s.node("n1").log.beginning(3000)

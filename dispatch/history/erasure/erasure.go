@@ -34,7 +34,7 @@ const (
 	maxPreviews = 2
 )
 
-// History is a log of attempts or of unmatched events; see attemptlog.Log.
+// History is a log of attempts or of unmatched events; see history.Log.
 type History interface {
 	Accounts() []string
 	Gaps(account string) []event.Gap

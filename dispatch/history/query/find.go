@@ -15,7 +15,7 @@ import (
 // PendingSearch is how long one search reads pending events, which have no index.
 const PendingSearch = time.Second
 
-// Finder finds events of this node by a value. It is attemptlog.Log.
+// Finder finds events of this node by a value. It is history.Log.
 type Finder interface {
 	Find(ctx context.Context, account string, f *event.Filter, after event.Ref, limit int) (event.Hits, error)
 }

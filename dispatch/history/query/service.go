@@ -53,7 +53,7 @@ type Deliveries interface {
 	Test(ctx context.Context, account, profileID, channel, name string) (event.TestReport, error)
 }
 
-// Attempts searches the attempts of this node. It is attemptlog.Log.
+// Attempts searches the attempts of this node. It is history.Log.
 type Attempts interface {
 	Scan(account string, f *event.Filter, after event.Ref, limit int) (event.Scan, error)
 }

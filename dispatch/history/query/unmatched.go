@@ -10,7 +10,7 @@ import (
 )
 
 // Unmatched has the events without deliveries. It is
-// attemptlog.Unmatched.
+// history.Unmatched.
 type Unmatched interface {
 	Attempts
 	Finder

@@ -3,7 +3,7 @@
 // deliveries for this. An end is a delivery's final outcome, and its owner is the node that
 // proposed it. See DESIGN.md.
 //
-// INV historyrepair-found-or-lost: a delivery that the outbox has ended gets a record, or a LOST gap
+// INV repair-found-or-lost: a delivery that the outbox has ended gets a record, or a LOST gap
 // covers it.
 package repair
 
@@ -166,7 +166,7 @@ func (b *Buffer) add(from source, ends []outbox.Ended) *endList {
 
 // keep puts a checked list back, in front of newer ends. The caller holds mu.
 //
-// INV historyrepair-kept-until-quiet: ends are kept after a successful check until Quiet has passed, because a record
+// INV repair-kept-until-quiet: ends are kept after a successful check until Quiet has passed, because a record
 // that the check has found may be only in one node's memory.
 func (b *Buffer) keep(r *endList) {
 	newer := b.lists[r.source]
@@ -190,7 +190,7 @@ func (b *Buffer) Claimed(s *outbox.Store, owner string) {
 // SendingSnapshot queues a check of a node's ends, because the node is about to get a snapshot of s. It will never
 // apply its own commands that the snapshot covers, and so will not record their ends.
 //
-// INV historyrepair-before-snapshot: the node's ends are queued for a check before newer ends can push them out or hide
+// INV repair-before-snapshot: the node's ends are queued for a check before newer ends can push them out or hide
 // them.
 func (b *Buffer) SendingSnapshot(s *outbox.Store, node string) {
 	b.queueCheck(func(r *endList) bool { return r.store == s && !r.checked && r.atRisk([]string{node}) })

@@ -175,7 +175,7 @@ func (r *replica) want(added, losses int) {
 	}
 }
 
-// INV historyrepair-found-or-lost.
+// INV repair-found-or-lost.
 func TestBuffer_recordsWhatDiedWithTheOwner(t *testing.T) {
 	watch(t, 1<<30, func(r *replica) {
 		r.deliver(10*batch, true)
@@ -219,7 +219,7 @@ func (r *replica) handOver(partition int, to string) {
 	r.apply(&outbox.Claim{Partition: partition, Owner: to, Epoch: 2})
 }
 
-// INV historyrepair-kept-until-quiet.
+// INV repair-kept-until-quiet.
 func TestBuffer_recordsWhatIsLostAfterItsCheck(t *testing.T) {
 	t.Parallel()
 	for name, noticed := range map[string]func(*replica){
@@ -299,7 +299,7 @@ func TestBuffer_aReaderGivesUpDuringACheck(t *testing.T) {
 	})
 }
 
-// INV historyrepair-before-snapshot.
+// INV repair-before-snapshot.
 func TestBuffer_Skipping(t *testing.T) {
 	watch(t, 1<<30, func(r *replica) {
 		r.deliver(1, false)
@@ -338,7 +338,7 @@ func TestBuffer_aloneRecordsBeforeTheFlush(t *testing.T) {
 	})
 }
 
-// INV historyrepair-found-or-lost: beyond its bytes the file may have the event, and else it is lost.
+// INV repair-found-or-lost: beyond its bytes the file may have the event, and else it is lost.
 func TestBuffer_withoutTheEvent(t *testing.T) {
 	watch(t, 0, func(r *replica) {
 		away := func() { r.Repair(r.t.Context(), []string{"n2"}) }

@@ -45,7 +45,7 @@ func (b *Buffer) hasRecovered() bool {
 // Recovered returns nil once Recover has finished or recoverFor has passed. Otherwise it returns CodeUnavailable
 // after a short wait.
 //
-// INV historyrepair-first-after-start: other nodes treat a restarted node as unreachable until it has recreated the
+// INV repair-first-after-start: other nodes treat a restarted node as unreachable until it has recreated the
 // records of its previous process.
 func (b *Buffer) Recovered(ctx context.Context) error {
 	if time.Since(b.connectedAt) >= recoverFor {

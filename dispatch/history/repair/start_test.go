@@ -11,7 +11,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// INV historyrepair-first-after-start.
+// INV repair-first-after-start.
 func TestBuffer_Recover(t *testing.T) {
 	watch(t, 1<<30, func(r *replica) {
 		r.apply(&outbox.Claim{Owner: "n1", Epoch: 2})

@@ -29,7 +29,7 @@ type Unmatched interface {
 // tallies holds the latest counts of unmatched events from each process. No outbox has these events, so their
 // records cannot be recreated. But each count names its last event, which can be looked up in the history.
 //
-// INV historyrepair-unmatched-found-or-gap: unmatched events that the history lacks are covered by an UNREACHABLE gap
+// INV repair-unmatched-found-or-gap: unmatched events that the history lacks are covered by an UNREACHABLE gap
 // while their node is unreachable, and by a LOST gap once its process has ended.
 type tallies struct {
 	mu    sync.Mutex
@@ -152,7 +152,7 @@ func (t *tallies) unfound() (counts []count) {
 // recordOwnLosses reports as lost the unmatched events of this node's previous processes that its log lacks,
 // unless a check has already decided on them. It asks no other node, although one may have a copy.
 //
-// INV historyrepair-own-before-flush: a node records these losses before a flush of the outbox. After the flush a restart
+// INV repair-own-before-flush: a node records these losses before a flush of the outbox. After the flush a restart
 // does not apply the counts again, and the other nodes may restart too.
 func (b *Buffer) recordOwnLosses(o *Options) {
 	for _, c := range b.tallies.takeOwn(o.NodeID, !b.hasRecovered()) {
@@ -197,7 +197,7 @@ func (t *tallies) due(away []string, all bool) (due map[uint64]process) {
 // storeResult stores the result of a check of a process, unless the process has changed in the meantime. was is
 // the copy that was checked.
 //
-// INV historyrepair-kept-until-quiet: counts are kept until Quiet has passed. That includes the missing counts of a
+// INV repair-kept-until-quiet: counts are kept until Quiet has passed. That includes the missing counts of a
 // running process, whose requests may still be in progress.
 func (t *tallies) storeResult(id uint64, was *process, found *checkResult, settled bool) {
 	t.mu.Lock()

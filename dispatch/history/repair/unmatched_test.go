@@ -35,7 +35,7 @@ func (r *replica) wantGaps(away []string, n int) {
 	}
 }
 
-// INV historyrepair-unmatched-found-or-gap.
+// INV repair-unmatched-found-or-gap.
 func TestBuffer_unmatchedOfAKilledNode(t *testing.T) {
 	watch(t, 0, func(r *replica) {
 		r.tally("n2", 3*batch, true)
@@ -58,7 +58,7 @@ func TestBuffer_unmatchedOfAKilledNode(t *testing.T) {
 	})
 }
 
-// INV historyrepair-unmatched-found-or-gap: another node asks for the gaps while the check is under way.
+// INV repair-unmatched-found-or-gap: another node asks for the gaps while the check is under way.
 func TestBuffer_unmatchedOfARestartedNodeUntilTheCheck(t *testing.T) {
 	watch(t, 0, func(r *replica) {
 		r.tally("n2", 1, false)
@@ -73,7 +73,7 @@ func TestBuffer_unmatchedOfARestartedNodeUntilTheCheck(t *testing.T) {
 	})
 }
 
-// INV historyrepair-own-before-flush: no check has settled the previous process, which may not even be known to have ended.
+// INV repair-own-before-flush: no check has settled the previous process, which may not even be known to have ended.
 func TestBuffer_ownUnmatchedBeforeAFlush(t *testing.T) {
 	watch(t, 0, func(r *replica) {
 		r.tally("n1", 1, true)
@@ -118,7 +118,7 @@ func TestBuffer_unmatchedOfANodeThatWasOnlyAway(t *testing.T) {
 	})
 }
 
-// INV historyrepair-kept-until-quiet: it has answered from its memory.
+// INV repair-kept-until-quiet: it has answered from its memory.
 func TestBuffer_unmatchedOfANodeThatIsKilledWhenItIsBack(t *testing.T) {
 	watch(t, 0, func(r *replica) {
 		r.tally("n2", 1, false)
@@ -148,7 +148,7 @@ func TestBuffer_unmatchedOfARemovedNode(t *testing.T) {
 	})
 }
 
-// INV historyrepair-unmatched-found-or-gap: n2 is silent for one reader. It answers another, or goes on counting.
+// INV repair-unmatched-found-or-gap: n2 is silent for one reader. It answers another, or goes on counting.
 func TestBuffer_unmatchedOfANodeThatFailsOneCall(t *testing.T) {
 	watch(t, 0, func(r *replica) {
 		away := []string{"n2"}
@@ -183,7 +183,7 @@ func TestBuffer_unmatchedFoundByTheCheck(t *testing.T) {
 	})
 }
 
-// INV historyrepair-kept-until-quiet: the copy that a check has found is on n3.
+// INV repair-kept-until-quiet: the copy that a check has found is on n3.
 func TestBuffer_unmatchedWithAFurtherNodeAway(t *testing.T) {
 	watch(t, 0, func(r *replica) {
 		r.tally("n2", 1, true)

@@ -67,7 +67,7 @@ const (
 	methodChunk  = "chunk"
 )
 
-// Log is what is needed of an history.Log.
+// Log is what is needed of a history.Log.
 type Log interface {
 	ID() string
 	Sync() error

@@ -209,7 +209,7 @@ func TestCopies_crashLosesTheEndOfTheOriginal(t *testing.T) {
 	})
 }
 
-// INV historycopy-no-ping-pong.
+// INV copies-no-ping-pong.
 func TestCopies_trimmedStaysTrimmed(t *testing.T) {
 	simulate(t, 3, func(s *site) {
 		t := s.t
@@ -239,7 +239,7 @@ func TestCopies_trimmedStaysTrimmed(t *testing.T) {
 	})
 }
 
-// INV historycopy-no-ping-pong.
+// INV copies-no-ping-pong.
 func TestCopies_trimmedOnArrival(t *testing.T) {
 	simulate(t, 2, func(s *site) {
 		t := s.t
@@ -253,7 +253,7 @@ func TestCopies_trimmedOnArrival(t *testing.T) {
 	})
 }
 
-// INV historycopy-best-two-stay.
+// INV copies-best-two-stay.
 func TestCopies_surplusIsDropped(t *testing.T) {
 	simulate(t, 5, func(s *site) {
 		t := s.t
@@ -349,7 +349,7 @@ func TestCopies_twoReplacedAtOnce(t *testing.T) {
 	})
 }
 
-// INV historycopy-unrepaired-is-lost: n1 comes back empty, and may have made records just before it was killed.
+// INV copies-unrepaired-is-lost: n1 comes back empty, and may have made records just before it was killed.
 //
 //test:long
 func TestCopies_lastMoments(t *testing.T) {
