@@ -8,7 +8,6 @@ import (
 	"example.com/belfry/cmd/internal/bucket"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch/history/archive"
-	"example.com/belfry/dispatch/history/archive/sink"
 )
 
 // archiveFile has how far the history is archived.
@@ -20,7 +19,7 @@ func (n *Node) openArchive() error {
 	if n.cfg.HistoryArchive == "" || n.identity.Drill() {
 		return nil
 	}
-	var to archive.Sink = sink.NewFolder(n.cfg.HistoryArchive, n.cfg.NodeID)
+	var to archive.Sink = archive.NewFolder(n.cfg.HistoryArchive, n.cfg.NodeID)
 	if place, err := config.ParseBucketURL(n.cfg.HistoryArchive); err == nil { // or it is a directory
 		b, err := bucket.Open(place)
 		if err != nil {

@@ -1,4 +1,4 @@
-package sink
+package archive
 
 import (
 	"context"

@@ -1,5 +1,4 @@
-// Package sink stores the files of the history archive in a folder.
-package sink
+package archive
 
 import (
 	"context"
@@ -11,7 +10,7 @@ import (
 	"example.com/belfry/fsm/datafile"
 )
 
-// Folder is a directory that several nodes may share.
+// Folder is a Sink in a directory that several nodes may share.
 type Folder struct {
 	root, temporary string
 	turn            chan struct{} // full while a write is under way
