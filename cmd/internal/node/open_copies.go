@@ -3,11 +3,10 @@ package node
 import (
 	"path/filepath"
 
-	"example.com/belfry/api"
+	"example.com/belfry/api/client"
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/cmd/internal/node/diskguard"
 	"example.com/belfry/dispatch/history/copies"
-	"example.com/belfry/fsm/model"
 )
 
 // newCopies makes the part that copies the history to other nodes, and serves their calls.
@@ -18,8 +17,7 @@ func (n *Node) newCopies() *copies.Copies {
 			{Name: "attempts", Log: n.attempts, StatePath: filepath.Join(n.cfg.DataDir, diskguard.AttemptsFile+datadir.HoldersSuffix)},
 			{Name: "unmatched", Log: n.unmatched, StatePath: filepath.Join(n.cfg.DataDir, diskguard.UnmatchedFile+datadir.HoldersSuffix)},
 		},
-		Enabled: func() bool { return n.levelInForce() >= model.LevelThree },
-		Now:     n.time.Now, Agreed: n.time.Agreed, Logger: n.log.Named("copies"), Registerer: n.reg,
+		Now: n.time.Now, Agreed: n.time.Agreed, Logger: n.log.Named("copies"), Registerer: n.reg,
 	})
 	n.handle(c.Handlers())
 	return c
@@ -36,4 +34,7 @@ func (m members) holders() (others []copies.Member) {
 }
 
 // historyHealth says whether this node's history has its copies.
-func (n *Node) historyHealth() api.HistoryHealth { return n.members.copies.Health() }
+func (n *Node) historyHealth() client.HistoryHealth {
+	h := n.members.copies.Health()
+	return client.HistoryHealth{State: client.HistoryState(h.State), UncopiedBytes: h.UncopiedBytes, WaitingFor: h.WaitingFor}
+}

@@ -75,11 +75,6 @@ func newCopier(o *Options, s Source, m *metrics) *copier {
 
 // run copies until ctx ends, and then sends what is left.
 func (c *copier) run(ctx context.Context) {
-	for !c.o.Enabled() {
-		if !job.Sleep(ctx, streamEvery) {
-			return
-		}
-	}
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		var saved time.Time

@@ -13,7 +13,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
-	"example.com/belfry/api"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/history"
 	"example.com/belfry/dispatch/history/query"
@@ -105,8 +104,6 @@ type Options struct {
 	Caller  query.Caller
 	// Members returns the other members.
 	Members func() []Member
-	// Enabled reports whether the cluster has the feature level for copies.
-	Enabled func() bool
 	// Now returns the cluster's time, with which records are dated. Agreed reports whether that time is known yet.
 	Agreed     func() bool
 	Now        func() time.Time
@@ -133,7 +130,7 @@ func New(o Options) *Copies {
 		func() float64 { return float64(c.Health().UncopiedBytes) })
 	f.NewGaugeFunc(prometheus.GaugeOpts{Name: "belfry_history_copies_complete", Help: "1 if all history is on two nodes and all members respond, so that any one node can be replaced."},
 		func() float64 {
-			if c.Health().State == api.HistoryCopied {
+			if c.Health().State == Copied {
 				return 1
 			}
 			return 0
@@ -166,12 +163,30 @@ func (c *Copies) Whole(away []string) bool {
 	return !slices.ContainsFunc(c.copiers, func(x *copier) bool { return !x.whole(away) })
 }
 
+// State says whether the history would survive the loss of any one node. Its values are those of the API.
+type State string
+
+// The values of State.
+const (
+	Copied   State = "COPIED"    // all history is on two nodes
+	Copying  State = "COPYING"   // some history is on one node only
+	Waiting  State = "WAITING"   // a node has not reported which history it holds
+	NoCopies State = "NO_COPIES" // the cluster has one node
+)
+
+// Health describes how much of the history has a copy on a second node.
+type Health struct {
+	State         State
+	UncopiedBytes int64    // of the history that only this node has
+	WaitingFor    []string // the nodes that have not reported
+}
+
 // Health says whether any one node can be replaced without losing history, as far as this node knows.
-func (c *Copies) Health() api.HistoryHealth {
-	if !c.o.Enabled() || len(c.o.Members()) == 0 {
-		return api.HistoryHealth{State: api.HistoryNoCopies}
+func (c *Copies) Health() Health {
+	if len(c.o.Members()) == 0 {
+		return Health{State: NoCopies}
 	}
-	h := api.HistoryHealth{State: api.HistoryCopied}
+	h := Health{State: Copied}
 	for _, x := range c.copiers {
 		x.source.Log.CheckFiles()
 		x.look()
@@ -189,12 +204,12 @@ func (c *Copies) Health() api.HistoryHealth {
 		}
 		x.mu.Unlock()
 		if copying {
-			h.State = api.HistoryCopying
+			h.State = Copying
 		}
 	}
 	slices.Sort(h.WaitingFor)
 	if len(h.WaitingFor) > 0 {
-		h.State, h.WaitingFor = api.HistoryWaiting, slices.Compact(h.WaitingFor)
+		h.State, h.WaitingFor = Waiting, slices.Compact(h.WaitingFor)
 	}
 	return h
 }
@@ -202,7 +217,7 @@ func (c *Copies) Health() api.HistoryHealth {
 // CheckRemoval returns CodeConflict if a running node still has history that no other has
 // after a short wait. A node that does not respond can be removed: waiting would not save its history.
 func (c *Copies) CheckRemoval(ctx context.Context, nodeID string) error {
-	if !c.o.Enabled() || slices.ContainsFunc(c.o.Members(), func(m Member) bool { return m.NodeID == nodeID && !m.Live }) {
+	if slices.ContainsFunc(c.o.Members(), func(m Member) bool { return m.NodeID == nodeID && !m.Live }) {
 		return nil
 	}
 	for began := time.Now(); ; {

@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"example.com/belfry/api"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/history"
 	"example.com/belfry/fsm/model"
@@ -44,7 +43,7 @@ func TestCopies_streamsEachByteOnce(t *testing.T) {
 			_, sent := s.traffic(streamEvery)
 			total += sent
 			s.twice(id)
-			s.state("n1", api.HistoryCopied)
+			s.state("n1", Copied)
 		}
 		if total > 20*51_000 {
 			t.Errorf("%d bytes were sent for 1,000,000", total)
@@ -151,7 +150,7 @@ func TestCopies_replacement(t *testing.T) {
 					pass(4 * time.Second)
 					s.twice(ids...)
 					for member := range s.nodes {
-						s.state(member, api.HistoryCopied)
+						s.state(member, Copied)
 					}
 				}
 				s.nothingLost()
@@ -165,7 +164,7 @@ func TestCopies_growthIsPacedNewestFirstAndEven(t *testing.T) {
 		t := s.t
 		ids := s.node("n1").log.old(48, 8, 128<<10) // 3 s at the pace
 		pass(time.Second)
-		s.state("n1", api.HistoryNoCopies)
+		s.state("n1", NoCopies)
 		n2, n3 := s.add("n2"), s.add("n3")
 		if _, sent := s.traffic(2 * time.Second); sent > 2*RepairBytesPerSecond+2*chunkBytes {
 			t.Errorf("%d bytes in two seconds", sent)
@@ -174,13 +173,13 @@ func TestCopies_growthIsPacedNewestFirstAndEven(t *testing.T) {
 		if got := s.holders(ids[0]); len(got) != 1 {
 			t.Errorf("the oldest segment is on %v already", got)
 		}
-		s.state("n1", api.HistoryCopying)
-		s.state("n3", api.HistoryCopying)
+		s.state("n1", Copying)
+		s.state("n3", Copying)
 		s.whole("n2", false, "n1")
 		s.whole("n2", true, "n3")
 		pass(4 * time.Second)
 		s.twice(ids...)
-		s.state("n3", api.HistoryCopied)
+		s.state("n3", Copied)
 		if a, b := len(n2.log.Segments()), len(n3.log.Segments()); a < 23 || b < 23 {
 			t.Errorf("n2 has %d copies and n3 %d", a, b)
 		}
@@ -227,7 +226,7 @@ func TestCopies_trimmedStaysTrimmed(t *testing.T) {
 				t.Errorf("a trimmed segment is on %v", got)
 			}
 		}
-		s.state("n1", api.HistoryCopied)
+		s.state("n1", Copied)
 		_ = s.node("n1").log.Drop(ids[0])
 		_ = s.node(s.holders(ids[1])[0]).log.Drop(ids[1])
 		s.nothingLost()
@@ -249,7 +248,7 @@ func TestCopies_trimmedOnArrival(t *testing.T) {
 		if _, sent := s.traffic(time.Minute); sent > 15_000 {
 			t.Errorf("%d bytes were sent for 10,000", sent)
 		}
-		s.state("n1", api.HistoryCopied)
+		s.state("n1", Copied)
 	})
 }
 
@@ -302,7 +301,7 @@ func TestCopies_whole(t *testing.T) {
 		s.whole("n1", true, "n3")
 		s.whole("n1", false, "n2", "n3")
 		s.whole("n1", false, "stranger")
-		s.state("n1", api.HistoryWaiting)
+		s.state("n1", Waiting)
 		s.restart("n1")
 		s.whole("n1", true, "n3")
 		if _, sent := s.traffic(time.Minute); sent > 20_000 {
@@ -470,7 +469,7 @@ func TestCopies_removal(t *testing.T) {
 		refuse(history.ErrNoRoom)
 		s.node("n1").log.record(time.Now(), 10)
 		pass(time.Second)
-		s.state("n2", api.HistoryCopying)
+		s.state("n2", Copying)
 		s.kill("n1")
 		if err := s.node("n2").CheckRemoval(t.Context(), "n1"); err != nil {
 			t.Fatal(err)
@@ -483,28 +482,19 @@ func TestCopies_removal(t *testing.T) {
 	})
 }
 
-func TestCopies_waitsForLevelAndMigration(t *testing.T) {
+func TestCopies_waitsForMigration(t *testing.T) {
 	simulate(t, 0, func(s *site) {
-		t := s.t
-		s.with(func() { s.disabled = true })
 		n1 := s.add("n1")
 		s.add("n2")
 		ids := n1.log.old(2, 1, 10)
 		n1.log.with(func() { n1.log.gaps = []event.Gap{{Reason: event.GapMigrating}} })
-		if calls, _ := s.traffic(time.Minute); calls > 0 {
-			t.Errorf("%d calls below the level", calls)
-		}
-		s.state("n1", api.HistoryNoCopies)
-		s.whole("n2", true)
-		s.whole("n2", false, "n1")
-		s.with(func() { s.disabled = false })
 		pass(3 * time.Second)
 		s.twice(ids...)
-		s.state("n2", api.HistoryCopying)
+		s.state("n2", Copying)
 		s.whole("n2", false, "n1")
 		n1.log.with(func() { n1.log.gaps = nil })
 		pass(2 * time.Second)
-		s.state("n2", api.HistoryCopied)
+		s.state("n2", Copied)
 		s.whole("n2", true, "n1")
 	})
 }

@@ -18,7 +18,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/prometheus/client_golang/prometheus"
 
-	"example.com/belfry/api"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/history"
 )
@@ -109,8 +108,11 @@ func (l *fakeLog) Sync() error     { return nil }
 func (l *fakeLog) CheckFiles()        {}
 func (l *fakeLog) Merged(uint64) bool { return false }
 
-// Room is that of release 0.4, which reports none.
-func (l *fakeLog) Room() history.Room { return history.Room{} }
+// Room is that of a full log, which takes back no segment that it has trimmed.
+func (l *fakeLog) Room() history.Room {
+	const size = history.DefaultMaxBytes
+	return history.Room{MaxAge: history.DefaultMaxAge, MaxBytes: size, Limit: size, Used: size}
+}
 
 func (l *fakeLog) Segments() (out []history.Segment) {
 	l.with(func() {
@@ -191,11 +193,10 @@ type site struct {
 	t       *testing.T
 	wrongBy atomic.Int64 // of the clocks, while the time is not agreed
 
-	mu       sync.Mutex
-	nodes    map[string]*node // the members
-	disabled bool
-	calls    int
-	sent     int // bytes of requests
+	mu    sync.Mutex
+	nodes map[string]*node // the members
+	calls int
+	sent  int // bytes of requests
 }
 
 type node struct {
@@ -255,9 +256,8 @@ func (s *site) start(id string, log Log, statePath string) *node {
 	n.log, _ = log.(*fakeLog)
 	n.Copies = New(Options{
 		NodeID: id, Sources: []Source{{Name: "attempts", Log: log, StatePath: statePath}}, Caller: caller{s, n}, Logger: hclog.NewNullLogger(), Registerer: n.metrics,
-		Now:     func() time.Time { return time.Now().Add(time.Duration(s.wrongBy.Load())) },
-		Agreed:  func() bool { return s.wrongBy.Load() == 0 },
-		Enabled: func() (on bool) { s.with(func() { on = !s.disabled }); return on },
+		Now:    func() time.Time { return time.Now().Add(time.Duration(s.wrongBy.Load())) },
+		Agreed: func() bool { return s.wrongBy.Load() == 0 },
 		Members: func() (ms []Member) {
 			s.with(func() {
 				for other, x := range s.nodes {
@@ -370,12 +370,12 @@ func (s *site) twice(ids ...uint64) {
 	}
 }
 
-func (s *site) state(id string, want api.HistoryState) {
+func (s *site) state(id string, want State) {
 	s.t.Helper()
 	if got := s.node(id).Health(); got.State != want {
 		s.t.Fatalf("%s says %+v, want %s", id, got, want)
 	}
-	if got := s.node(id).gauge("belfry_history_copies_complete"); (got == 1) != (want == api.HistoryCopied) {
+	if got := s.node(id).gauge("belfry_history_copies_complete"); (got == 1) != (want == Copied) {
 		s.t.Fatalf("the metric of %s is %v in the state %s", id, got, want)
 	}
 }

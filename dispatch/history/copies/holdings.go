@@ -23,8 +23,8 @@ type segment struct {
 	Own     bool  `json:"own,omitempty"`
 	Sealed  bool  `json:"sealed,omitempty"`
 	Damaged bool  `json:"damaged,omitempty"`
-	// Records and Accounts distinguish versions from which different accounts were trimmed. Releases up to 0.4 report
-	// neither.
+	// Records and Accounts distinguish versions from which different accounts were trimmed. State files of releases
+	// 0.3 and 0.4 have neither.
 	Records  int64  `json:"records,omitempty"`
 	Accounts uint64 `json:"accounts,omitempty"`
 	// Trimmed reports that the node has removed the segment. With Merged, the node has its records under another id.
@@ -186,8 +186,7 @@ type holdings struct {
 	Segments  segments `json:"segments,omitempty"`
 	Migrating bool     `json:"migrating,omitempty"`
 	Uncopied  int64    `json:"uncopied,omitempty"` // as its node has reported
-	// Room has the log's limits and size. It is zero for a release up to 0.4, which accepts no segment that it has
-	// trimmed.
+	// Room has the log's limits and size. It is zero until the node has reported it.
 	Room history.Room `json:"room,omitzero"`
 }
 

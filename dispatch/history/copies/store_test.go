@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"example.com/belfry/api"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/history"
 )
@@ -90,7 +89,7 @@ func (s *realSite) check() {
 		}
 	}
 	for id, log := range s.logs {
-		s.state(id, api.HistoryCopied)
+		s.state(id, Copied)
 		if gaps := log.Gaps("acme"); len(gaps) > 0 {
 			s.t.Errorf("%s has the gaps %v", id, gaps)
 		}
@@ -174,7 +173,7 @@ func TestStore_spoiledFiles(t *testing.T) { //nolint:tparallel // simulate does
 						s.t.Fatal(err)
 					}
 				}
-				s.state("n1", api.HistoryCopying)
+				s.state("n1", Copying)
 				s.copied("acme", append(s.ids, "several chunks")...)
 			})
 		})
@@ -197,7 +196,7 @@ func TestStore_fullLogsComeToRest(t *testing.T) {
 			t.Errorf("%d calls in ten idle minutes", calls)
 		}
 		for id, log := range s.logs {
-			s.state(id, api.HistoryCopied)
+			s.state(id, Copied)
 			for _, g := range log.Gaps("acme") {
 				if g.Reason != event.GapNoRoom {
 					t.Errorf("%s has the gap %v", id, g)

@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"example.com/belfry/api"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/history"
 )
@@ -35,11 +34,11 @@ func (s *realSite) disks(account, id string) (n int) {
 
 // rests fails unless all nodes are in a state, and nothing is sent but the regular reports
 // and the offers to a node without room.
-func (s *realSite) rests(want api.HistoryState) {
+func (s *realSite) rests(want State) {
 	s.t.Helper()
 	pass(30 * time.Second)
 	most := len(s.logs) * (len(s.logs) - 1)
-	if want == api.HistoryCopying {
+	if want == Copying {
 		most += int(quietReport / refusedFor)
 	}
 	if calls, _ := s.traffic(quietReport); calls > most {
@@ -53,7 +52,7 @@ func (s *realSite) rests(want api.HistoryState) {
 // copied fails unless copying ends with some events on two nodes.
 func (s *realSite) copied(account string, ids ...string) {
 	s.t.Helper()
-	s.rests(api.HistoryCopied)
+	s.rests(Copied)
 	for _, id := range ids {
 		if n := s.disks(account, id); n < holders {
 			s.t.Fatalf("event %s of %s is on %d nodes", id, account, n)
@@ -86,7 +85,7 @@ func TestStore_fullDiskOfOneInThree(t *testing.T) {
 		s.record(15)
 		pass(time.Second)
 		s.limit(0, "n1")
-		s.state("n1", api.HistoryCopying)
+		s.state("n1", Copying)
 		s.copied("acme", s.ids...)
 	})
 }
@@ -107,7 +106,7 @@ func TestStore_copiedAgainWhenThereIsRoom(t *testing.T) { //nolint:tparallel // 
 				s.put("acme", "several chunks", 3*chunkBytes>>10)
 				pass(time.Second)
 				c.short(s)
-				s.rests(api.HistoryCopying)
+				s.rests(Copying)
 				c.free(s)
 				s.copied("acme", append(s.ids, "several chunks")...)
 			})
@@ -124,7 +123,7 @@ func TestStore_thinnedIsCopiedAgain(t *testing.T) {
 		s.logs["n1"].Accounts() // seals the segment
 		pass(time.Second)
 		s.limit(100<<10, "n1")
-		s.rests(api.HistoryCopying)
+		s.rests(Copying)
 		if busy, quiet := s.disks("busy", "e"), s.disks("quiet", "e"); busy != 1 || quiet != 2 {
 			s.t.Fatalf("the accounts are on %d and %d nodes, want 1 and 2", busy, quiet)
 		}
@@ -140,7 +139,7 @@ func TestStore_fullDiskUnderFullLog(t *testing.T) {
 	simulateStores(t, 256<<10, func(s *realSite) {
 		s.withoutThird()
 		s.record(100)
-		s.rests(api.HistoryCopied)
+		s.rests(Copied)
 		var kept []string
 		for _, id := range s.ids {
 			if s.disks("acme", id) == holders {
@@ -148,7 +147,7 @@ func TestStore_fullDiskUnderFullLog(t *testing.T) {
 			}
 		}
 		s.limit(0, "n1")
-		s.rests(api.HistoryCopying)
+		s.rests(Copying)
 		s.limit(math.MaxInt64, "n1")
 		s.copied("acme", kept...)
 	})
@@ -229,7 +228,7 @@ func TestCopies_trimmedOnArrivalAfterAShorterCopy(t *testing.T) {
 		if _, sent := s.traffic(time.Minute); sent > 15_000 {
 			s.t.Errorf("%d bytes were sent for 9,000", sent)
 		}
-		s.state("n1", api.HistoryCopied)
+		s.state("n1", Copied)
 	})
 }
 
@@ -251,7 +250,7 @@ func TestOwed(t *testing.T) {
 		"just in time":    {room: room(1600, 0), age: day - spareAge, want: true},
 		"about to expire": {room: room(1600, 0), age: day - spareAge + 1},
 		"merged":          {room: room(1600, 0), merged: true},
-		"release 0.4":     {},
+		"not reported":    {},
 	} {
 		s := segment{ID: 1, Size: 100, To: now.Add(-c.age).UnixNano(), Sealed: true}
 		gone := s.trimmed()
