@@ -13,10 +13,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
-	"example.com/belfry/cluster"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/history/query"
-	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/model"
 )
 
@@ -45,7 +43,7 @@ type History interface {
 	DropMissed(erased time.Time, ahead map[string]time.Time) error
 }
 
-// Replicas are a node's replicated states with their raft logs; see scrub.Scrubber.
+// Replicas are a node's replicated states with their raft logs; see the scrubber in cmd/internal/node.
 type Replicas interface {
 	CoveredBy(ctx context.Context, xs []*event.Erasure, found func(x int, ref event.Ref)) error
 	Erase(ctx context.Context, xs []*event.Erasure, found func(x int, ref event.Ref)) error
@@ -59,7 +57,6 @@ type Replicas interface {
 // Cluster is what the package needs of cluster.Node.
 type Cluster interface {
 	NodeID() string
-	Members() []cluster.Member
 	Now() time.Time
 	Fresh() bool
 	Unchanging(ctx context.Context, f func() error) error
@@ -67,10 +64,12 @@ type Cluster interface {
 
 // Options configures a Service.
 type Options struct {
-	Jobs    fsm.Erasures
+	Jobs    Jobs
 	Account func(id string) (model.Account, error)
 	Cluster Cluster
-	Caller  query.Caller
+	// Peers returns the ids of the other members, and of those of them that are live.
+	Peers  func() (all, live []string)
+	Caller query.Caller
 	// CatchUpEvents returns when this node has applied what the event groups have committed.
 	CatchUpEvents func(context.Context) error
 	// KeysReady returns nil when the node has the master keys of the cluster.
@@ -86,7 +85,7 @@ type Options struct {
 
 // Service implements api.Erasures for one node. It has three parts: Worker, Gate and Leader.
 type Service struct {
-	fsm.Erasures
+	Jobs
 	*Gate
 	Worker *Worker
 	Leader Leader
@@ -102,7 +101,7 @@ func New(o Options) *Service {
 		return float64(state.Unfinished)
 	})
 	w := newWorker(&o)
-	return &Service{Erasures: o.Jobs, Gate: &Gate{o: &o, worker: w, began: time.Now(), asking: make(chan struct{}, 1)}, Worker: w, Leader: Leader{&o, w}, o: &o, previews: model.NewTurns(maxPreviews)}
+	return &Service{Jobs: o.Jobs, Gate: &Gate{o: &o, worker: w, began: time.Now(), asking: make(chan struct{}, 1)}, Worker: w, Leader: Leader{&o, w}, o: &o, previews: model.NewTurns(maxPreviews)}
 }
 
 // Handlers serve the calls of other nodes, by method.
@@ -115,41 +114,21 @@ func (s *Service) Handlers() map[string]query.Handler {
 			state, err := s.State()
 			return state.Newest, err
 		}),
-		methodCount: query.Answer(func(ctx context.Context, q selection) (any, error) {
+		methodCount: query.Answer(func(ctx context.Context, q selection) (encodedSample, error) {
 			xs, err := q.erasures()
 			if err != nil {
-				return nil, err
+				return encodedSample{}, err
 			}
 			found := newSample(len(xs))
 			err = s.count(ctx, xs, found)
-			if !q.Newest {
-				return found.encode(), err
-			}
 			return found.encoded(), err
 		}),
 	}
 }
 
-// peers returns the ids of the other members, and of those of them that are live.
-func (o *Options) peers() (all, live []string) {
-	for _, m := range o.Cluster.Members() {
-		if m.NodeID == o.Cluster.NodeID() {
-			continue
-		}
-		all = append(all, m.NodeID)
-		if m.Live {
-			live = append(live, m.NodeID)
-		}
-	}
-	return all, live
-}
-
 // prepare finds the account of a request, and limits it to the events accepted until now.
 // Those have the log time of their group, which may be ahead of this node's clock.
 func (s *Service) prepare(ctx context.Context, d *model.ErasureDraft) (model.Account, error) {
-	if err := s.AllowsDraft(*d); err != nil {
-		return model.Account{}, err
-	}
 	if err := s.o.CatchUpEvents(ctx); err != nil {
 		return model.Account{}, err
 	}
@@ -176,7 +155,7 @@ func (s *Service) Start(ctx context.Context, by model.Actor, id string, d model.
 	} else if err != nil { // its outcome is unknown, or it was just added and lacks the feature level
 		return model.Erasure{}, errNotReached.WithCause(err)
 	}
-	return s.Erasures.Start(ctx, by, a, id, d)
+	return s.Jobs.Start(ctx, by, a, id, d)
 }
 
 // selection is a dry run on its way to other nodes.
@@ -185,7 +164,7 @@ type selection struct {
 	Before  time.Time `json:"before"`
 	EventID string    `json:"eventId,omitempty"`
 	Search  string    `json:"search,omitempty"`
-	// Newest asks for the newest events beside the tally. Release 0.3 ignores it.
+	// Newest is always set. Without it, a node of release 0.5 responds with a bare tally.
 	Newest bool `json:"newest,omitempty"`
 }
 
@@ -215,7 +194,7 @@ func (s *Service) Preview(ctx context.Context, d model.ErasureDraft) (p model.Er
 	own, theirs := newSample(len(xs)), newSample(len(xs))
 	// The outboxes come first, because an event that leaves them meanwhile is then in a history.
 	if err = s.o.Replicas.CoveredBy(ctx, xs, own.add); err == nil {
-		all, live := s.o.peers()
+		all, live := s.o.Peers()
 		var asking sync.WaitGroup
 		asking.Go(func() {
 			silent := query.Gather(ctx, s.o.Caller, live, methodCount, q, theirs.join)

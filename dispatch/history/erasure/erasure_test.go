@@ -16,7 +16,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
-	"example.com/belfry/cluster"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/job"
@@ -39,10 +38,11 @@ type world struct {
 // node is a member, with its history and its replicas. world.mu guards it.
 type node struct {
 	*Service
-	w     *world
-	id    string
-	store *fsm.Store
-	stop  func()
+	w      *world
+	id     string
+	store  *fsm.Store
+	writer *fsm.Writer
+	stop   func()
 
 	cut, behind bool // it reaches no node; it gets no entries
 	hung        bool // calls to it run out of time
@@ -65,8 +65,8 @@ func inWorld(t *testing.T, test func(*world)) {
 		w.start("n2", nil)
 		w.start("n3", nil)
 		key := model.Key{Account: model.DefaultAccount, ID: "root", Hash: make([]byte, 32), Scopes: []model.Scope{model.ScopeAdminAccounts}}
-		must(t, first.Writer.Bootstrap(t.Context(), model.Actor{}, model.Account{ID: model.DefaultAccount}, key))
-		must(t, first.Writer.SetFeatureLevel(t.Context(), model.Actor{}, model.LevelThree))
+		must(t, first.writer.Bootstrap(t.Context(), model.Actor{}, model.Account{ID: model.DefaultAccount}, key))
+		must(t, first.writer.SetFeatureLevel(t.Context(), model.Actor{}, model.FeatureLevel))
 		first.run(first.Leader.Run)
 		synctest.Wait() // so that no first round sees only some of the test's jobs
 		test(w)
@@ -90,9 +90,9 @@ func (w *world) start(id string, set func(*node)) *node {
 	w.t.Cleanup(func() { must(w.t, store.Close()) })
 	n := &node{w: w, id: id, store: store, events: map[string]string{}}
 	none := func(context.Context) error { return nil }
-	writer := fsm.NewWriter(fsm.WriterOptions{Proposer: w, Sealer: seal.NewSealer(w.ring, store.DataKey), Store: store, Now: time.Now, CatchUp: none})
+	n.writer = fsm.NewWriter(fsm.WriterOptions{Proposer: w, Sealer: seal.NewSealer(w.ring, store.DataKey), Store: store, Now: time.Now, CatchUp: none})
 	n.Service = New(Options{
-		Jobs: fsm.Erasures{Writer: writer}, Account: store.Account, Cluster: n, Caller: n, CatchUpEvents: none, KeysReady: none,
+		Jobs: erasureJobs{fsm.Erasures{Writer: n.writer}}, Account: store.Account, Cluster: n, Peers: n.peers, Caller: n, CatchUpEvents: none, KeysReady: none,
 		Histories: []History{history{n}}, Replicas: replicas{n}, RemoveOldFiles: func() error { return nil }, Logger: hclog.NewNullLogger(),
 	})
 	w.change(func() {
@@ -152,13 +152,12 @@ func (n *node) Fresh() (fresh bool) {
 	return fresh
 }
 
-func (n *node) Members() (members []cluster.Member) {
+func (n *node) peers() (all, live []string) {
 	n.w.change(func() {
-		for _, id := range slices.Sorted(maps.Keys(n.w.nodes)) {
-			members = append(members, cluster.Member{NodeID: id, Live: !n.w.nodes[id].cut})
-		}
+		all = without(slices.Sorted(maps.Keys(n.w.nodes)), []string{n.id})
+		live = slices.DeleteFunc(slices.Clone(all), func(id string) bool { return n.w.nodes[id].cut })
 	})
-	return members
+	return all, live
 }
 
 func (n *node) Call(ctx context.Context, id, method string, body []byte) ([]byte, error) {
@@ -182,6 +181,21 @@ func (n *node) step(name string) (err error) {
 	n.w.change(func() { n.steps, err = append(n.steps, name), n.fail })
 	return err
 }
+
+// erasureJobs is the configuration's store of erasures, as a node passes it.
+type erasureJobs struct{ fsm.Erasures }
+
+func (j erasureJobs) State() (State, error) {
+	state, err := j.Erasures.State()
+	return State(state), err
+}
+
+func (j erasureJobs) Work(known time.Time) (Work, error) {
+	w, err := j.Erasures.Work(known)
+	return Work{State: State(w.ErasureState), Ahead: w.Ahead, Orders: w.Orders, New: w.New}, err
+}
+
+func (erasureJobs) LacksKey(err error) bool { return errors.Is(err, seal.ErrUnknownKey) }
 
 type history struct{ n *node }
 
@@ -330,19 +344,17 @@ func TestErasure_manyTogether(t *testing.T) {
 	})
 }
 
-// INV erasure-accounts-apart. Below level four, jobs end in their order as they do in 59fca5ec.
+// INV erasure-accounts-apart.
 func TestErasure_smallOvertakesLarge(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t, n := w.t, w.node("n1")
 		w.start("n2", func(n *node) { n.slow = time.Hour })
-		_, err := n.Writer.CreateAccount(t.Context(), model.Actor{}, model.Account{ID: "large"})
+		_, err := n.writer.CreateAccount(t.Context(), model.Actor{}, model.Account{ID: "large"})
 		must(t, err)
 		_, err = n.Start(t.Context(), model.Actor{}, "x", model.ErasureDraft{Account: "large"})
 		must(t, err)
 		w.hold("n2", "a", "b")
 		w.erase("small", search)
-		w.expect("small", 0, "n2")
-		must(t, n.Writer.SetFeatureLevel(t.Context(), model.Actor{}, model.LevelFour))
 		w.expect("small", 2, "")
 		w.hold("n2", "c")
 		w.erase("next", search)
@@ -431,18 +443,18 @@ func TestWorker_deletedAccountsAndRetention(t *testing.T) {
 		n := w.node("n1")
 		time.Sleep(time.Hour)
 		w.did("n2")
-		_, err := n.Writer.CreateAccount(t.Context(), model.Actor{}, model.Account{ID: "a", PayloadRetention: new(int64)})
+		_, err := n.writer.CreateAccount(t.Context(), model.Actor{}, model.Account{ID: "a", PayloadRetention: new(int64)})
 		must(t, err)
 		time.Sleep(retentionEvery + time.Minute)
 		w.did("n2", "events", "events")
 		w.start("n2", nil)
 		time.Sleep(time.Minute)
 		w.did("n2", "events")
-		_, err = n.Writer.UpdateAccount(t.Context(), model.Actor{}, "a", model.AccountPatch{PayloadRetention: model.Null[int64]()})
+		_, err = n.writer.UpdateAccount(t.Context(), model.Actor{}, "a", model.AccountPatch{PayloadRetention: model.Null[int64]()})
 		must(t, err)
 		time.Sleep(time.Hour)
 		w.did("n2", "events", "events")
-		must(t, n.Writer.DeleteAccount(t.Context(), model.Actor{}, "a"))
+		must(t, n.writer.DeleteAccount(t.Context(), model.Actor{}, "a"))
 		time.Sleep(time.Minute)
 		p, err := n.List(model.DefaultAccount, 0, 10)
 		if err != nil || p.Total != 2 || p.Items[0].Of != "former" || p.Items[0].FinishedAt.IsZero() {

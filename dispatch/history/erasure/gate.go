@@ -70,7 +70,7 @@ func (g *Gate) ask(ctx context.Context) (newest time.Time, quorum bool) {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), askTimeout) // the answers are for all callers
 	defer cancel()
-	peers, _ := g.o.peers()
+	peers, _ := g.o.Peers()
 	members, answers := len(peers)+1, 1
 	peers = slices.DeleteFunc(peers, func(id string) bool { return slices.Contains(g.hung, id) })
 	silent := query.Gather(ctx, g.o.Caller, peers, methodNewest, struct{}{}, func(order time.Time) {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/history/query"
-	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
@@ -39,7 +38,7 @@ type collector struct {
 	unsaved map[int64]bool
 	// proposed is the state before the last proposal. If that has changed it, there may be more
 	// jobs to advance than one command does.
-	proposed fsm.ErasureState
+	proposed State
 }
 
 // round records the progress of the members if it has changed.
@@ -52,7 +51,7 @@ func (c *collector) round(ctx context.Context) error {
 	if err != nil || state.Unfinished == 0 {
 		return err
 	}
-	peers, _ := c.o.peers()
+	peers, _ := c.o.Peers()
 	members := c.ask(ctx, peers)
 	outcomes := c.outcomes(members)
 	stored, err := c.o.Jobs.Progress()
@@ -60,7 +59,7 @@ func (c *collector) round(ctx context.Context) error {
 		return err
 	}
 	err = c.o.Cluster.Unchanging(ctx, func() error {
-		if now, _ := c.o.peers(); !slices.Equal(now, peers) {
+		if now, _ := c.o.Peers(); !slices.Equal(now, peers) {
 			return model.Errorf(model.CodeConflict, "the members have changed")
 		}
 		return c.o.Jobs.Advance(ctx, members, outcomes)
@@ -115,7 +114,7 @@ func (c *collector) ask(ctx context.Context, peers []string) (members []model.Er
 func (c *collector) outcomes(members []model.ErasureProgress) map[int64]model.ErasureOutcome {
 	out := map[int64]model.ErasureOutcome{}
 	for i, ms := range slices.Sorted(maps.Keys(c.unsaved)) {
-		if i == fsm.MaxErasureStep {
+		if i == maxStep {
 			for m := range members {
 				capErased(&members[m], time.UnixMilli(ms-1).UTC())
 			}

@@ -1,7 +1,6 @@
 package erasure
 
 import (
-	"errors"
 	"maps"
 	"slices"
 	"sync"
@@ -9,9 +8,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/model"
-	"example.com/belfry/fsm/seal"
 )
 
 // never is the cutoff for the erasure of a deleted account, which covers all its events.
@@ -89,8 +86,8 @@ type account struct {
 
 // plan lists the unfinished erasure jobs in one state of the configuration. It is immutable.
 type plan struct {
-	fsm.ErasureState
-	ahead map[string]time.Time // see fsm.ErasureWork
+	State
+	ahead map[string]time.Time // see Work
 
 	// batch has the jobs whose events some member has yet to erase, and erased has the other jobs. Both are sorted by
 	// Order.
@@ -134,7 +131,7 @@ func (pl *planner) refresh() (*plan, error) {
 	if err != nil {
 		return old, err
 	}
-	if work.ErasureState != old.ErasureState || !maps.EqualFunc(work.Ahead, old.ahead, time.Time.Equal) || old != pl.plan.Load() {
+	if work.State != old.State || !maps.EqualFunc(work.Ahead, old.ahead, time.Time.Equal) || old != pl.plan.Load() {
 		tasks := slices.DeleteFunc(slices.Concat(old.tasks, old.erased), func(t *task) bool {
 			_, unfinished := slices.BinarySearchFunc(work.Orders, t.order, time.Time.Compare)
 			return !unfinished
@@ -142,15 +139,15 @@ func (pl *planner) refresh() (*plan, error) {
 		for _, x := range work.New {
 			tasks = append(tasks, pl.newTask(x, false))
 		}
-		pl.plan.Store(pl.build(work.ErasureState, work.Ahead, tasks))
+		pl.plan.Store(pl.build(work.State, work.Ahead, tasks))
 	}
 	pl.index.Store(index)
 	return pl.plan.Load(), nil
 }
 
 // build returns the plan for the given tasks. The caller holds mu.
-func (pl *planner) build(state fsm.ErasureState, ahead map[string]time.Time, tasks []*task) *plan {
-	p := &plan{ErasureState: state, ahead: ahead, accounts: map[string]*account{}}
+func (pl *planner) build(state State, ahead map[string]time.Time, tasks []*task) *plan {
+	p := &plan{State: state, ahead: ahead, accounts: map[string]*account{}}
 	slices.SortFunc(tasks, func(a, b *task) int { return a.order.Compare(b.order) })
 	for _, t := range tasks {
 		if !t.order.After(p.Erased) || !t.order.After(ahead[t.of]) {
@@ -190,7 +187,7 @@ func (pl *planner) newTask(x model.Erasure, keysReady bool) *task {
 	var err error
 	if x.Kind == model.ErasureOfSearch {
 		// The operator can add a master key, and one that is not checked yet may be the wrong one.
-		if term, err = pl.o.Jobs.Term(x); errors.Is(err, seal.ErrUnknownKey) || err != nil && !keysReady {
+		if term, err = pl.o.Jobs.Term(x); pl.o.Jobs.LacksKey(err) || err != nil && !keysReady {
 			t.locked, t.why = &x, err
 			return t
 		}
@@ -218,7 +215,7 @@ func (pl *planner) retryDecryption(keysReady bool) *plan {
 			tasks[i] = pl.newTask(*t.locked, keysReady)
 		}
 	}
-	p = pl.build(p.ErasureState, p.ahead, tasks)
+	p = pl.build(p.State, p.ahead, tasks)
 	pl.plan.Store(p)
 	return p
 }
@@ -249,7 +246,7 @@ func (pl *planner) Selects(e *event.Event, acceptedAt time.Time) (bool, error) {
 }
 
 // doneUpTo returns the Order up to which all tasks are done. ahead has a later Order for each account that is
-// further along, for at most fsm.MaxErasureStep accounts.
+// further along, for at most maxStep accounts.
 func (p *plan) doneUpTo(done func(*task) bool) (all time.Time, ahead map[string]time.Time) {
 	all, ahead = p.Newest, map[string]time.Time{}
 	behind := map[string]bool{}
@@ -269,7 +266,7 @@ func (p *plan) doneUpTo(done func(*task) bool) (all time.Time, ahead map[string]
 }
 
 func markAhead(ahead map[string]time.Time, t *task) {
-	if _, has := ahead[t.of]; has || len(ahead) < fsm.MaxErasureStep {
+	if _, has := ahead[t.of]; has || len(ahead) < maxStep {
 		ahead[t.of] = t.order
 	}
 }

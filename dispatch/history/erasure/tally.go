@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
-	"encoding/json"
 	"math"
 	"slices"
 
@@ -79,7 +78,7 @@ func (t *tally) outcome() model.ErasureOutcome {
 type sample struct {
 	tally
 	newest []event.Ref
-	terms  []tally // a tally for each term; nil if a node has matches and did not report them by term
+	terms  []tally // a tally for each term
 }
 
 func newSample(terms int) *sample {
@@ -119,15 +118,8 @@ func (s *sample) join(c encodedSample) {
 	for _, ref := range c.Newest {
 		s.keep(ref)
 	}
-	switch {
-	case len(s.terms) == 1:
-		s.terms[0].merge(c.Tally)
-	case len(s.terms) == len(c.Terms):
-		for i := range s.terms {
-			s.terms[i].merge(c.Terms[i])
-		}
-	case len(c.Tally) > 0:
-		s.terms = nil
+	for i := range min(len(s.terms), len(c.Terms)) {
+		s.terms[i].merge(c.Terms[i])
 	}
 }
 
@@ -143,14 +135,5 @@ func (s *sample) encoded() encodedSample {
 type encodedSample struct {
 	Tally  []byte      `json:"tally"`
 	Newest []event.Ref `json:"newest"`
-	Terms  [][]byte    `json:"terms"` // a tally for each; release 0.4 sends none
-}
-
-// UnmarshalJSON also reads the bare tally that release 0.3 responds with.
-func (c *encodedSample) UnmarshalJSON(b []byte) error {
-	if b[0] != '{' {
-		return json.Unmarshal(b, &c.Tally)
-	}
-	type members encodedSample
-	return json.Unmarshal(b, (*members)(c))
+	Terms  [][]byte    `json:"terms"` // a tally for each term
 }

@@ -24,8 +24,8 @@ func TestSample_keepsTheNewestOfAllNodes(t *testing.T) {
 		}
 		return s
 	}
-	own, other, released := of(3, 9, 1, 9, 5, 2, 4), of(7, 9, 8), of(6, 7)
-	for _, answer := range []any{other.encoded(), released.encode(), []byte(nil)} {
+	own, other, third := of(3, 9, 1, 9, 5, 2, 4), of(7, 9, 8), of(6, 7)
+	for _, answer := range []encodedSample{other.encoded(), third.encoded(), of().encoded()} {
 		var c encodedSample
 		b, err := json.Marshal(answer)
 		must(t, err)
@@ -43,18 +43,8 @@ func TestPreview_ofAList(t *testing.T) {
 		w.hold("n1", "a")
 		w.hold("n2", "a", "b")
 		d := model.ErasureDraft{Account: model.DefaultAccount, Search: model.NewSecret(event.ErasureTerms{Values: []string{number, "nobody"}}.Search()), Terms: 2}
-		if _, err := n.Preview(t.Context(), d); model.CodeOf(err) != model.CodeConflict {
-			t.Errorf("below the level: %v", err)
-		}
-		must(t, n.Writer.SetFeatureLevel(t.Context(), model.Actor{}, model.LevelFour))
 		if p, err := n.Preview(t.Context(), d); err != nil || p.Events != 2 || !slices.Equal(p.Newest, []string{"b", "a"}) {
 			t.Errorf("dry run: %+v, %v", p, err)
-		}
-		// Release 59fca5ec asks for a bare tally.
-		var tally []byte
-		b, err := n.Call(t.Context(), "n2", methodCount, []byte(`{"account":"default","before":"2100-01-01T00:00:00Z"}`))
-		if err != nil || json.Unmarshal(b, &tally) != nil || len(tally) != 2*8 {
-			t.Errorf("the response to a released node: %s, %v", b, err)
 		}
 		w.erase("x", d)
 		w.expect("x", 2, "")
@@ -64,7 +54,6 @@ func TestPreview_ofAList(t *testing.T) {
 func TestPreview_countsEachTerm(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t, n := w.t, w.node("n1")
-		must(t, n.Writer.SetFeatureLevel(t.Context(), model.Actor{}, model.LevelFour))
 		w.hold("n1", "a")
 		w.hold("n2", "a", "b")
 		w.change(func() { w.nodes["n3"].events["c"] = `{"to":"` + number + `","customer":"cus_Q81xT1"}` })
@@ -79,22 +68,6 @@ func TestPreview_countsEachTerm(t *testing.T) {
 			t.Errorf("while n3 migrates its history: %+v, %v", p, err)
 		}
 	})
-}
-
-// Release 0.4 has no tallies of terms, so its events may be those of any.
-func TestSample_termsOfAReleasedNode(t *testing.T) {
-	t.Parallel()
-	own, theirs := newSample(2), newSample(2)
-	theirs.join(encodedSample{})
-	if len(theirs.outcomes()) != 2 {
-		t.Error("a node without events has hidden the counts")
-	}
-	theirs.join(encodedSample{Tally: make([]byte, 8)})
-	theirs.join(newSample(2).encoded())
-	own.join(theirs.encoded())
-	if own.outcomes() != nil || own.outcome().Events != 1 {
-		t.Errorf("%+v, by term %+v", own.outcome(), own.outcomes())
-	}
 }
 
 func TestSample_longestList(t *testing.T) {

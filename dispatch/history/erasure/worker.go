@@ -25,8 +25,6 @@ const (
 	// retentionEvery is how often the files of event groups are cleaned while an account has a
 	// payload retention.
 	retentionEvery = 10 * time.Minute
-	// maxSweepPause is the longest pause between two looks for the history of deleted accounts.
-	maxSweepPause = time.Hour
 	// maxReportBytes is how many bytes of tallies end a report.
 	maxReportBytes = 4 << 20
 	// maxDropping limits the number of accounts whose events are removed from the outboxes at a time.
@@ -52,7 +50,7 @@ type Worker struct {
 // not wait for a long rewrite of the history, nor one account for another. A single lane cleans the files for all
 // accounts.
 //
-// INV erasure-accounts-apart: from feature level four on, a job waits for no job of another account.
+// INV erasure-accounts-apart: a job waits for no job of another account.
 type lane struct {
 	of    string
 	stage stage
@@ -309,26 +307,6 @@ func (w *Worker) reached() model.ErasureProgress {
 	return w.progress
 }
 
-// sweep starts the jobs of accounts that were deleted below feature level three. The history
-// says which there are. It may still be migrating at first, so the pauses grow.
-func (w *Worker) sweep(ctx context.Context) {
-	for pause := time.Second; job.Sleep(ctx, pause); {
-		if !w.o.Jobs.AnyDeleted() || !w.o.Cluster.Fresh() {
-			continue
-		}
-		var names []string
-		for _, h := range w.o.Histories {
-			names = append(names, h.Accounts()...)
-		}
-		switch err := w.o.Jobs.EraseDeleted(ctx, names); {
-		case err == nil:
-			pause = min(2*pause, maxSweepPause)
-		case !job.Transient(err) && ctx.Err() == nil:
-			w.o.Logger.Warn("cannot start the erasures of deleted accounts", "error", err)
-		}
-	}
-}
-
 // report is what a member tells the leader.
 type report struct {
 	model.ErasureProgress
@@ -355,7 +333,7 @@ func (w *Worker) report(heard map[string]time.Time) report {
 		r.Problem = slices.Min(slices.Collect(maps.Values(w.problems))) + ": see its log"
 	}
 	w.mu.Unlock()
-	if a := r.Ahead; a != nil && (len(a.Erased)+len(a.Cleaned) == 0 || !w.o.Jobs.AllowsAhead()) {
+	if a := r.Ahead; a != nil && len(a.Erased)+len(a.Cleaned) == 0 {
 		r.Ahead = nil
 	}
 	size := 0
