@@ -296,7 +296,7 @@ func TestCopies_whole(t *testing.T) {
 	simulate(t, 3, func(s *site) {
 		s.fill()
 		s.kill("n3")
-		pass(time.Hour)
+		pass(activePrecision + repairedAfter) // longer than anything that the copies wait for
 		s.whole("n1", true)
 		s.whole("n1", true, "n3")
 		s.whole("n1", false, "n2", "n3")

@@ -116,6 +116,9 @@ func TestStore_replacedInTurn(t *testing.T) {
 	})
 }
 
+// Damage to sealed segments that a read finds after a restart is repaired from the copies.
+//
+//test:long
 func TestStore_damageIsMended(t *testing.T) {
 	simulateStores(t, 0, func(s *realSite) {
 		t := s.t

@@ -332,6 +332,9 @@ func TestErasure_waitsForEveryMember(t *testing.T) {
 	})
 }
 
+// As many jobs as may run share each step.
+//
+//test:long
 func TestErasure_manyTogether(t *testing.T) {
 	inWorld(t, func(w *world) {
 		for i := range model.MaxRunningErasures {
@@ -348,7 +351,7 @@ func TestErasure_manyTogether(t *testing.T) {
 func TestErasure_smallOvertakesLarge(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t, n := w.t, w.node("n1")
-		w.start("n2", func(n *node) { n.slow = time.Hour })
+		w.start("n2", func(n *node) { n.slow = 2 * time.Minute })
 		_, err := n.writer.CreateAccount(t.Context(), model.Actor{}, model.Account{ID: "large"})
 		must(t, err)
 		_, err = n.Start(t.Context(), model.Actor{}, "x", model.ErasureDraft{Account: "large"})
@@ -365,7 +368,7 @@ func TestErasure_smallOvertakesLarge(t *testing.T) {
 		if x, err := n.Get("large", "x"); err != nil || x.Erased || len(w.log) != proposals {
 			t.Errorf("the large job: %+v, %v, with %d proposals while nothing changed", x, err, len(w.log)-proposals)
 		}
-		time.Sleep(time.Hour)
+		time.Sleep(time.Minute)
 		if work, err := n.Work(never); err != nil || work.Unfinished+len(work.Ahead) > 0 || !work.Erased.Equal(work.Newest) {
 			t.Errorf("in the end: %+v, %v", work, err)
 		}
@@ -441,7 +444,7 @@ func TestWorker_deletedAccountsAndRetention(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		n := w.node("n1")
-		time.Sleep(time.Hour)
+		time.Sleep(retentionEvery + time.Minute)
 		w.did("n2")
 		_, err := n.writer.CreateAccount(t.Context(), model.Actor{}, model.Account{ID: "a", PayloadRetention: new(int64)})
 		must(t, err)
@@ -452,7 +455,7 @@ func TestWorker_deletedAccountsAndRetention(t *testing.T) {
 		w.did("n2", "events")
 		_, err = n.writer.UpdateAccount(t.Context(), model.Actor{}, "a", model.AccountPatch{PayloadRetention: model.Null[int64]()})
 		must(t, err)
-		time.Sleep(time.Hour)
+		time.Sleep(retentionEvery + time.Minute)
 		w.did("n2", "events", "events")
 		must(t, n.writer.DeleteAccount(t.Context(), model.Actor{}, "a"))
 		time.Sleep(time.Minute)

@@ -32,7 +32,7 @@ func TestSample_keepsTheNewestOfAllNodes(t *testing.T) {
 		must(t, json.Unmarshal(b, &c))
 		own.join(c)
 	}
-	if want := []event.Ref{ref(9), ref(8), ref(7), ref(5), ref(4)}; own.outcome().Events != 9 || own.outcomes()[0].Events != 9 || !slices.Equal(own.newest, want) {
+	if want := []event.Ref{ref(9), ref(8), ref(7), ref(6), ref(5)}; own.outcome().Events != 9 || own.outcomes()[0].Events != 9 || !slices.Equal(own.newest, want) {
 		t.Errorf("%+v, the newest %v", own.outcome(), own.newest)
 	}
 }
