@@ -30,7 +30,7 @@ func TestBilled(t *testing.T) {
 			t.Errorf("the day of %s is %+v", account, m)
 		}
 	}
-	if a := r.Activity("acme", nil); a[0].FailingSince.IsZero() {
+	if a := r.Activity("acme", nil); a[0].FailedAt.IsZero() || !a[0].DeliveredAt.Before(a[0].FailedAt) {
 		t.Error("an end that is counted late has hidden a failure")
 	}
 	r.Billed().Confirmed("acme", "p")

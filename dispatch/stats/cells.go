@@ -56,13 +56,12 @@ const (
 	atDead
 	atDropped
 	atAccepted
-	atOKInstant // the instants are only in a Changed
-	atFailedInstant
+	_ // unused
+	_ // unused
 	atOutcomes
-	atTook          = atOutcomes + len(classes)
-	atPassedInstant = atTook + buckets
-	atBilled        = atPassedInstant + 1 // accepted events that the outbox also counts as usage
-	places          = atBilled + 1
+	atTook   = atOutcomes + len(classes)
+	atBilled = atTook + buckets + 1 // accepted events that the outbox also counts as usage; the place before it is unused
+	places   = atBilled + 1
 )
 
 // sum is the figures of cells, by place.

@@ -83,8 +83,13 @@ func TestEvict_runs(t *testing.T) {
 	c := newClock()
 	r := c.recorder()
 	keep := func(run int, version uint64) {
-		r.Keep(Changes{Run: runPrefix + strconv.Itoa(run), Slots: []Changed{{Account: "a", Profile: strconv.Itoa(run), Minute: byMinute.period(c.now), Version: version, Figures: []uint32{atOutcomes, 1}}}})
-		r.t.know(Page{Versions: Versions{runPrefix + strconv.Itoa(run): version}})
+		id := strconv.Itoa(run)
+		figures := (&sum{atOutcomes: 1}).append(nil)
+		p, place, minute := r.t.pairOf(Webhook{"a", id}, 0), r.t.runOf(id), byMinute.period(c.now)
+		_, at := p.cells[byMinute].find(0, minute, place)
+		r.t.put(p, byMinute, at, cell{minute, place, version, figures})
+		r.t.tidy()
+		r.t.know(Page{Versions: Versions{id: version}})
 	}
 	keep(1, 100)
 	for run := 2; run < maxRuns; run++ {

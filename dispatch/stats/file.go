@@ -22,6 +22,7 @@ import (
 
 	"example.com/belfry/dispatch/codec"
 	"example.com/belfry/fsm/datafile"
+	"example.com/belfry/fsm/job"
 )
 
 const (
@@ -100,10 +101,7 @@ func (f *File) Run(ctx context.Context) error {
 	close(f.loaded)
 	for ctx.Err() == nil {
 		f.save(false)
-		select {
-		case <-ctx.Done():
-		case <-time.After(writeEvery):
-		}
+		job.Sleep(ctx, writeEvery)
 	}
 	f.save(true)
 	f.close()

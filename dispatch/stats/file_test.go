@@ -55,7 +55,7 @@ func TestFile_Run(t *testing.T) {
 		time.Sleep(writeEvery)
 		synctest.Wait()
 		killed := start(t, &clock{time.Now()}, path).r
-		if attempts(killed, "a", Window) != 1 || !killed.IncompleteBefore("a", month).IsZero() || killed.Activity("a", nil)[0].FailingSince.IsZero() {
+		if attempts(killed, "a", Window) != 1 || !killed.IncompleteBefore("a", month).IsZero() || killed.Activity("a", nil)[0].FailedAt.IsZero() {
 			t.Errorf("after a kill: %d attempts", attempts(killed, "a", Window))
 		}
 		size := f.size
@@ -281,7 +281,7 @@ func TestFile_fromTheFuture(t *testing.T) {
 	t.Cleanup(f.close)
 	must(t, f.load(t.Context()))
 	agreed = true
-	if got := f.r.Latest("a")[Webhook{"a", "p"}]; !got.Success.Equal(c.now) || !got.Failure.IsZero() || got.Dead != 0 {
+	if got := f.r.Latest("a")[Webhook{"a", "p"}]; !got.Success.Equal(c.now) || !f.r.Activity("a", nil)[0].FailedAt.IsZero() || got.Dead != 0 {
 		t.Errorf("at %s: %+v", c.now, got)
 	}
 }

@@ -12,7 +12,7 @@ type Gaps struct {
 	// Began is when counting began, or began again after the file was lost. A node that
 	// has fetched all that another has takes the earlier of the two.
 	Began int64 `json:"began,omitempty"`
-	// Released is the end of the last minute that a node of 0.2 has counted. It counts no
+	// Released is the end of the last minute that release 0.2 counted. It counted no
 	// hours, days or totals.
 	Released int64 `json:"released,omitempty"`
 	// Dropped is when whole accounts or runs were last dropped for want of room.

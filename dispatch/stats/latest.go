@@ -12,24 +12,10 @@ type Webhook struct{ Account, ProfileID string }
 
 // Latest is how a webhook fared most recently.
 type Latest struct {
-	// Success and Failure are its last such attempts; zero: none within Window.
-	Success, Failure time.Time
+	// Success is its last successful attempt; zero: none within Window.
+	Success time.Time
 	// Dead counts the deliveries that were given up within event.HealthWindow.
 	Dead int
-	// Passed is when a test ended its failures.
-	Passed time.Time
-}
-
-// Failing reports whether nothing has succeeded since its last failure.
-func (l Latest) Failing() bool { return l.Failure.After(l.Success) && l.Failure.After(l.Passed) }
-
-// Passed notes that the webhook of a profile has accepted a test event, which counts
-// for nothing but the end of a failure.
-func (r *Recorder) Passed(account, profileID string) {
-	if !r.Latest(account)[Webhook{account, profileID}].Failing() {
-		return
-	}
-	r.t.count(account, profileID, func(d *delta, now micros) { d.marks.passed, d.marks.failing = now, 0 })
 }
 
 // Latest says how the webhooks of an account fared, or those of all for "": on this
@@ -56,7 +42,7 @@ func (r *Recorder) Latest(account string) map[Webhook]Latest {
 					s.add(c.figures)
 				}
 			}
-			all[Webhook{h.name, p.profile}] = Latest{Success: within(p.marks.ok), Failure: within(p.marks.failed), Passed: within(p.marks.passed), Dead: int(s.at(atDead))}
+			all[Webhook{h.name, p.profile}] = Latest{Success: within(p.marks.ok), Dead: int(s.at(atDead))}
 		}
 	})
 	return all

@@ -22,30 +22,18 @@ func (m micros) time() time.Time {
 // marks are when something last happened to a pair, on any node. They do not expire.
 type marks struct {
 	delivered, ok, failed micros
-	passed                micros // a test that ended a failure
-	failing               micros // the first failure after the others; 0: there is none
 }
 
+// all returns the marks in the order of pages and files, whose last two are unused.
 func (m *marks) all() [5]*micros {
-	return [...]*micros{&m.delivered, &m.ok, &m.failed, &m.passed, &m.failing}
+	return [...]*micros{&m.delivered, &m.ok, &m.failed, new(micros), new(micros)}
 }
 
-func (m *marks) deliver(now micros) { m.delivered, m.failing = now, 0 }
+func (m *marks) last() micros { return max(m.delivered, m.ok, m.failed) }
 
-func (m *marks) well() micros { return max(m.delivered, m.ok, m.passed) }
-
-func (m *marks) last() micros { return max(m.well(), m.failed) }
-
-// merge adds what another node knows. If that is a success amid the failures known here,
-// the first failure after it is not known, and the last one stands in.
+// merge adds what another node knows.
 func (m *marks) merge(o marks) {
-	candidates := [...]micros{m.failing, o.failing, m.failed, o.failed}
-	*m = marks{delivered: max(m.delivered, o.delivered), ok: max(m.ok, o.ok), failed: max(m.failed, o.failed), passed: max(m.passed, o.passed)}
-	for _, at := range candidates {
-		if at > m.well() && (m.failing == 0 || at < m.failing) {
-			m.failing = at
-		}
-	}
+	*m = marks{delivered: max(m.delivered, o.delivered), ok: max(m.ok, o.ok), failed: max(m.failed, o.failed)}
 }
 
 // mark merges m into the marks of a pair. It drops marks in the future, which date from before the clocks went
@@ -70,12 +58,13 @@ func (m *marks) forgetFuture(now time.Time) {
 // marked is a profile with its marks.
 type marked struct {
 	profile string
-	counted bool // the recorder has a pair for the profile
+	counted bool   // the recorder has a pair for the profile
+	failing micros // see Options.FailingSince
 	marks
 }
 
 // marksOf returns the marks of the given profiles, or of all pairs of the account if none is given. It
-// corrects them by Options.FailingSince, which it asks without a lock.
+// asks Options.FailingSince without a lock.
 func (r *Recorder) marksOf(account string, profileIDs []string) (out []marked) {
 	for _, id := range profileIDs {
 		out = append(out, marked{profile: id})
@@ -83,38 +72,24 @@ func (r *Recorder) marksOf(account string, profileIDs []string) (out []marked) {
 	r.t.visit(account, func(h *held) {
 		for i, id := range profileIDs {
 			if p := h.pairs[id]; p != nil {
-				out[i] = marked{id, true, p.marks}
+				out[i] = marked{profile: id, counted: true, marks: p.marks}
 			}
 		}
 		if len(profileIDs) == 0 {
 			for _, p := range h.pairs {
-				out = append(out, marked{p.profile, true, p.marks})
+				out = append(out, marked{profile: p.profile, counted: true, marks: p.marks})
 			}
 		}
 	})
-	decided := r.decided()
-	for i := 0; r.opts.FailingSince != nil && i < len(out); i++ {
-		if m := &out[i]; m.isProfile() && decided {
-			m.failing = 0
-			if since, _ := r.opts.FailingSince(account, m.profile); !since.IsZero() {
-				m.failing, m.failed = microsOf(since), max(m.failed, microsOf(since))
+	for i := range out {
+		if m := &out[i]; m.isProfile() && r.opts.FailingSince != nil {
+			if since := r.opts.FailingSince(account, m.profile); !since.IsZero() {
+				m.failing = microsOf(since)
+				m.failed = max(m.failed, m.failing)
 			}
-		} else if m.isProfile() {
-			m.correct(r.opts.FailingSince(account, m.profile))
 		}
 	}
 	return out
-}
-
-func (r *Recorder) decided() bool { return r.opts.Decided != nil && r.opts.Decided() }
-
-// correct sets the first failure to since, the value of Options.FailingSince, because a killed node may have lost
-// that failure or the success before it. The marks stay if they have a later success, or failures from before
-// keptFrom, which the outbox cannot know.
-func (m *marks) correct(since, keptFrom time.Time) {
-	if at := microsOf(since); !since.IsZero() && at > m.well() && (m.failing == 0 || m.failing >= microsOf(keptFrom)) {
-		m.failing, m.failed = at, max(m.failed, at)
-	}
 }
 
 func (m *marked) isProfile() bool { return m.profile != "" && m.profile != ofAccount }
@@ -135,8 +110,7 @@ func (m *marked) mark(st *event.ProfileStats) {
 	if at := m.delivered.time(); at.After(st.LastDeliveredAt) {
 		st.LastDeliveredAt = at
 	}
-	// The URLs that came with events are many webhooks.
-	if at := m.failing.time(); m.profile != "" && !at.IsZero() && (st.FailingSince.IsZero() || at.Before(st.FailingSince)) {
+	if at := m.failing.time(); !at.IsZero() && (st.FailingSince.IsZero() || at.Before(st.FailingSince)) {
 		st.FailingSince = at
 	}
 }

@@ -72,7 +72,7 @@ func TestRecorder_usage(t *testing.T) {
 func TestRecorder_Platform(t *testing.T) {
 	t.Parallel()
 	c := newClock()
-	r := c.recorder()
+	r := New(Options{Now: c.Now, FailingSince: func(_, id string) time.Time { return map[string]time.Time{"q": c.now}[id] }})
 	r.Accepted("a", 5)
 	r.Attempt("a", "p", "ok", 0)
 	r.Attempt("a", "q", "auth", 0)
@@ -87,34 +87,19 @@ func TestRecorder_Platform(t *testing.T) {
 	}
 }
 
-func TestRecorder_failingSince(t *testing.T) {
+func TestRecorder_activityNeverExpires(t *testing.T) {
 	t.Parallel()
 	c := newClock()
-	a, b, began := c.recorder(), c.recorder(), c.now
-	check := func(when string, r *Recorder, since time.Time) {
-		t.Helper()
-		if got := r.Activity("a", nil); len(got) != 1 || !got[0].FailingSince.Equal(since) || !got[0].DeliveredAt.Equal(began.Add(time.Second)) {
-			t.Errorf("%s: %+v, want it failing since %s", when, got, since)
-		}
-	}
-	a.Attempt("a", "p", "temporary", 0)
+	r, began := c.recorder(), c.now
+	r.Deliveries("a", "p", event.StatusDelivered, 1)
 	c.pass(time.Second)
-	a.Deliveries("a", "p", event.StatusDelivered, 1)
-	check("delivered", a, time.Time{})
-	for _, r := range []*Recorder{a, a, b} {
-		c.pass(time.Second)
-		r.Attempt("a", "p", "temporary", 0)
-	}
-	follow(t, b, a, &Position{})
-	check("on the next owner", b, began.Add(2*time.Second))
-	b.Passed("a", "p")
-	c.pass(time.Second)
-	b.Passed("a", "p")
-	check("after a test", b, time.Time{})
+	r.Attempt("a", "p", "temporary", 0)
 	c.pass(3 * month)
 	fresh := c.recorder()
-	follow(t, fresh, a, &Position{})
-	check("on a new node, months later", fresh, began.Add(2*time.Second))
+	follow(t, fresh, r, &Position{})
+	if got := fresh.Activity("a", nil); len(got) != 1 || !got[0].DeliveredAt.Equal(began) || !got[0].FailedAt.Equal(began.Add(time.Second)) {
+		t.Errorf("on a new node, months later: %+v", got)
+	}
 }
 
 func TestRecorder_clockGoesBack(t *testing.T) {
@@ -129,7 +114,7 @@ func TestRecorder_clockGoesBack(t *testing.T) {
 	r.Attempt("a", "broken", "temporary", 0)
 	follow(t, r, other, &Position{})
 	got := r.Activity("a", []string{"mended", "broken"})
-	if len(got) != 2 || !got[0].FailingSince.IsZero() || !got[0].DeliveredAt.Equal(c.now) || !got[1].FailingSince.Equal(c.now) {
+	if len(got) != 2 || !got[0].FailedAt.IsZero() || !got[0].DeliveredAt.Equal(c.now) || !got[1].DeliveredAt.IsZero() || !got[1].FailedAt.Equal(c.now) {
 		t.Errorf("at %s: %+v", c.now, got)
 	}
 }

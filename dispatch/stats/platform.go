@@ -22,7 +22,7 @@ func (r *Recorder) Platform(window time.Duration) event.Stats {
 		}
 		a = event.AccountStats{Account: h.name, Accepted: s.accepted(), Total: s.profile().stats("", now.Sub(st.From))}
 		for _, p := range h.pairs {
-			(&marked{p.profile, true, p.marks}).mark(&a.Total)
+			(&marked{marks: p.marks}).mark(&a.Total)
 		}
 		return a, found
 	}
@@ -35,13 +35,10 @@ func (r *Recorder) Platform(window time.Duration) event.Stats {
 			st.Accounts = append(st.Accounts, a)
 		}
 	})
-	decided := r.decided()
 	for i := range st.Accounts { // outside the lock, for Options.FailingSince
-		if a := &st.Accounts[i]; decided || !a.Total.FailingSince.IsZero() {
-			var own event.Stats
-			r.Mark(a.Account, &own)
-			a.Total.FailingSince = own.Total.FailingSince
-		}
+		var own event.Stats
+		r.Mark(st.Accounts[i].Account, &own)
+		st.Accounts[i].Total.FailingSince = own.Total.FailingSince
 	}
 	return st
 }

@@ -15,14 +15,12 @@ import (
 const (
 	// DefaultMaxPairs is how many pairs of account and profile are counted.
 	DefaultMaxPairs = 1_000_000
-	// DefaultMaxSlots gives the figures 269 MB, unless MaxBytes is set.
-	DefaultMaxSlots = 700_000
+	// DefaultMaxBytes is the memory for the figures of all nodes.
+	DefaultMaxBytes = 256 << 20
 	// Window is how far the figures by the minute reach back.
 	Window = time.Hour
 
-	// slotBytes is the unit of Options.MaxSlots.
-	slotBytes = 384
-	// runPrefix begins the ids of runs that count hours and days. Those of 0.2 lack it.
+	// runPrefix begins the ids of runs. Release 0.5 takes a run without it to lack hours and days.
 	runPrefix = "m-"
 )
 
@@ -35,8 +33,7 @@ const classOK = "ok"
 // Options of New.
 type Options struct {
 	MaxPairs   int                   // 0: DefaultMaxPairs; see evict
-	MaxSlots   int                   // MaxBytes in units of 384 bytes; 0: DefaultMaxSlots
-	MaxBytes   int                   // memory for the figures of all nodes; 0: by MaxSlots
+	MaxBytes   int                   // memory for the figures of all nodes; 0: DefaultMaxBytes
 	Now        func() time.Time      // nil: time.Now
 	Registerer prometheus.Registerer // nil: none
 	// Agreed reports whether Now is the time that the nodes agree on. Until then nothing expires. If it is nil, Now is
@@ -45,11 +42,9 @@ type Options struct {
 	// Created returns the config index at which a profile was created; if there is none, the
 	// present index. Figures with a lower one are of a deleted profile. It may be nil.
 	Created func(account, profileID string) uint64
-	// FailingSince returns the first failure of a profile since its last success, or zero. Its source must survive a
-	// killed node, and knows no failures before keptFrom. It may be nil.
-	FailingSince func(account, profileID string) (since, keptFrom time.Time)
-	// Decided reports whether FailingSince alone says which profiles are failing. It may be nil.
-	Decided func() bool
+	// FailingSince returns the first failure of a profile that is failing, or zero. The outbox decides that, because
+	// it survives a killed node. If it is nil, none is failing.
+	FailingSince func(account, profileID string) time.Time
 }
 
 // Recorder counts attempts and deliveries. It is safe for concurrent use.
@@ -70,11 +65,8 @@ func New(o Options) *Recorder {
 	if o.MaxPairs <= 0 {
 		o.MaxPairs = DefaultMaxPairs
 	}
-	if o.MaxSlots <= 0 {
-		o.MaxSlots = DefaultMaxSlots
-	}
 	if o.MaxBytes <= 0 {
-		o.MaxBytes = o.MaxSlots * slotBytes
+		o.MaxBytes = DefaultMaxBytes
 	}
 	if o.Now == nil {
 		o.Now = time.Now
@@ -121,13 +113,10 @@ func (r *Recorder) Attempt(account, profileID, class string, took time.Duration)
 	r.t.count(account, profileID, func(d *delta, now micros) {
 		d.figures[atOutcomes+outcome]++
 		d.figures[atTook+bucket]++
-		switch m := &d.marks; {
-		case class == classOK:
-			m.ok, m.delivered, m.failing = now, now, 0
-		case m.failing == 0:
-			m.failed, m.failing = now, now
-		default:
-			m.failed = now
+		if class == classOK {
+			d.marks.ok, d.marks.delivered = now, now
+		} else {
+			d.marks.failed = now
 		}
 	})
 }
@@ -161,7 +150,7 @@ func (t *table) deliveries(account, profileID string, status event.Status, n int
 			d.billed[at] += add
 		}
 		if at == atDelivered && !billed {
-			d.marks.deliver(now)
+			d.marks.delivered = now
 		}
 	})
 }
@@ -178,7 +167,7 @@ func (b Billed) Accepted(account string, n int) { b.t.accepted(account, atBilled
 
 // Confirmed notes that the receiver of a pull profile has confirmed deliveries.
 func (b Billed) Confirmed(account, profileID string) {
-	b.t.count(account, profileID, func(d *delta, now micros) { d.marks.deliver(now) })
+	b.t.count(account, profileID, func(d *delta, now micros) { d.marks.delivered = now })
 }
 
 // Deliveries counts like Recorder.Deliveries, but leaves the time of the last delivery to Recorder.Attempt and

@@ -49,3 +49,20 @@ func TestRejected_bounded(t *testing.T) {
 		t.Errorf("what goes on is %+v", x)
 	}
 }
+
+func TestRefusals_limits(t *testing.T) {
+	t.Parallel()
+	now := time.Unix(1e9, 0)
+	r := New(Options{Now: func() time.Time { return now }})
+	for i := range MaxRefused + 2 {
+		r.Refused(strconv.Itoa(i), "limit", "too fast")
+	}
+	now = now.Add(event.HealthWindow)
+	if n, others := len(r.Refusals()), r.refusals.of[""].Requests; n != MaxRefused+1 || others != 2 {
+		t.Errorf("%d entries, %d requests of other accounts", n, others)
+	}
+	now = now.Add(time.Second)
+	if len(r.Refusals()) > 0 {
+		t.Error("refusals outlast their window")
+	}
+}

@@ -60,10 +60,9 @@ type table struct {
 // run is the life of one Recorder.
 type run struct {
 	id string
-	// version is that of the last change up to which all are known; minutes, up to which
-	// those by the minute are, through Keep.
-	version, minutes uint64
-	newest           time.Time // the beginning of its latest period
+	// version is that of the last change up to which all are known.
+	version uint64
+	newest  time.Time // the beginning of its latest period
 }
 
 // held is an account's pairs by profile. That of ofAccount is always there.

@@ -72,7 +72,8 @@ func (n *Node) openQueries(limits publish.Admission) query.Options {
 func (n *Node) newStats() *stats.Recorder {
 	return stats.New(stats.Options{Now: n.time.Now, Agreed: n.time.Agreed, Registerer: n.reg, MaxBytes: capacity.StatsBytes(capacity.Memory()), Created: func(account, id string) uint64 {
 		return observe.Created(n.store.AppliedIndex, n.resolver.Profile, account, id)
-	}, FailingSince: func(account, id string) (since, keptFrom time.Time) {
-		return observe.FailingSince(n.outboxes, n.resolver.Profile, account, id, n.time.Now())
-	}, Decided: func() bool { return observe.Decided(n.outboxes) }})
+	}, FailingSince: func(account, id string) time.Time {
+		since, _ := observe.FailingSince(n.outboxes, n.resolver.Profile, account, id, n.time.Now())
+		return since
+	}})
 }

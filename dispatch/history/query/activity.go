@@ -2,7 +2,6 @@ package query
 
 import (
 	"context"
-	"time"
 
 	"example.com/belfry/dispatch/event"
 )
@@ -15,31 +14,21 @@ func (s *Service) Activity(ctx context.Context, account string, profileIDs []str
 	latest = map[string]event.Activity{}
 	merge := func(found []event.Activity) {
 		for _, a := range found {
-			known := latest[a.ProfileID]
+			known, seen := latest[a.ProfileID]
 			if known.DeliveredAt.After(a.DeliveredAt) {
 				a.DeliveredAt = known.DeliveredAt
 			}
 			if known.FailedAt.After(a.FailedAt) {
 				a.FailedAt = known.FailedAt
 			}
-			if since := known.FailingSince; since.After(a.DeliveredAt) && (!a.FailingSince.After(a.DeliveredAt) || since.Before(a.FailingSince)) {
-				a.FailingSince = since
-			} else if !a.FailingSince.After(a.DeliveredAt) {
-				a.FailingSince = time.Time{}
+			if seen { // every node has it from the outbox, so the first one decides
+				a.FailingSince = known.FailingSince
 			}
 			latest[a.ProfileID] = a
 		}
 	}
-	own := s.o.Stats.Activity(account, profileIDs)
-	merge(own)
+	merge(s.o.Stats.Activity(account, profileIDs))
 	unreachable = gather(ctx, s, methodActivity, destinationsQuery{Account: account, ProfileIDs: profileIDs}, merge)
-	if outboxDecides(s.o.Outbox) { // the last delivery may have been that of a notice
-		for _, a := range own {
-			merged := latest[a.ProfileID]
-			merged.FailingSince = a.FailingSince
-			latest[a.ProfileID] = merged
-		}
-	}
 	return latest, unreachable
 }
 

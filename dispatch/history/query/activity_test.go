@@ -13,7 +13,9 @@ import (
 func TestService_Activity_takesTheLatestOfAllNodes(t *testing.T) {
 	t.Parallel()
 	early, late := time.Unix(1000, 0), time.Unix(90_000, 0)
-	own, other := stats.New(stats.Options{Now: func() time.Time { return late }}), stats.New(stats.Options{Now: func() time.Time { return early }})
+	failing := func(_, id string) time.Time { return map[string]time.Time{"p": late}[id] }
+	own := stats.New(stats.Options{Now: func() time.Time { return late }, FailingSince: failing})
+	other := stats.New(stats.Options{Now: func() time.Time { return early }})
 	other.Deliveries("a", "p", event.StatusDelivered, 1)
 	other.Attempt("a", "q", "temporary", 0)
 	own.Attempt("a", "p", "temporary", 0)

@@ -162,7 +162,7 @@ func (c *catchUp) newDelivery(ctx context.Context, w *walk, rec *event.Record, s
 	e = outbox.ResentEvent{Event: rec.Event, AcceptedAt: rec.AcceptedAt}
 	for _, s := range subs {
 		t.SubscriptionIDs, e.ConfigIndex = append(t.SubscriptionIDs, s.ID), max(e.ConfigIndex, s.UpdatedIndex)
-		if s.competes && w.level() >= model.LevelFive {
+		if s.competes {
 			t.Groups = append(t.Groups, s.GroupID)
 		}
 	}
@@ -170,14 +170,12 @@ func (c *catchUp) newDelivery(ctx context.Context, w *walk, rec *event.Record, s
 	if len(rec.Deliveries) == 0 { // no outbox has seen it
 		e.Event.Counted = !rec.Declared && event.HasCounts(rec.Channel, rec.Name)
 	}
-	if w.level() >= model.LevelFive && !lacksPayload(rec) {
+	if !lacksPayload(rec) {
 		if t.Outranked, err = c.outranked(ctx, &w.s.o, &rec.Event, t.SubscriptionIDs); len(t.Outranked) > 0 {
 			e.ConfigIndex = max(e.ConfigIndex, c.table.ConfigIndex())
 		}
 	}
-	if w.level() >= model.LevelFour {
-		e.Event.ConfigIndex = e.ConfigIndex
-	}
+	e.Event.ConfigIndex = e.ConfigIndex
 	e.Copies = []outbox.Copy{{Target: t}}
 	return e, err
 }

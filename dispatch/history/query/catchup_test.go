@@ -12,7 +12,6 @@ import (
 
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/internal/timeline"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
@@ -54,7 +53,12 @@ type catcher struct {
 
 func newCatcher(t *testing.T, account string) *catcher {
 	t.Helper()
-	c := &catcher{resender: newResender(t, account), t: t, since: time.Now().UTC().Add(-time.Hour)}
+	return newCatcherAt(t, account, model.FeatureLevel)
+}
+
+func newCatcherAt(t *testing.T, account string, level uint64) *catcher {
+	t.Helper()
+	c := &catcher{resender: newResenderAt(t, account, level), t: t, since: time.Now().UTC().Add(-time.Hour)}
 	young := model.Meta{CreatedAt: c.since.Add(30 * time.Minute)}
 	c.subscribe(&model.Subscription{Account: account, Channel: "SMS", ID: "s", ProfileID: "p", Meta: young})
 	c.o.Subscription = func(_, _, _ string) (model.Subscription, error) {
@@ -67,7 +71,6 @@ func newCatcher(t *testing.T, account string) *catcher {
 		return model.Profile{ID: id, Disabled: c.disabled.Load(), Meta: model.Meta{CreatedAt: c.since}}, nil
 	}
 	c.job.Filter = event.DeadFilter{Channel: "SMS", SubscriptionID: "s", From: c.since.Add(-time.Hour)}
-	c.groups.Must(0, &outbox.Raise{Level: model.LevelThree})
 	c.watch(0)
 	return c
 }
@@ -200,26 +203,23 @@ func TestCatchUp_levelOfStaleReplica(t *testing.T) {
 		}
 		defer first.Close()
 		c.o.Outbox = outbox.Single(first, &dispatchtest.Group{Before: func(outbox.Command) (bool, error) { return false, model.Errorf(model.CodeUnavailable, "no quorum") }})
-		c.o.Outbox.Levels.Config = func() (uint64, error) { return model.LevelThree, nil }
+		c.o.Outbox.Levels.Config = func() (uint64, error) { return model.FeatureLevel, nil }
 		if _, err := c.CountReplay(t.Context(), "a", c.job.Filter); model.CodeOf(err) != model.CodeUnavailable {
 			t.Errorf("got %v, want unavailable", err)
 		}
 	})
 }
 
-// Nor does it refuse a resend, or say that the events of a disabled profile are skipped.
+// Nor does it resend by the rules of that level.
 func TestResend_levelOfStaleReplica(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		r, store := newResender(t, "a"), dispatchtest.OpenOutbox(t)
+		r, store := newResender(t, "a"), dispatchtest.OpenOutboxAt(t, model.LevelFive)
 		r.o.Outbox = outbox.Single(store, &dispatchtest.Group{Stores: []*outbox.Store{store}})
-		r.o.Outbox.Levels.Config = func() (uint64, error) { return model.LevelThree, nil }
-		if !r.keeps() {
-			t.Error("the events of disabled profiles are said to be skipped")
-		}
+		r.o.Outbox.Levels.Config = func() (uint64, error) { return model.FeatureLevel, nil }
 		rec := r.add(0, time.Now().UTC().Add(-time.Hour), event.StatusDelivered)
-		if _, err := r.Resend(t.Context(), "a", deliveryID(0), rec.ID); err != nil || store.Pending() != 1 {
-			t.Errorf("%d deliveries were resent: %v", store.Pending(), err)
+		if _, err := r.Resend(t.Context(), "a", deliveryID(0), rec.ID); err != nil || store.Pending() != 1 || store.Level() != model.FeatureLevel {
+			t.Errorf("%d deliveries were resent at level %d: %v", store.Pending(), store.Level(), err)
 		}
 	})
 }
@@ -264,7 +264,6 @@ func TestCatchUp_selects(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newCatcher(t, "a")
-		c.groups.Must(0, &outbox.Raise{Level: model.LevelSix})
 		sub := c.sub.Load()
 		sub.Events, sub.Resources, sub.Filter = []model.EventRef{{Event: "DELIVERY"}, {Event: "INBOUND_MESSAGE"}}, []string{""}, "1 / int(payload.n) == 1"
 		c.subscribe(sub)
@@ -332,7 +331,6 @@ func TestCatchUp_onceAndInOrder(t *testing.T) {
 		c.start("j2")
 		c.lead(t, 0, 950*time.Millisecond)
 		c.groups.Grow(2)
-		c.groups.Must(1, &outbox.Raise{Level: model.LevelThree})
 		c.watch(1)
 		c.start("j3")
 		c.lead(t, 1, time.Minute)
@@ -418,16 +416,6 @@ func TestCatchUp_waits(t *testing.T) {
 			t.Errorf("a start for a disabled profile: %v", err)
 		}
 	})
-}
-
-func TestCatchUp_belowLevelThree(t *testing.T) {
-	t.Parallel()
-	r := newResender(t, "a")
-	r.o.Index, r.job.Filter = index.New(), event.DeadFilter{SubscriptionID: "s"}
-	_, errCount := r.CountReplay(t.Context(), "a", r.job.Filter)
-	if _, err := r.StartReplay(t.Context(), r.job); model.CodeOf(err) != model.CodeConflict || model.CodeOf(errCount) != model.CodeConflict {
-		t.Errorf("start: %v; count: %v", err, errCount)
-	}
 }
 
 // An id that was used again stands for another event, unless the content is the same.

@@ -18,7 +18,6 @@ func TestResend_besideErasures(t *testing.T) {
 		r, at := newResender(t, "a"), time.Now().UTC().Add(-time.Hour)
 		single := r.add(0, at, event.StatusDelivered)
 		r.add(1, at, event.StatusDelivered)
-		r.groups.Must(0, &outbox.Raise{Level: model.LevelFour})
 		erasures := 0
 		r.o.Room = func(string) error {
 			erasures++
@@ -45,7 +44,6 @@ func TestResend_erasedMeanwhile(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			r, at := newResender(t, "a"), time.Now().UTC().Add(-time.Hour)
 			recs := []event.Record{r.add(0, at, event.StatusDelivered), r.add(1, at, event.StatusDelivered)}
-			r.groups.Must(0, &outbox.Raise{Level: model.LevelThree})
 			r.o.Room = func(string) error {
 				if e := &r.logs[0].records[0].Event; !e.Erased {
 					e.Erase()

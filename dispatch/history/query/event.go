@@ -163,7 +163,7 @@ func mergePayload(dst, src *event.Record) (erased bool) {
 		takeEvent(dst, src)
 	case dst.Erased:
 		return true
-	default: // release 0.3 does not say Outlived
+	default: // a history that erased the event before its last attempt does not say Outlived
 		return !src.Outlived && !slices.ContainsFunc(dst.Deliveries, func(d event.Delivery) bool { return d.Held })
 	}
 	return false

@@ -29,7 +29,7 @@ type (
 )
 
 // Stats gives the figures of an account, or of all for event.AnyAccount. Those of the
-// last hour are gathered from all nodes, since those of 0.2 have them too; the others are
+// last hour are gathered from all nodes; the others are
 // read from the copies. The backlog is in every replica.
 func (s *Service) Stats(ctx context.Context, account string, window time.Duration) (event.Stats, error) {
 	if account == event.AnyAccount {
@@ -109,8 +109,7 @@ type seriesQuery struct {
 	Profile string `json:"profile,omitempty"`
 }
 
-// Series is Stats step by step. A node of a version that does not know the question counts
-// as unreachable.
+// Series is Stats step by step.
 func (s *Service) Series(ctx context.Context, account, profileID string, window time.Duration) (event.Series, error) {
 	var minutes stats.Minutes
 	q := seriesQuery{statsQuery{account, window}, profileID}

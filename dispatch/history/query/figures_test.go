@@ -1,15 +1,12 @@
 package query
 
 import (
-	"context"
-	"errors"
 	"slices"
 	"testing"
 	"time"
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/outbox"
-	"example.com/belfry/dispatch/stats"
 )
 
 // INV stats-counted-once, query-gaps-named.
@@ -46,31 +43,6 @@ func TestStats_throughReplacements(t *testing.T) {
 	c.peers["n1"].LeaveFigures(t.Context())
 	c.start("n1", "n2").fetchNews(t.Context())
 	check("with a new n1 too", "n1", 15)
-}
-
-// releasedPeers know only the questions of 0.2.
-type releasedPeers struct{ peers }
-
-func (p releasedPeers) Call(ctx context.Context, nodeID, method string, body []byte) ([]byte, error) {
-	if method == methodFigures {
-		return nil, errors.New("unknown method")
-	}
-	return p.peers.Call(ctx, nodeID, method, body)
-}
-
-func TestFollow_releasedPeer(t *testing.T) {
-	t.Parallel()
-	c := newTwoNodes(t)
-	n1 := c.peers["n1"]
-	n1.o.Caller = releasedPeers{c.peers}
-	c.peers["n2"].o.Stats.Attempt("a", "p", "gone", 0)
-	n1.fetchNews(t.Context())
-	if h, err := n1.Health("a"); err != nil || h.Failing != 1 || len(h.Unreachable) > 0 {
-		t.Errorf("%+v, %v", h, err)
-	}
-	if st, err := n1.Stats(t.Context(), "a", stats.Window); err != nil || st.Total.Attempts != 1 || !st.Profiles[0].FailingSince.Equal(c.now) {
-		t.Errorf("%+v, %v", st, err)
-	}
 }
 
 func TestStats_platformBacklog(t *testing.T) {

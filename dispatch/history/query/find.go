@@ -85,8 +85,7 @@ func (q *inquiry) scanForValue(ctx context.Context, x scanQuery) (scans []event.
 	return scans, err
 }
 
-// find asks the logs of all nodes and the outbox. It has a peer call of its own, because a
-// node of an earlier release would ignore the Search of a filter and find everything.
+// find asks the logs of all nodes and the outbox.
 func (q *inquiry) find(ctx context.Context, x scanQuery) (sources []event.Hits, err error) {
 	pending, errOutbox := q.s.findPending(ctx, x) // first: an event that leaves it is in a log afterwards
 	var others sync.WaitGroup

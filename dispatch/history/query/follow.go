@@ -10,25 +10,24 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/stats"
+	"example.com/belfry/fsm/job"
 )
 
 // FollowEvery is the pause between two fetches of the peers' figures. A node that dies
 // takes about this much of its own with it.
 const FollowEvery = 3 * time.Second
 
-// The peer calls by which figures travel. Nodes of 0.2 know only methodNews.
+// The peer calls by which figures travel.
 const (
 	methodFigures = "events.figures"
 	methodLeaving = "events.figures.leaving"
 )
 
-// news answers methodNews with Changes, and methodFigures with Page.
+// news answers methodFigures.
 type news struct {
-	Changes  []stats.Changes `json:"changes,omitempty"`
-	Page     stats.Page      `json:"page,omitzero"`
-	Refusals []event.Refusal `json:"refusals,omitempty"`
-	Streaks  []stats.Streak  `json:"streaks,omitempty"`
-	// Rejections come only from nodes after release 0.3.
+	Page       stats.Page        `json:"page,omitzero"`
+	Refusals   []event.Refusal   `json:"refusals,omitempty"`
+	Streaks    []stats.Streak    `json:"streaks,omitempty"`
 	Rejections []event.Rejection `json:"rejections,omitempty"`
 }
 
@@ -94,19 +93,10 @@ func (f *follower) pass(ctx context.Context, p *followed) (last news, whole bool
 	for more := true; more && !whole; {
 		ctx, cancel := context.WithTimeout(ctx, Timeout)
 		more = false
-		answered := false
 		Gather(ctx, f.o.Caller, []string{p.id}, methodFigures, f.o.Stats.Ask(&p.at), func(n news) {
 			done, err := f.o.Stats.Take(&p.at, n.Page)
-			last, answered, more, whole = n, true, err == nil, done
+			last, more, whole = n, err == nil, done
 		})
-		if !answered { // a node of an earlier version does not know the question
-			Gather(ctx, f.o.Caller, []string{p.id}, methodNews, f.o.Stats.Versions(), func(n news) {
-				for _, ch := range n.Changes {
-					f.o.Stats.Keep(ch)
-				}
-				last, whole = n, true
-			})
-		}
 		cancel()
 	}
 	return news{Refusals: last.Refusals, Rejections: last.Rejections, Streaks: last.Streaks}, whole
@@ -151,20 +141,13 @@ func (f *follower) serveFigures(_ context.Context, a stats.Ask) (news, error) {
 	return news{Page: r.Page(a), Refusals: r.Refusals(), Rejections: r.Rejections(), Streaks: r.Matching.News(f.o.Now())}, nil
 }
 
-func (f *follower) serveNews(_ context.Context, known stats.Versions) (news, error) {
-	r := f.o.Stats
-	return news{Changes: r.Changes(known), Refusals: r.Refusals(), Streaks: r.Matching.News(f.o.Now())}, nil
-}
-
 // Follow keeps copies of the peers' figures until ctx ends, so that they outlast their
 // node, and so that Health waits for nobody.
 func (s *Service) Follow(ctx context.Context) error {
 	for {
 		s.fetchNews(ctx)
-		select {
-		case <-ctx.Done():
+		if !job.Sleep(ctx, FollowEvery) {
 			return ctx.Err()
-		case <-time.After(FollowEvery):
 		}
 	}
 }

@@ -41,9 +41,6 @@ func (s *Service) halted(account string) iter.Seq2[stats.Webhook, halt] {
 			}
 			if h.reason != "" {
 				h.missed = s.o.Outbox.Missed(a.EventName(), id, p.CreatedAt).DeadLetters
-				if !s.keeps() {
-					h.at = time.Time{} // which tells pages not to promise that
-				}
 			}
 			if !yield(stats.Webhook{Account: a.EventName(), ProfileID: id}, h) {
 				return
@@ -65,11 +62,6 @@ func (s *Service) account(name string) standing {
 		return standing{deleted: true}
 	}
 	return standing{disabled: a.Disabled}
-}
-
-// keeps reports whether events are kept for profiles that belfry has disabled.
-func (s *Service) keeps() bool {
-	return s.o.Outbox == nil || s.o.Outbox.Levels.Due() >= model.LevelThree
 }
 
 // switches changes when a profile is disabled, enabled, paused, resumed or deleted, and with an account, which pages show at once.
@@ -94,8 +86,6 @@ func (s *Service) haltNote(p *model.Profile) string {
 		return "the endpoint is paused: the event stays pending until it is resumed"
 	case !p.Disabled:
 		return ""
-	case !s.keeps():
-		return "the endpoint was disabled automatically, and the event is skipped: such events are kept only once all servers run this version"
 	}
 	return "the endpoint was disabled automatically: the event is kept as a dead letter, to be recovered when it is enabled"
 }

@@ -8,6 +8,7 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/index"
+	"example.com/belfry/dispatch/internal/outage"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
@@ -52,8 +53,7 @@ func TestHealth_haltedProfiles(t *testing.T) {
 	set("off", model.Profile{Disabled: true, DisabledBy: "user:ann", DisabledAt: at})
 	set("held", model.Profile{Paused: true})
 	set("shop", model.Profile{Disabled: true, DisabledReason: model.ReasonGone, Meta: model.Meta{UpdatedAt: at}}) // as feature level 2 stores it
-	want("shop", 1, "shop DISABLED dead=0 by=system dated=false")
-	c.groups.Must(0, &outbox.Raise{Level: model.LevelThree})
+	want("shop", 1, "shop DISABLED dead=0 by=system dated=true")
 	c.groups.Must(0, &outbox.Accept{At: c.now, Events: []outbox.AcceptedEvent{
 		{Event: event.Event{Account: "shop", ID: "e"}, Targets: []outbox.Target{{DeliveryID: "d", ProfileID: "p"}}, Kept: []int{0}},
 	}})
@@ -80,7 +80,9 @@ func TestHealth_deletedAndDisabled(t *testing.T) {
 	for _, account := range []string{"down", "left", "namesake", "off"} {
 		c.pend(account, 0, 2)
 		n.o.Stats.Attempt(account, "p", "temporary", 0)
+		c.fail(account)
 	}
+	c.now = c.now.Add(outage.Grace)
 	want := func(change model.Change, pending int, rows ...string) {
 		t.Helper()
 		n.o.Index.Committed(switchView{}, model.ChangeSet{Changes: []model.Change{change}})

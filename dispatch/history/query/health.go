@@ -148,10 +148,9 @@ func (c deadLetterCache) hasUnrecovered(w stats.Webhook) bool {
 func (s *Service) suspects(account string) []*suspect {
 	latest, found := s.o.Stats.Latest(account), map[stats.Webhook]*suspect{}
 	dead := deadLetterCache{s, s.o.Now(), map[string]map[string]int{}}
-	decided := outboxDecides(s.o.Outbox)
 	for k, l := range latest {
-		if lost := l.Dead > 0 && dead.hasUnrecovered(k); lost || !decided && l.Failing() {
-			found[k] = &suspect{Webhook: k, latest: l, lost: lost}
+		if l.Dead > 0 && dead.hasUnrecovered(k) {
+			found[k] = &suspect{Webhook: k, latest: l, lost: true}
 		}
 	}
 	of := func(k stats.Webhook) *suspect {
@@ -160,10 +159,8 @@ func (s *Service) suspects(account string) []*suspect {
 		}
 		return found[k]
 	}
-	if decided {
-		for _, w := range s.failingWebhooks(account) {
-			of(stats.Webhook{Account: w.Account, ProfileID: w.ProfileID}).failing = true
-		}
+	for _, w := range s.failingWebhooks(account) {
+		of(stats.Webhook{Account: w.Account, ProfileID: w.ProfileID}).failing = true
 	}
 	for l := range s.o.Outbox.Survey(account) {
 		c := of(stats.Webhook{Account: l.Account, ProfileID: profileOf(l.Destination)})
@@ -180,7 +177,6 @@ func (s *Service) suspects(account string) []*suspect {
 	}
 	accounts := map[string]standing{}
 	for k, c := range found {
-		c.failing = c.failing || !decided && c.lastFailed()
 		var known bool
 		if c.account, known = accounts[k.Account]; !known {
 			c.account = s.account(k.Account)

@@ -4,12 +4,7 @@ import (
 	"slices"
 
 	"example.com/belfry/dispatch/outbox"
-	"example.com/belfry/fsm/model"
 )
-
-// outboxDecides reports whether the outbox is the authority on which webhooks are failing. That needs feature
-// level 5, because older nodes do not report enough of their attempts to it.
-func outboxDecides(set *outbox.Set) bool { return set != nil && set.Levels.Due() >= model.LevelFive }
 
 // failingWebhooks returns the webhooks of an account that the outbox lists as failing, without deleted profiles
 // whose id is in use again.
@@ -25,10 +20,4 @@ func (s *Service) failingWebhooks(account string) (all []outbox.OutageSubject) {
 		p, err := s.o.Profile(w.Account, w.ProfileID)
 		return err == nil && p.CreatedIndex != w.Created
 	})
-}
-
-// lastFailed reports whether the webhook's last attempt failed, for clusters in which outboxDecides is false. It
-// also looks at the lane, because the statistics reach back an hour and retries can be further apart.
-func (c *suspect) lastFailed() bool {
-	return c.latest.Failing() || c.lane.Retrying && c.latest.Success.IsZero() && c.latest.Passed.IsZero()
 }

@@ -8,12 +8,12 @@ import (
 	"example.com/belfry/dispatch/stats"
 )
 
-// The dispatcher has started anew, and the statistics or the outbox may lack something.
+// The dispatcher has started anew, and the statistics may lack something.
 func TestService_failingSinceIsOneTime(t *testing.T) {
 	t.Parallel()
 	first := time.Unix(1_700_000_000, 0).UTC()
-	now, recorded, keptFrom := first, time.Time{}, first
-	figures := stats.New(stats.Options{Now: func() time.Time { return now }, FailingSince: func(_, _ string) (_, _ time.Time) { return recorded, keptFrom }})
+	now, recorded := first, time.Time{}
+	figures := stats.New(stats.Options{Now: func() time.Time { return now }, FailingSince: func(_, _ string) time.Time { return recorded }})
 	s := New(Options{NodeID: "n1", Stats: figures, Peers: func() []string { return nil }, Deliveries: dispatcher{destinations: func(string, []string) ([]event.DestinationState, error) {
 		return []event.DestinationState{{ProfileID: "p", Incident: &event.Incident{Since: now, At: now}}}, nil
 	}}})
@@ -39,15 +39,7 @@ func TestService_failingSinceIsOneTime(t *testing.T) {
 			t.Errorf("the statistics say %v, want %v", got.FailingSince, first)
 		}
 	}
-	recorded, now = time.Time{}, now.Add(time.Hour)
-	check("only the statistics know", first.Add(time.Hour))
+	now = now.Add(time.Hour)
 	recorded = now
 	check("the statistics have lost a success", now)
-	keptFrom = now
-	check("the failures began before the upgrade", first.Add(time.Hour))
-	recorded = first
-	figures.Attempt("a", "p", "ok", time.Second)
-	now = now.Add(time.Minute)
-	figures.Attempt("a", "p", "temporary", time.Second)
-	check("the outbox lacks the last success", now)
 }

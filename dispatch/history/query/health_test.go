@@ -2,6 +2,7 @@ package query
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"testing"
@@ -50,16 +51,27 @@ func (c *twoNodes) pend(account string, partition, n int) {
 	c.groups.Must(0, accept)
 }
 
+// fail tells the outbox that the profile p of each account has failed for good. It is failing after outage.Grace.
+func (c *twoNodes) fail(accounts ...string) {
+	var signs []outage.Observation
+	for _, account := range accounts {
+		signs = append(signs, outage.Observation{Subject: outage.Subject{Key: outage.Key{Account: account, ProfileID: "p"}}, Kind: outage.Final, At: c.now})
+	}
+	c.groups.Must(0, &outbox.Settle{At: c.now, Outages: outbox.OutageChange{Signs: signs}})
+}
+
 func TestHealth_worstFirst(t *testing.T) {
 	t.Parallel()
 	c := newTwoNodes(t)
 	n1, there, began := c.peers["n1"], c.peers["n2"].o.Stats, c.now
-	for account, n := range map[string]int{"down": 3, "forgotten": 2, "picky": 5, "slow": 9} {
-		c.pend(account, 0, n)
+	pending := map[string]int{"down": 3, "forgotten": 2, "picky": 5, "slow": 9}
+	for _, account := range slices.Sorted(maps.Keys(pending)) { // each event is accepted a nanosecond after the last
+		c.pend(account, 0, pending[account])
 		if account != "slow" {
 			c.groups.Must(0, &outbox.Settle{At: c.now, Settlements: []outbox.Settlement{{DeliveryID: account + "-0", Epoch: 1, Status: event.StatusRetrying, Attempt: 1, NextAt: c.now.Add(time.Hour)}}})
 		}
 	}
+	c.fail("down", "forgotten", "lossy")
 	there.Attempt("down", "p", "ok", 0)
 	there.Attempt("picky", "p", "temporary", 0)
 	there.Refused("slow", "limit", "first")
@@ -71,7 +83,7 @@ func TestHealth_worstFirst(t *testing.T) {
 	there.Deliveries("lossy", "p", event.StatusDead, 1)
 	n1.o.Stats.Refused("slow", "limit", "second")
 	n1.fetchNews(t.Context())
-	c.now = began.Add(event.BacklogAge)
+	c.now = began.Add(event.BacklogAge + time.Millisecond)
 
 	h, err := n1.Health("")
 	var got []string
@@ -146,10 +158,12 @@ func TestHealth_nothingPending(t *testing.T) {
 	t.Parallel()
 	c := newTwoNodes(t)
 	n1 := c.peers["n1"]
-	n1.o.Stats.Attempt("acme", "p", "other", 0)
-	n1.o.Stats.Attempt("acme", "deleted", "other", 0)
+	n1.o.Profile = func(account, id string) (model.Profile, error) {
+		return nightlyPulls{}.Profile(account, map[string]string{"acme": id}[account]) // that of the other account is deleted
+	}
+	c.fail("acme", "deleted")
 	c.now = c.now.Add(stats.Window)
-	if h, err := n1.Health("acme"); err != nil || h.Failing != 1 || h.Webhooks[0].ProfileID != "p" {
+	if h, err := n1.Health(""); err != nil || h.Failing != 1 || h.Webhooks[0].Account != "acme" {
 		t.Errorf("got %+v, %v", h, err)
 	}
 }
@@ -223,29 +237,12 @@ func TestHealth_stoppedMatching(t *testing.T) {
 	}
 }
 
-// A test that passes ends a failure on every node, and the next failure begins another.
-func TestHealth_passedTest(t *testing.T) {
-	t.Parallel()
-	c := newTwoNodes(t)
-	n1, n2 := c.peers["n1"], c.peers["n2"]
-	fails := func() { n2.o.Stats.Attempt("acme", "p", "temporary", 0) }
-	for i, step := range []func(){fails, func() { _, _ = n2.servePassed(t.Context(), passedQuery{"acme", "p"}) }, fails} {
-		c.now = c.now.Add(time.Second)
-		step()
-		n1.fetchNews(t.Context())
-		if h, err := n1.Health("acme"); err != nil || h.Failing != 1-i%2 {
-			t.Errorf("after step %d: %+v, %v", i, h, err)
-		}
-	}
-}
-
-// From level five on, the outbox alone says what is failing, and for as long as that lasts.
+// The outbox alone says what is failing, and for as long as that lasts.
 func TestHealth_byOutbox(t *testing.T) {
 	t.Parallel()
 	c := newTwoNodes(t)
 	n1 := c.peers["n1"]
 	n1.o.Profile = func(string, string) (p model.Profile, _ error) { p.CreatedIndex = 7; return p, nil }
-	c.groups.Must(0, &outbox.Raise{Level: model.LevelFive})
 	fails := func(account string, created uint64, kind outage.Kind) outage.Observation {
 		return outage.Observation{Subject: outage.Subject{Key: outage.Key{Account: account, ProfileID: "p"}, Created: created}, Kind: kind, At: c.now}
 	}

@@ -134,9 +134,6 @@ func (q *inquiry) gaps(ctx context.Context, account string, f *event.Filter) (ga
 	own, _ := q.s.serveGaps(ctx, account) // it never fails
 	take(own)
 	take(logGaps{Unmatched: q.uncopied})
-	if o := &q.s.o; o.Outbox == nil || o.Outbox.Levels.Due() < model.LevelThree {
-		q = new(*q) // release 0.2 lacks this call, and has answered all the same
-	}
 	ask(ctx, q, methodGaps, account, take)
 	return gaps
 }

@@ -7,10 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
-
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
 
@@ -107,7 +104,6 @@ func TestInquiry_read_recalledByAnotherNode(t *testing.T) {
 	t.Parallel()
 	eachRead(t, func(t *testing.T, c *trio, shown func() (bool, event.Coverage)) {
 		t.Helper()
-		c.groups.Must(0, &outbox.Raise{Level: model.LevelFive})
 		c.o.Recall = func(context.Context, []string) time.Time { return time.Time{} }
 		other := &c.peers["n2"].o
 		other.Recall = func(_ context.Context, away []string) time.Time {
@@ -138,19 +134,16 @@ func TestInquiry_read_recalledByAnotherNode(t *testing.T) {
 	})
 }
 
-// A node that does not check what a dead one did last is silent too, unless it may be of release 0.4.
+// A node that does not check what a dead one did last is silent too.
 func TestInquiry_recall_unanswered(t *testing.T) {
 	t.Parallel()
-	for level, want := range map[uint64][]string{model.LevelFour: {"n3"}, model.LevelFive: {"n2", "n3"}} {
-		c := newTrio(t)
-		delete(c.peers, "n3")
-		c.o.Caller = failing{c, methodRecall}
-		c.o.Recall = func(context.Context, []string) time.Time { return time.Time{} }
-		c.groups.Must(0, &outbox.Raise{Level: level})
-		page, err := c.Search(t.Context(), "a", event.Filter{}, event.Ref{}, 10)
-		if err != nil || page.Incomplete != (len(want) > 1) || !slices.Equal(want, page.Unreachable) {
-			t.Errorf("at level %d: %+v, %v", level, page, err)
-		}
+	c := newTrio(t)
+	delete(c.peers, "n3")
+	c.o.Caller = failing{c, methodRecall}
+	c.o.Recall = func(context.Context, []string) time.Time { return time.Time{} }
+	page, err := c.Search(t.Context(), "a", event.Filter{}, event.Ref{}, 10)
+	if err != nil || !page.Incomplete || !slices.Equal(page.Unreachable, []string{"n2", "n3"}) {
+		t.Errorf("%+v, %v", page, err)
 	}
 }
 
@@ -183,16 +176,13 @@ func (n failing) Call(ctx context.Context, nodeID, method string, body []byte) (
 	return n.Caller.Call(ctx, nodeID, method, body)
 }
 
-// INV query-gaps-named: a node that does not tell its gaps is silent, unless it may be of release 0.2.
+// INV query-gaps-named: a node that does not tell its gaps is silent.
 func TestInquiry_gaps_unanswered(t *testing.T) {
 	t.Parallel()
-	for level, want := range map[uint64][]string{model.LevelTwo: nil, model.LevelThree: {"n2", "n3"}} {
-		c := newTrio(t)
-		c.o.Caller = failing{c, methodGaps}
-		c.groups.Must(0, &outbox.Raise{Level: level})
-		page, err := c.Search(t.Context(), "a", event.Filter{}, event.Ref{}, 10)
-		if err != nil || page.Incomplete != (want != nil) || cmp.Diff(want, page.Unreachable) != "" {
-			t.Errorf("at level %d: %+v, %v", level, page, err)
-		}
+	c := newTrio(t)
+	c.o.Caller = failing{c, methodGaps}
+	page, err := c.Search(t.Context(), "a", event.Filter{}, event.Ref{}, 10)
+	if err != nil || !page.Incomplete || !slices.Equal(page.Unreachable, []string{"n2", "n3"}) {
+		t.Errorf("%+v, %v", page, err)
 	}
 }

@@ -56,10 +56,10 @@ func (q *inquiry) recall(ctx context.Context, account string, began time.Time) (
 		stale = stale || a.CheckedAgo <= time.Since(began)
 		q.uncopied = append(q.uncopied, a.Uncopied...)
 	}
-	o, question := &q.s.o, recallQuery{Account: account, Away: q.silent}
+	question := recallQuery{Account: account, Away: q.silent}
 	own, _ := q.s.serveRecall(ctx, question) // it fails only with Started
 	take(own)
-	if len(question.Away) > 0 && o.Outbox != nil && o.Outbox.Levels.Due() >= model.LevelFive { // release 0.4 lacks this call
+	if len(question.Away) > 0 {
 		ask(ctx, q, methodRecall, question, take)
 	}
 	return stale
@@ -78,8 +78,8 @@ func AnnounceStart(ctx context.Context, c Caller, peers []string) {
 // previous process. The peer then recreates them from its own memory, as it does for a node that is down.
 func whenRecovered[Q, A any](o *Options, serve func(context.Context, Q) (A, error)) func(context.Context, Q) (A, error) {
 	return func(ctx context.Context, question Q) (none A, _ error) {
-		// Checks pass, or two nodes that recover would wait for each other. Release 0.4 marks them with History alone.
-		if q, ok := any(question).(lookupsQuery); !ok || !q.History && !q.Check {
+		// Checks pass, or two nodes that recover would wait for each other.
+		if q, ok := any(question).(lookupsQuery); !ok || !q.Check {
 			if err := o.Recovered(ctx); err != nil {
 				return none, err
 			}

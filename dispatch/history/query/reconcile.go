@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/job"
 )
 
 const (
@@ -89,7 +90,7 @@ func (q *inquiry) awaitOutbox(ctx context.Context, account string, ahead []event
 	for _, d := range ahead {
 		for waiting := true; waiting; {
 			held, ok, _ := o.Outbox.Delivery(account, d.DeliveryID) // the lookup that follows reports an error
-			waiting = ok && held.Attempt == d.HeldAttempts && pause(settling, settleLook)
+			waiting = ok && held.Attempt == d.HeldAttempts && job.Sleep(settling, settleLook)
 		}
 	}
 }

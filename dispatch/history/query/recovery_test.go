@@ -55,8 +55,12 @@ func (withOutbox) Orphaned(d *outbox.Delivery) string {
 
 func newRecoverer(t *testing.T, account string) *recoverer {
 	t.Helper()
-	c := &recoverer{catcher: newCatcher(t, account)}
-	c.groups.Must(0, &outbox.Raise{Level: model.LevelFour})
+	return newRecovererAt(t, account, model.FeatureLevel)
+}
+
+func newRecovererAt(t *testing.T, account string, level uint64) *recoverer {
+	t.Helper()
+	c := &recoverer{catcher: newCatcherAt(t, account, level)}
 	c.o.Config, c.o.Deliveries = c, withOutbox{&c.logs[0], c.groups.Set}
 	c.profile.Store(&model.Profile{ID: "p", Ordering: model.OrderingStrict})
 	c.o.Profile = func(string, string) (model.Profile, error) {
@@ -291,7 +295,6 @@ func TestRecovery_withoutHistory(t *testing.T) {
 		c.groups.Must(0, &outbox.Settle{At: time.Now(), Settlements: []outbox.Settlement{{DeliveryID: made.DeliveryID, Partition: made.Partition, Status: event.StatusDead, Attempt: 1}}})
 		c.logs[0].records = nil
 		c.groups.Grow(2)
-		c.groups.Must(1, &outbox.Raise{Level: model.LevelFour})
 		time.Sleep(time.Second)
 		c.start("j2")
 		c.lead(t, 1, time.Second)
@@ -417,10 +420,6 @@ func TestRecovery_refused(t *testing.T) {
 	if _, err := c.StartReplay(t.Context(), c.job); model.CodeOf(err) != model.CodeConflict || c.count().Count != 2 {
 		t.Errorf("a disabled profile: %v, and %+v", err, c.count())
 	}
-	old := newCatcher(t, "a")
-	if _, err := old.CountReplay(t.Context(), "a", c.job.Filter); model.CodeOf(err) != model.CodeConflict {
-		t.Errorf("below feature level 4: %v", err)
-	}
 }
 
 // The profile may be resumed as soon as a recovery has started, so every node knows the job by then.
@@ -446,7 +445,6 @@ func TestReplays_outranked(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newRecoverer(t, "a")
-		c.groups.Must(0, &outbox.Raise{Level: model.LevelFive})
 		subs := *c.subs.Load()
 		subs[0].GroupID, subs[1].GroupID = "g", "g"
 		c.setSubs(subs...)
@@ -506,7 +504,6 @@ func TestReplays_otherWinner(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newRecoverer(t, "a")
-		c.groups.Must(0, &outbox.Raise{Level: model.LevelFive})
 		c.job.Filter = event.DeadFilter{Channel: "SMS", SubscriptionID: "s", From: c.since}
 		c.keep("e")
 		c.start("j")

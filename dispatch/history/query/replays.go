@@ -29,13 +29,10 @@ func (s *Service) StartReplay(ctx context.Context, job event.ReplayJob) (whole e
 		return whole, err
 	}
 	last := w.lastPart(n)
-	for group, store := range s.o.Outbox.Of(job.Account) {
+	for group := range s.o.Outbox.Of(job.Account) {
 		job, at := job, s.o.Now()
 		if group == w.group { // it counts what is gone from all groups
 			job, at = last, s.replayCutoff()
-		}
-		if store.Level() < model.LevelTwo {
-			job.Filter.Status = "" // means the same, and every node can read it
 		}
 		job.Total = parts[group]
 		part, err := s.job(ctx, group, &outbox.StartReplay{At: at, Job: job})

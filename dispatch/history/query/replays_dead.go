@@ -6,7 +6,6 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/outbox"
-	"example.com/belfry/fsm/model"
 )
 
 // countDead counts the deliveries that a job of dead letters would send. parts has the count of each event group.
@@ -44,10 +43,7 @@ func (w *walk) countDead(ctx context.Context, most time.Duration) (n event.Repla
 
 // countGone counts the dead letters that a job of dead letters would skip, because only the history still has
 // them. It ignores errors of the history, since everything that the job sends is in the outbox.
-func (w *walk) countGone(ctx context.Context, most time.Duration) (n event.ReplayCount) {
-	if w.s.o.Attempts == nil {
-		return n
-	}
+func (w *walk) countGone(ctx context.Context, most time.Duration) event.ReplayCount {
 	n, err := w.count(ctx, most)
 	if (n.More || err != nil) && w.deadTrimmed { // the oldest go first, and are counted last
 		w.lacks.Add(event.Gap{Reason: event.GapNotKept, To: w.job.CreatedAt.UTC()})
@@ -56,19 +52,13 @@ func (w *walk) countGone(ctx context.Context, most time.Duration) (n event.Repla
 }
 
 // lastPart returns the part of a job of dead letters for the account's last event group. That part stores the
-// skipped counts and the gaps of the whole job, as far as the feature level allows.
+// skipped counts and the gaps of the whole job.
 func (w *walk) lastPart(gone event.ReplayCount) event.ReplayJob {
-	job, level := w.job, w.level()
+	job := w.job
 	job.Skipped = w.storable(gone.Skipped)
-	if level >= model.LevelFour {
-		job.MayRepeat, job.Tally = gone.MayRepeat, event.TallyLater
-	}
-	switch job.Incomplete = w.lacks.Incomplete; {
-	case !job.Incomplete:
-	case level >= model.LevelThree:
+	job.MayRepeat, job.Tally = gone.MayRepeat, event.TallyLater
+	if job.Incomplete = w.lacks.Incomplete; job.Incomplete {
 		job.Gaps = &w.lacks.Gaps
-	default:
-		job.Filter.Status = event.StatusDead // only a job with a status keeps Incomplete
 	}
 	return job
 }

@@ -15,7 +15,7 @@ func TestReplays_severalGroups(t *testing.T) {
 	t.Parallel()
 	gs := dispatchtest.NewGroups(t, &dispatchtest.Group{Stores: []*outbox.Store{dispatchtest.OpenOutbox(t)}})
 	gs.Grow(2)
-	s, ctx := New(Options{Outbox: gs.Set}), t.Context()
+	s, ctx := New(Options{Outbox: gs.Set, Attempts: &nodeLog{}, Peers: func() []string { return nil }}), t.Context()
 	start := func(id string) error {
 		_, err := s.StartReplay(ctx, event.ReplayJob{ID: id, Account: "acme", Rate: 1})
 		return err
@@ -31,6 +31,7 @@ func TestReplays_severalGroups(t *testing.T) {
 		t.Errorf("above the quota: %v", err)
 	}
 	finish(1, "0")
+	gs.Must(1, &outbox.Resend{Account: "acme", Step: outbox.Step{JobID: "0", Done: true}}) // the last part ends with its tally
 	if _, err := s.CancelReplay(ctx, "acme", "1"); err != nil {
 		t.Error(err)
 	}

@@ -9,6 +9,7 @@ import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/partition"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -35,7 +36,7 @@ func (s *Service) Resend(ctx context.Context, account, deliveryID, eventID strin
 		if done || err != nil {
 			return event.Resent{DeliveryID: deliveryID, EventID: eventID, PreviousStatus: was}, err
 		}
-		if look == settleLooks || !pause(ctx, settlePause) {
+		if look == settleLooks || !job.Sleep(ctx, settlePause) {
 			return event.Resent{}, model.Errorf(model.CodeUnavailable, "the last attempt of the delivery is still being recorded: try again")
 		}
 	}
@@ -84,12 +85,8 @@ func (s *Service) resend(ctx context.Context, rec *event.Record, d *event.Delive
 // resendCopy resends a delivery that only the history has. erasures are from before that was read.
 func (s *Service) resendCopy(ctx context.Context, rec *event.Record, d *event.Delivery, erasures outbox.Erasures) (done bool, err error) {
 	home := s.o.Outbox.Home(rec.Account)
-	level, err := s.o.Outbox.Levels.Raise(ctx, home)
-	if err != nil {
+	if _, err := s.o.Outbox.Levels.Raise(ctx, home); err != nil {
 		return false, err
-	}
-	if level < model.LevelTwo {
-		return false, outbox.ErrLevelTwo()
 	}
 	e := s.resentEvent(rec)
 	if err := s.addCopy(&e, rec, d); err != nil {
@@ -278,14 +275,4 @@ func unless(err error, code model.Code) error {
 		return nil
 	}
 	return err
-}
-
-// pause reports false if ctx ends first.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

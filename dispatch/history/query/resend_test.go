@@ -7,7 +7,6 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/outbox"
-	"example.com/belfry/fsm/model"
 )
 
 // A delivery may die, or be replayed, while a slow node delays its look-up.
@@ -18,7 +17,6 @@ func TestResend_previousStatus(t *testing.T) {
 			r, now := newResender(t, "a"), time.Now()
 			rec := r.add(0, now, read)
 			rec.Deliveries[0].Held = true
-			r.groups.Must(0, &outbox.Raise{Level: model.LevelTwo})
 			r.groups.Must(0, &outbox.Claim{Owner: "n1", Epoch: 1})
 			r.groups.Must(0, &outbox.Accept{At: now, Events: []outbox.AcceptedEvent{{
 				Event: rec.Event, Targets: []outbox.Target{{DeliveryID: deliveryID(0), ProfileID: "p"}},

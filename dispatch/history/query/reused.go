@@ -81,8 +81,7 @@ func (q *inquiry) eventOf(ctx context.Context, all *event.Record, deliveryID str
 	return rec, err
 }
 
-// positionsOf returns the list positions of the events with the id in x: all of them, or more than x.Limit. Nodes
-// of earlier releases search only their newest records, and may return other ids.
+// positionsOf returns the list positions of the events with the id in x: all of them, or more than x.Limit.
 func (q *inquiry) positionsOf(ctx context.Context, x scanQuery) (refs []event.Ref, _ error) {
 	if q.s.o.Outbox == nil {
 		return nil, nil

@@ -51,7 +51,6 @@ func newLister(t *testing.T) *lister {
 	t.Helper()
 	l := &lister{t: t, since: time.Now().UTC().Add(-time.Hour)}
 	l.groups = dispatchtest.NewGroups(t, &dispatchtest.Group{Stores: []*outbox.Store{dispatchtest.OpenOutbox(t)}})
-	l.groups.Must(0, &outbox.Raise{Level: model.LevelFive})
 	for i := range l.nodes {
 		attempts, err := history.Open(history.Options{Path: filepath.Join(t.TempDir(), "attempts")})
 		if err != nil {

@@ -18,7 +18,7 @@ type scanQuery struct {
 type lookupsQuery struct {
 	Account string   `json:"account"`
 	IDs     []string `json:"eventIds"`
-	// History asks for the records of the history alone, without the outbox's state. Nodes of 0.3 ignore it.
+	// History asks for the records of the history alone, without the outbox's state.
 	History bool `json:"history,omitempty"`
 	// Check marks a request of Recorded, which a node answers even while it recreates the records of its previous
 	// process.

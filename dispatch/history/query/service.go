@@ -36,7 +36,6 @@ const (
 	methodTail         = "events.tail"
 	methodStats        = "events.stats"
 	methodActivity     = "events.activity"
-	methodNews         = "events.news"
 	methodSeries       = "events.series"
 	methodDestinations = "events.destinations"
 )
@@ -127,7 +126,7 @@ type Options struct {
 	HadNamesake func(id string) bool
 	// HasErasures reports whether the account with this id has started an erasure. If it is nil, the account may have.
 	HasErasures func(id string) bool
-	// EndIncident tells this node's dispatcher that a webhook has passed a test. It may be nil.
+	// EndIncident tells this node's dispatcher that a webhook has passed a test.
 	EndIncident func(ctx context.Context, account, profileID string) error
 
 	// Now is the clock. Default time.Now.
@@ -178,7 +177,6 @@ func (s *Service) Handlers() map[string]Handler {
 		methodTail:         Answer(s.serveTail),
 		methodStats:        Answer(s.serveStats),
 		methodActivity:     Answer(s.serveActivity),
-		methodNews:         Answer(s.follower.serveNews),
 		methodFigures:      Answer(s.follower.serveFigures),
 		methodLeaving:      s.follower.serveLeaving,
 		methodSeries:       Answer(s.serveSeries),

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/job"
 )
 
 const (
@@ -179,10 +180,7 @@ func followNode(ctx context.Context, node string, ask func(ctx context.Context, 
 			}
 		}
 		if err != nil {
-			select {
-			case <-time.After(tailRetry):
-			case <-ctx.Done():
-			}
+			job.Sleep(ctx, tailRetry)
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 // TestProfile makes one attempt from this node.
 func (s *Service) TestProfile(ctx context.Context, account, profileID, channel, name string) (event.TestReport, error) {
 	report, err := s.o.Deliveries.Test(ctx, account, profileID, channel, name)
-	if err == nil && report.Attempt.Outcome == "ok" && s.o.Outbox != nil {
+	if err == nil && report.Attempt.Outcome == "ok" {
 		s.release(ctx, account, profileID)
 	}
 	return report, err
@@ -39,12 +39,6 @@ type passedQuery struct {
 }
 
 // servePassed answers methodPassed.
-func (s *Service) servePassed(ctx context.Context, q passedQuery) (none struct{}, err error) {
-	if s.o.Stats != nil {
-		s.o.Stats.Passed(q.Account, q.ProfileID)
-	}
-	if s.o.EndIncident != nil {
-		err = s.o.EndIncident(ctx, q.Account, q.ProfileID)
-	}
-	return none, err
+func (s *Service) servePassed(ctx context.Context, q passedQuery) (struct{}, error) {
+	return struct{}{}, s.o.EndIncident(ctx, q.Account, q.ProfileID)
 }

@@ -12,6 +12,7 @@ import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/timeline"
 	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -41,7 +42,7 @@ func (s *Service) startWalk(ctx context.Context, job event.ReplayJob) (event.Rep
 	}
 	w.job.Total = n.Count // its first step corrects the total
 	w.job.Recovered.Waiting = n.Kinds.Waiting
-	w.job.MayRepeat = n.MayRepeat && w.level() >= model.LevelFour
+	w.job.MayRepeat = n.MayRepeat
 	job, err = s.job(ctx, w.group, &outbox.StartReplay{At: s.replayCutoff(), Job: w.job})
 	if err == nil && job.Total > 0 {
 		// The caller may resume the profile next. Its owner must know the job by then, or lets the
@@ -67,15 +68,8 @@ func (s *Service) replayCutoff() time.Time {
 func (w *walk) count(ctx context.Context, most time.Duration) (n event.ReplayCount, err error) {
 	defer w.slot.release()
 	o := &w.s.o
-	switch level, err := o.Outbox.Levels.Raise(ctx, w.group); {
-	case err != nil:
+	if _, err := o.Outbox.Levels.Raise(ctx, w.group); err != nil {
 		return n, err
-	case level < model.LevelFour && w.job.Filter.Recover:
-		return n, outbox.ErrRecoveryLevel()
-	case level < model.LevelThree && w.job.Filter.CatchesUp():
-		return n, outbox.ErrCatchUpLevel()
-	case level < model.LevelTwo && w.job.Filter.Walks():
-		return n, outbox.ErrLevelTwo()
 	}
 	w.job.CreatedAt = slices.MaxFunc([]time.Time{o.Now(), o.Outbox.LogTime()}, time.Time.Compare) // as the job will have it
 	ctx, cancel := context.WithTimeout(ctx, most)
@@ -112,7 +106,7 @@ func (s *Service) RunReplays(ctx context.Context, group int, log hclog.Logger) {
 	var walks sync.WaitGroup
 	defer walks.Wait()
 	var running map[[2]string]context.CancelFunc // by account and id
-	for ok := true; ok; ok = pause(ctx, walkInterval) {
+	for ok := true; ok; ok = job.Sleep(ctx, walkInterval) {
 		ended := running
 		running = map[[2]string]context.CancelFunc{}
 		for _, job := range s.o.Outbox.Store(group).RunningReplays() {
@@ -305,7 +299,7 @@ func (r *runner) awaitBacklog(ctx context.Context) error {
 // waits either way.
 func (r *runner) publishWait(ctx context.Context, why string) {
 	job, err := r.s.o.Outbox.Store(r.group).ReplayJob(r.job.Account, r.job.ID)
-	if err != nil || job.State != event.ReplayRunning || job.WaitReason == why || r.level() < model.LevelFour || ctx.Err() != nil {
+	if err != nil || job.State != event.ReplayRunning || job.WaitReason == why || ctx.Err() != nil {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
@@ -434,12 +428,10 @@ func (r *runner) commit(ctx context.Context, x *step) error {
 func (r *runner) propose(ctx context.Context, c *outbox.Resend) error {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	c.Step.Skipped, c.Step.MayRepeat = r.storable(c.Step.Skipped), r.mayRepeat && r.level() >= model.LevelFour
+	c.Step.Skipped, c.Step.MayRepeat = r.storable(c.Step.Skipped), r.mayRepeat
 	c.At, c.Account = r.s.o.Now(), r.job.Account
 	c.Step.JobID, c.Step.From, c.Step.Left, c.Step.Incomplete = r.job.ID, r.at, max(0, r.left), r.lacks.Incomplete
-	if r.level() >= model.LevelThree {
-		c.Step.Gaps = r.lacks.Gaps
-	}
+	c.Step.Gaps = r.lacks.Gaps
 	if _, err := r.s.propose(ctx, r.group, c); err != nil {
 		return err
 	}

@@ -26,26 +26,14 @@ func (w *walk) skip(rec *event.Record, to *event.Skipped) {
 	w.lacks.Add(gap)
 }
 
-// storable returns the skipped counts that a job can store at the current feature level, and adds gaps for the
-// others.
+// storable returns the skipped counts as a job can store them. Below feature level 6 it has no count of filtered
+// deliveries, which then count as not kept.
 func (w *walk) storable(s event.Skipped) event.Skipped {
-	notKept := s.NotKept
-	if w.level() < model.LevelSix {
+	if s.Filtered > 0 && w.level() < model.LevelSix {
 		s.NotKept, s.Filtered = s.NotKept+s.Filtered, 0
-	}
-	if w.level() < model.LevelFive {
-		s.NotKept, s.Deleted = s.NotKept+s.Deleted, 0
-	}
-	if s.NotKept > notKept {
 		w.lacks.Add(event.Gap{Reason: event.GapNotKept, To: w.job.CreatedAt.UTC()})
 	}
-	if w.level() >= model.LevelFour {
-		return s
-	}
-	if s.Erased > 0 { // the other reasons have their gaps
-		w.lacks.Add(event.Gap{Reason: event.GapErased, To: w.job.CreatedAt.UTC()})
-	}
-	return event.Skipped{}
+	return s
 }
 
 // ErasedOnRequest reports whether the payload of an event was removed by an erasure, rather than by its account's
@@ -55,7 +43,7 @@ func (o *Options) ErasedOnRequest(account string, rec *event.Record) bool {
 }
 
 // outlived reports whether an event is past its account's current or an earlier payload retention. Record.Outlived
-// is not enough: release 0.3 does not set it, nor does a history that erased the event before its last attempt.
+// is not enough: a history that erased the event before its last attempt does not set it.
 func (o *Options) outlived(account string, rec *event.Record) bool {
 	if rec.Outlived { // by the clock of its records: log time may make it look young
 		return true

@@ -31,44 +31,38 @@ func (c *catcher) retaining(keep time.Duration) {
 	}
 }
 
-// INV query-skips-counted: each once, over several pages and leaders. Below feature level 4 gaps stand in.
+// INV query-skips-counted: each once, over several pages and leaders.
 func TestReplays_skipped(t *testing.T) {
 	t.Parallel()
-	for _, level := range []uint64{model.LevelThree, model.LevelFour} {
-		for _, resend := range []bool{false, true} {
-			synctest.Test(t, func(t *testing.T) {
-				c, profile := newCatcher(t, "a"), "q"
-				c.groups.Must(0, &outbox.Raise{Level: level})
-				c.retaining(30 * time.Minute)
-				c.job.Rate = 1
-				if resend {
-					c.job.Filter, profile = event.DeadFilter{Status: event.StatusDelivered}, "p"
+	for _, resend := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			c, profile := newCatcher(t, "a"), "q"
+			c.retaining(30 * time.Minute)
+			c.job.Rate = 1
+			if resend {
+				c.job.Filter, profile = event.DeadFilter{Status: event.StatusDelivered}, "p"
+			}
+			for i := range 2*walkPage + 5 {
+				c.keep(deliveryID(i), to(profile, event.StatusDelivered), erased)
+				if i%100 == 0 {
+					c.keep("whole"+deliveryID(i), to(profile, event.StatusDelivered))
 				}
-				for i := range 2*walkPage + 5 {
-					c.keep(deliveryID(i), to(profile, event.StatusDelivered), erased)
-					if i%100 == 0 {
-						c.keep("whole"+deliveryID(i), to(profile, event.StatusDelivered))
-					}
-				}
-				c.keep("on request", to(profile, event.StatusDelivered), erased, accepted(time.Now().UTC().Add(-time.Minute)))
-				want := event.Skipped{Retention: 2*walkPage + 5, Erased: 1}
-				n, err := c.CountReplay(t.Context(), "a", c.job.Filter)
-				if err != nil || n.Count != 5 || n.Skipped != want || !slices.Equal(gapReasons(n.Coverage), []event.GapReason{event.GapRetention}) || n.MayRepeat {
-					t.Errorf("count: %+v, %v", n, err)
-				}
-				c.start("j")
-				for range 6 {
-					c.lead(t, 0, 1500*time.Millisecond)
-				}
-				gaps := []event.GapReason{event.GapRetention}
-				if level < model.LevelFour {
-					want, gaps = event.Skipped{}, []event.GapReason{event.GapErased, event.GapRetention}
-				}
-				if j := c.state("j"); j.State != event.ReplayDone || j.Replayed != 5 || j.Total != 5 || j.Skipped != want || !j.Incomplete || !slices.Equal(gapReasons(j.Coverage()), gaps) {
-					t.Errorf("level %d, resend %t: %+v, %v", level, resend, j, j.Coverage())
-				}
-			})
-		}
+			}
+			c.keep("on request", to(profile, event.StatusDelivered), erased, accepted(time.Now().UTC().Add(-time.Minute)))
+			want := event.Skipped{Retention: 2*walkPage + 5, Erased: 1}
+			n, err := c.CountReplay(t.Context(), "a", c.job.Filter)
+			if err != nil || n.Count != 5 || n.Skipped != want || !slices.Equal(gapReasons(n.Coverage), []event.GapReason{event.GapRetention}) || n.MayRepeat {
+				t.Errorf("count: %+v, %v", n, err)
+			}
+			c.start("j")
+			for range 6 {
+				c.lead(t, 0, 1500*time.Millisecond)
+			}
+			gaps := []event.GapReason{event.GapRetention}
+			if j := c.state("j"); j.State != event.ReplayDone || j.Replayed != 5 || j.Total != 5 || j.Skipped != want || !j.Incomplete || !slices.Equal(gapReasons(j.Coverage()), gaps) {
+				t.Errorf("resend %t: %+v, %v", resend, j, j.Coverage())
+			}
+		})
 	}
 }
 
@@ -94,7 +88,6 @@ func TestReplays_skippedMeanwhile(t *testing.T) {
 	for _, status := range []event.Status{"", event.StatusDelivered} {
 		synctest.Test(t, func(t *testing.T) {
 			c := newCatcher(t, "a")
-			c.groups.Must(0, &outbox.Raise{Level: model.LevelFour})
 			for _, id := range []string{"sent", "erased", "expired"} {
 				c.keep(id, to("q", event.StatusDelivered))
 			}
@@ -184,45 +177,39 @@ func TestReplays_namesakeByConfigIndex(t *testing.T) {
 // A job of dead letters counts those that the outbox no longer has, in the last of its event groups.
 func TestReplays_deadLettersGone(t *testing.T) {
 	t.Parallel()
-	for _, level := range []uint64{model.LevelThree, model.LevelFour} {
-		synctest.Test(t, func(t *testing.T) {
-			account := "a"
-			for outbox.GroupOf(account, 2) == 0 {
-				account += "a"
-			}
-			c := newCatcher(t, account)
-			c.groups.Grow(2)
-			c.groups.Must(1, &outbox.Raise{Level: level})
-			c.job.Filter = event.DeadFilter{ProfileID: "p", From: c.since}
-			early := accepted(c.since.Add(-time.Hour))
-			c.keep("removed", to("p", event.StatusDead))
-			c.keep("died late", to("p", event.StatusDead), early, func(r *event.Record) { r.Deliveries[0].Attempts = []event.Attempt{{At: c.since}} })
-			c.keep("erased", to("p", event.StatusDead), erased)
-			c.keep("died early", to("p", event.StatusDead), early)
-			c.keep("another's", to("q", event.StatusDead))
-			c.keep("caught up", to("p", event.StatusDead), func(r *event.Record) {
-				r.Deliveries = append(r.Deliveries, event.Delivery{DeliveryID: catchUpID(&r.Event, &model.Profile{}, 0), ProfileID: "p", Status: event.StatusDelivered})
-			})
-			c.o.Profile = func(_, id string) (model.Profile, error) { return model.Profile{ID: id}, nil }
-			want, gaps := event.Skipped{NotKept: 2, Erased: 1}, []event.GapReason{event.GapNotKept}
-			if n, err := c.CountReplay(t.Context(), account, c.job.Filter); err != nil || n.Skipped != want || !n.Incomplete {
-				t.Errorf("count: %+v, %v", n, err)
-			}
-			c.start("j")
-			c.keep("removed while it runs", to("p", event.StatusDead))
-			for group := range 2 {
-				c.groups.Must(group, &outbox.Revive{At: time.Now(), Account: account, JobID: "j", Done: true})
-			}
-			c.lead(t, 1, time.Minute)
-			want.NotKept++
-			if level < model.LevelFour {
-				want, gaps = event.Skipped{}, []event.GapReason{event.GapErased, event.GapNotKept}
-			}
-			if j := c.state("j"); j.State != event.ReplayDone || j.Skipped != want || !j.Incomplete || !slices.Equal(gapReasons(j.Coverage()), gaps) {
-				t.Errorf("level %d: %+v, %v", level, j, j.Coverage())
-			}
+	synctest.Test(t, func(t *testing.T) {
+		account := "a"
+		for outbox.GroupOf(account, 2) == 0 {
+			account += "a"
+		}
+		c := newCatcher(t, account)
+		c.groups.Grow(2)
+		c.job.Filter = event.DeadFilter{ProfileID: "p", From: c.since}
+		early := accepted(c.since.Add(-time.Hour))
+		c.keep("removed", to("p", event.StatusDead))
+		c.keep("died late", to("p", event.StatusDead), early, func(r *event.Record) { r.Deliveries[0].Attempts = []event.Attempt{{At: c.since}} })
+		c.keep("erased", to("p", event.StatusDead), erased)
+		c.keep("died early", to("p", event.StatusDead), early)
+		c.keep("another's", to("q", event.StatusDead))
+		c.keep("caught up", to("p", event.StatusDead), func(r *event.Record) {
+			r.Deliveries = append(r.Deliveries, event.Delivery{DeliveryID: catchUpID(&r.Event, &model.Profile{}, 0), ProfileID: "p", Status: event.StatusDelivered})
 		})
-	}
+		c.o.Profile = func(_, id string) (model.Profile, error) { return model.Profile{ID: id}, nil }
+		want, gaps := event.Skipped{NotKept: 2, Erased: 1}, []event.GapReason{event.GapNotKept}
+		if n, err := c.CountReplay(t.Context(), account, c.job.Filter); err != nil || n.Skipped != want || !n.Incomplete {
+			t.Errorf("count: %+v, %v", n, err)
+		}
+		c.start("j")
+		c.keep("removed while it runs", to("p", event.StatusDead))
+		for group := range 2 {
+			c.groups.Must(group, &outbox.Revive{At: time.Now(), Account: account, JobID: "j", Done: true})
+		}
+		c.lead(t, 1, time.Minute)
+		want.NotKept++
+		if j := c.state("j"); j.State != event.ReplayDone || j.Skipped != want || !j.Incomplete || !slices.Equal(gapReasons(j.Coverage()), gaps) {
+			t.Errorf("%+v, %v", j, j.Coverage())
+		}
+	})
 }
 
 // ended gives a record's delivery the log time of its end, and an attempt of a second by its node's clock.
@@ -244,7 +231,6 @@ func TestReplays_deadLettersGoneWhileLogTimeIsAhead(t *testing.T) {
 			c, now := newCatcher(t, account), time.Now().UTC()
 			ahead := now.Add(30 * time.Second)
 			c.groups.Grow(2)
-			c.groups.Must(1, &outbox.Raise{Level: model.LevelFour})
 			c.groups.Must(group, &outbox.Settle{At: ahead})
 			c.job.Filter = event.DeadFilter{ProfileID: "p"}
 			c.keep("accepted then", to("p", event.StatusDead), erased, accepted(ahead), ended(ahead, now))
@@ -351,7 +337,6 @@ func TestCatchUp_afterRestore(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			c := newCatcher(t, "a")
-			c.groups.Must(0, &outbox.Raise{Level: model.LevelFour})
 			c.o.Attempts = restored{c.o.Attempts, c.since.Add(afterRestore - 1)}
 			sub := c.sub.Load()
 			other := *sub
@@ -384,36 +369,30 @@ func TestCatchUp_afterRestore(t *testing.T) {
 // INV query-skips-counted for the deliveries of a replaced subscription, in the count as in the job.
 func TestReplays_deletedSubscription(t *testing.T) {
 	t.Parallel()
-	for _, level := range []uint64{model.LevelFour, model.LevelFive} {
-		for status, want := range map[event.Status]int{"": 1, event.StatusDelivered: 1, event.StatusUndelivered: 2, event.StatusAny: 3} {
-			synctest.Test(t, func(t *testing.T) {
-				c := newRecoverer(t, "a")
-				c.groups.Must(0, &outbox.Raise{Level: level})
-				for i, id := range []string{"s", "deleted"} {
-					c.keep("delivered for "+id, forgotten(event.StatusDelivered, c.since, id))
-					c.hold("dead for "+id, 2*i+1, 2*i+1, event.StatusDead, id)
-					c.hold("waits for "+id, 2*i+2, 2*i+2, event.StatusRetrying, id)
-				}
-				c.job.Filter = event.DeadFilter{ProfileID: "p", Status: status}
-				skipped := event.Skipped{Deleted: want}
-				if n := c.count(); n.Count != want || n.Skipped != skipped {
-					t.Errorf("%q: count %+v", status, n)
-				}
-				c.start("j")
-				if status == "" {
-					c.groups.Must(0, &outbox.Revive{At: time.Now(), Account: "a", JobID: "j", IDs: []string{"d-dead for s"}, Done: true})
-				}
-				c.lead(t, 0, time.Minute)
-				if level < model.LevelFive {
-					skipped = event.Skipped{NotKept: want}
-				}
-				if j := c.state("j"); j.State != event.ReplayDone || j.Replayed != want || j.Total != want || j.Skipped != skipped {
-					t.Errorf("level %d, %q: %+v", level, status, j)
-				}
-				if _, err := c.DeadLetter(t.Context(), "a", "d-dead for deleted"); err != nil {
-					t.Errorf("%q: %v", status, err)
-				}
-			})
-		}
+	for status, want := range map[event.Status]int{"": 1, event.StatusDelivered: 1, event.StatusUndelivered: 2, event.StatusAny: 3} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newRecoverer(t, "a")
+			for i, id := range []string{"s", "deleted"} {
+				c.keep("delivered for "+id, forgotten(event.StatusDelivered, c.since, id))
+				c.hold("dead for "+id, 2*i+1, 2*i+1, event.StatusDead, id)
+				c.hold("waits for "+id, 2*i+2, 2*i+2, event.StatusRetrying, id)
+			}
+			c.job.Filter = event.DeadFilter{ProfileID: "p", Status: status}
+			skipped := event.Skipped{Deleted: want}
+			if n := c.count(); n.Count != want || n.Skipped != skipped {
+				t.Errorf("%q: count %+v", status, n)
+			}
+			c.start("j")
+			if status == "" {
+				c.groups.Must(0, &outbox.Revive{At: time.Now(), Account: "a", JobID: "j", IDs: []string{"d-dead for s"}, Done: true})
+			}
+			c.lead(t, 0, time.Minute)
+			if j := c.state("j"); j.State != event.ReplayDone || j.Replayed != want || j.Total != want || j.Skipped != skipped {
+				t.Errorf("%q: %+v", status, j)
+			}
+			if _, err := c.DeadLetter(t.Context(), "a", "d-dead for deleted"); err != nil {
+				t.Errorf("%q: %v", status, err)
+			}
+		})
 	}
 }

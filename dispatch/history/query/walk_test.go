@@ -55,8 +55,13 @@ type resender struct {
 
 func newResender(t *testing.T, account string) *resender {
 	t.Helper()
+	return newResenderAt(t, account, model.FeatureLevel)
+}
+
+func newResenderAt(t *testing.T, account string, level uint64) *resender {
+	t.Helper()
 	r := &resender{
-		groups: dispatchtest.NewGroups(t, &dispatchtest.Group{Stores: []*outbox.Store{dispatchtest.OpenOutbox(t)}}),
+		groups: dispatchtest.NewGroups(t, &dispatchtest.Group{Stores: []*outbox.Store{dispatchtest.OpenOutboxAt(t, level)}}),
 		job:    event.ReplayJob{ID: "j", Account: account, Rate: 70, Filter: event.DeadFilter{Status: event.StatusAny}},
 	}
 	o := Options{Outbox: r.groups.Set, Deliveries: &r.logs[1], Attempts: &r.logs[1], Index: index.New()}
@@ -133,7 +138,7 @@ func TestRunReplays_inOrder(t *testing.T) {
 	})
 }
 
-// A job that an earlier release left within an instant finishes that by event ids.
+// A job that release 0.2 left within an instant finishes that by event ids.
 func TestRunReplays_begunByEventIDs(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

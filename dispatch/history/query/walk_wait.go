@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -103,7 +104,7 @@ func (s *slot) release() {
 func (s *slot) sleep(ctx context.Context, why string, d time.Duration) bool {
 	s.release()
 	s.reportWait(ctx, why)
-	return pause(ctx, d)
+	return job.Sleep(ctx, d)
 }
 
 func (s *slot) reportWait(ctx context.Context, why string) {

@@ -32,7 +32,6 @@ func TestRunReplays_maxWalks(t *testing.T) {
 	for others, waits := range map[int]bool{maxWalks - 1: false, maxWalks: true, 2 * event.MaxRunningReplays: true} {
 		synctest.Test(t, func(t *testing.T) {
 			r := newResender(t, "late")
-			r.groups.Must(0, &outbox.Raise{Level: model.LevelFour})
 			r.o.Attempts = slow{r.o.Attempts, time.Minute}
 			var leader sync.WaitGroup
 			defer leader.Wait()
@@ -65,7 +64,6 @@ func TestReplays_waitReason(t *testing.T) {
 	for _, why := range []string{"the account is disabled", "the endpoint is disabled", waitBacklog, waitNodes, waitRetry} {
 		synctest.Test(t, func(t *testing.T) {
 			c := newCatcher(t, "a")
-			c.groups.Must(0, &outbox.Raise{Level: model.LevelFour})
 			c.keepMany(30)
 			c.job.Rate = 1
 			c.start("j")

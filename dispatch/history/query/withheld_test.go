@@ -16,8 +16,7 @@ import (
 // filter now passes those named "true". The outbox has removed those named "removed".
 func newUndecided(t *testing.T, level uint64) *recoverer {
 	t.Helper()
-	c := newRecoverer(t, "a")
-	c.groups.Must(0, &outbox.Raise{Level: level})
+	c := newRecovererAt(t, "a", level)
 	c.setSubs(model.Subscription{Account: "a", Channel: "SMS", ID: "s", ProfileID: "p", Filter: "payload.n > 1"})
 	const why = event.FilterFailed + "no such overload"
 	for i, x := range [][2]string{{"true", `{"n":2}`}, {"false", `{"n":1}`}, {"fails", `{"n":"secret"}`}} {
@@ -45,7 +44,7 @@ func TestWithheld_jobs(t *testing.T) {
 				c := newUndecided(t, level)
 				f.ProfileID, f.From = "p", c.since
 				c.job.Filter = f
-				if level < model.LevelSix { // an older node has started it
+				if level < model.LevelSix { // a node of release 0.5 has started it
 					c.job.ID = "j"
 					c.groups.Must(0, &outbox.StartReplay{At: time.Now(), Job: c.job})
 				} else {

@@ -119,7 +119,7 @@ func watch(t *testing.T, maxBytes int, f func(r *replica)) {
 		r.group = &dispatchtest.Group{Stores: []*outbox.Store{r.store}}
 		r.Connect(Options{History: r, Unmatched: r, NodeID: "n1", Peers: func() []string { return r.peers }, Recorded: r.recorded, Logger: hclog.NewNullLogger()})
 		go func() { _ = r.Run(t.Context()) }()
-		r.apply(&outbox.Raise{Level: model.LevelThree})
+		r.apply(&outbox.Raise{Level: model.FeatureLevel})
 		r.apply(&outbox.Claim{Owner: "n2", Epoch: 1})
 		f(r)
 	})

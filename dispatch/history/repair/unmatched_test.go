@@ -8,12 +8,10 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/outbox"
-	"example.com/belfry/fsm/model"
 )
 
 // tally has a process of a node count n events of the account a, one at a time.
 func (r *replica) tally(node string, n int, recorded bool) {
-	r.apply(&outbox.Raise{Level: model.LevelFour})
 	c := &outbox.Tally{At: time.Now(), NodeID: node, Sender: 1, Number: uint64(r.next + 1)}
 	r.mu.Lock()
 	for range n {
