@@ -12,11 +12,11 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/belfry/cluster"
-	"example.com/belfry/cluster/transport"
+	"example.com/belfry/cluster/transport/memnet"
 )
 
 // onDisk runs a node on a data directory and gives it with its log. stop ends it.
-func onDisk(t *testing.T, net *transport.Mem, id, host, dir string, join ...string) (n *cluster.Node, log *sharedLog, stop func()) {
+func onDisk(t *testing.T, net *memnet.Network, id, host, dir string, join ...string) (n *cluster.Node, log *sharedLog, stop func()) {
 	t.Helper()
 	log = &sharedLog{}
 	n, err := cluster.Open(t.Context(), cluster.Options{
@@ -46,7 +46,7 @@ func onDisk(t *testing.T, net *transport.Mem, id, host, dir string, join ...stri
 func TestIdentity(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		net, dir := transport.NewMem(1), t.TempDir()
+		net, dir := memnet.New(1), t.TempDir()
 		original, duplicate := filepath.Join(dir, "original"), filepath.Join(dir, "copy")
 		n, _, stop := onDisk(t, net, "web1", "a", original)
 		if err := n.Ready(t.Context()); err != nil {
@@ -99,7 +99,7 @@ func copyOfDir(t *testing.T, dir string) string {
 func TestIdentity_copyLeavesOriginalAlone(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		net, dir2, dir3 := transport.NewMem(1), t.TempDir(), t.TempDir()
+		net, dir2, dir3 := memnet.New(1), t.TempDir(), t.TempDir()
 		_, log1, stop1 := onDisk(t, net, "n1", "a", t.TempDir())
 		defer stop1()
 		_, _, stop2 := onDisk(t, net, "n2", "b", dir2, "a:1")
@@ -137,7 +137,7 @@ func TestIdentity_copyLeavesOriginalAlone(t *testing.T) {
 func TestIdentity_disabledCopyIsNoDuplicate(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		net, atA := transport.NewMem(1), t.TempDir()
+		net, atA := memnet.New(1), t.TempDir()
 		_, _, stop := onDisk(t, net, "n1", "a", atA)
 		stop()
 		atB := copyOfDir(t, atA)

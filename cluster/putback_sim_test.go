@@ -12,7 +12,7 @@ import (
 
 	"example.com/belfry/cluster"
 	"example.com/belfry/cluster/clustertest"
-	"example.com/belfry/cluster/transport"
+	"example.com/belfry/cluster/transport/memnet"
 )
 
 // growAndPutBack adds two nodes to a cluster of one and commits 20 commands. Then it restarts n1 with the
@@ -57,7 +57,7 @@ func TestPutBack_expelsNobody(t *testing.T) {
 func TestPutBack_restarted(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		net, dir := transport.NewMem(1), t.TempDir()
+		net, dir := memnet.New(1), t.TempDir()
 		_, _, stop := onDisk(t, net, "n1", "a", dir)
 		stop()
 		old := copyOfDir(t, dir)
@@ -138,7 +138,7 @@ func TestPutBack_healedLeaderRemoves(t *testing.T) {
 func TestPutBack_replacedMachineReturns(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		net, dir1, dir2, old := transport.NewMem(1), t.TempDir(), t.TempDir(), t.TempDir()
+		net, dir1, dir2, old := memnet.New(1), t.TempDir(), t.TempDir(), t.TempDir()
 		_, _, stop1 := onDisk(t, net, "n1", "a", dir1)
 		_, _, stop2 := onDisk(t, net, "n2", "b", dir2, "a:1")
 		_, _, stop3 := onDisk(t, net, "n3", "c", old, "a:1")

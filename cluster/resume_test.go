@@ -7,7 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"example.com/belfry/cluster/raftstore"
-	"example.com/belfry/cluster/transport"
+	"example.com/belfry/cluster/transport/memnet"
 )
 
 // logAndSnapshot returns a log with entries of one term, and a snapshot that ends with entry 10 of term 2.
@@ -107,7 +107,7 @@ func TestDropSuperseded_atStart(t *testing.T) {
 	t.Parallel()
 	log, snapshots := logAndSnapshot(t, 3, 14, 1)
 	n, err := Open(t.Context(), Options{
-		NodeID: "n1", Incarnation: "0", PeerListen: "n1:1", Join: []string{"n2:1"}, Network: transport.NewMem(1).Host("n1"),
+		NodeID: "n1", Incarnation: "0", PeerListen: "n1:1", Join: []string{"n2:1"}, Network: memnet.New(1).Host("n1"),
 		Groups: []GroupSpec{{Name: "config", FSM: &tapeOnDisk{tape{applied: 10}}, DurableFSM: true}},
 		Stores: func(string) (raftstore.Stores, error) {
 			return raftstore.Stores{Log: log, Stable: log, Snapshots: snapshots}, nil

@@ -12,7 +12,7 @@ import (
 
 	"example.com/belfry/cluster"
 	"example.com/belfry/cluster/raftstore"
-	"example.com/belfry/cluster/transport"
+	"example.com/belfry/cluster/transport/memnet"
 )
 
 // fullStable is a stable store on a full disk.
@@ -36,7 +36,7 @@ func TestOpen_termCannotBeWritten(t *testing.T) {
 	}
 	mem := raft.NewInmemStore()
 	_, err := cluster.Open(t.Context(), cluster.Options{
-		NodeID: "n1", Incarnation: "0000000000000001", PeerListen: "a:1", Network: transport.NewMem(1).Host("a"), Join: []string{"b:1"},
+		NodeID: "n1", Incarnation: "0000000000000001", PeerListen: "a:1", Network: memnet.New(1).Host("a"), Join: []string{"b:1"},
 		Groups: []cluster.GroupSpec{{Name: "config", FSM: &ledger{}}},
 		Stores: func(string) (raftstore.Stores, error) {
 			return raftstore.Stores{Log: mem, Stable: fullStable{mem}, Snapshots: raft.NewInmemSnapshotStore()}, nil

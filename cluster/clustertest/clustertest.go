@@ -2,7 +2,7 @@
 // bubble, a test can run hundreds of failovers a second.
 //
 // [New] starts a [Cluster]. Raft, the peer port and membership are real. The network
-// (transport.Mem), the disks ([Disk]) and the clock are simulated, and the first two can be
+// (memnet.Network), the disks ([Disk]) and the clock are simulated, and the first two can be
 // made to fail.
 package clustertest
 
@@ -19,7 +19,7 @@ import (
 
 	"example.com/belfry/cluster"
 	"example.com/belfry/cluster/raftstore"
-	"example.com/belfry/cluster/transport"
+	"example.com/belfry/cluster/transport/memnet"
 )
 
 // Options of New. Nodes is required, and Groups or Program.
@@ -51,7 +51,7 @@ type Options struct {
 type Cluster struct {
 	tb    testing.TB
 	o     Options
-	Net   *transport.Mem
+	Net   *memnet.Network
 	nodes map[string]*member
 
 	programs sync.WaitGroup
@@ -72,7 +72,7 @@ func New(tb testing.TB, o Options) *Cluster {
 	if o.Logger == nil {
 		o.Logger = hclog.NewNullLogger()
 	}
-	c := &Cluster{tb: tb, o: o, Net: transport.NewMem(o.Seed), nodes: map[string]*member{}}
+	c := &Cluster{tb: tb, o: o, Net: memnet.New(o.Seed), nodes: map[string]*member{}}
 	tb.Cleanup(c.Close)
 	for i := range o.Nodes {
 		c.Add(fmt.Sprintf("n%d", i+1))

@@ -17,6 +17,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
+	"example.com/belfry/cluster/transport/memnet"
 	"example.com/belfry/fsm/model"
 )
 
@@ -286,7 +287,7 @@ func TestTransport_bodyLimit(t *testing.T) {
 func TestTransport_Call_timeout(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		m, b := NewMem(1), newBook()
+		m, b := memnet.New(1), newBook()
 		server, client := b.open(t, "server", on(m, "server")), b.open(t, "client", on(m, "client"))
 		server.Handle("hang", func(ctx context.Context, _ string, _ []byte) ([]byte, error) {
 			<-ctx.Done()
@@ -313,7 +314,7 @@ func TestTransport_Call_timeout(t *testing.T) {
 func TestTransport_connections(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		m, b := NewMem(1), newBook()
+		m, b := memnet.New(1), newBook()
 		server, client := b.open(t, "server", on(m, "server")), b.open(t, "client", on(m, "client"))
 		release := make(chan struct{})
 		server.Handle("hang", func(context.Context, string, []byte) ([]byte, error) {
@@ -352,7 +353,7 @@ func TestTransport_connections(t *testing.T) {
 func TestTransport_Close(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		m, b := NewMem(1), newBook()
+		m, b := memnet.New(1), newBook()
 		server, client := b.open(t, "server", on(m, "server")), b.open(t, "client", on(m, "client"))
 		var running atomic.Int32
 		server.Handle("hang", func(ctx context.Context, _ string, _ []byte) ([]byte, error) {

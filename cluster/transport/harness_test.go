@@ -6,6 +6,7 @@ import (
 	"sync"
 	"testing"
 
+	"example.com/belfry/cluster/transport/memnet"
 	"example.com/belfry/fsm/model"
 )
 
@@ -54,7 +55,7 @@ func closeOf(t *testing.T, tr *Transport) {
 }
 
 // on puts a node on a network in memory.
-func on(m *Mem, host string) func(*Options) {
+func on(m *memnet.Network, host string) func(*Options) {
 	return func(o *Options) { o.Network, o.Listen = m.Host(host), host+":1" }
 }
 
@@ -64,7 +65,7 @@ func echo(_ context.Context, from string, body []byte) ([]byte, error) {
 
 // networks are what every promise of a call is checked on.
 func networks() map[string]func(host string) func(*Options) {
-	m := NewMem(1)
+	m := memnet.New(1)
 	return map[string]func(string) func(*Options){
 		"tcp": func(string) func(*Options) { return func(*Options) {} },
 		"mem": func(host string) func(*Options) { return on(m, host) },

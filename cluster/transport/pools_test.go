@@ -11,12 +11,13 @@ import (
 	"testing/synctest"
 	"time"
 
+	"example.com/belfry/cluster/transport/memnet"
 	"example.com/belfry/fsm/model"
 )
 
 func TestPools_failureSparesOtherPeers(t *testing.T) {
 	t.Parallel()
-	b, m := newBook(), NewMem(1)
+	b, m := newBook(), memnet.New(1)
 	a := b.open(t, "a", on(m, "a"))
 	b.open(t, "b", on(m, "b")).Handle("echo", echo)
 	b.set("gone", "gone:1")
@@ -65,7 +66,7 @@ func (d distant) Dial(ctx context.Context, addr string) (net.Conn, error) {
 func TestPools_dialOutlivesItsCall(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		b, m := newBook(), NewMem(1)
+		b, m := newBook(), memnet.New(1)
 		a := b.open(t, "a", on(m, "a"), func(o *Options) { o.Network = distant{o.Network} })
 		b.open(t, "b", on(m, "b")).Handle("echo", echo)
 		call := func() error {
@@ -87,7 +88,7 @@ func TestPools_timeout(t *testing.T) {
 	t.Parallel()
 	for _, responds := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
-			b, m := newBook(), NewMem(1)
+			b, m := newBook(), memnet.New(1)
 			a := b.open(t, "a", on(m, "a"))
 			b.open(t, "b", on(m, "b")).Handle("slow", func(context.Context, string, []byte) ([]byte, error) {
 				time.Sleep(time.Second)

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"example.com/belfry/cluster/transport/memnet"
 )
 
 // prefix makes the first bytes of a raft connection.
@@ -230,7 +232,7 @@ func TestTransport_refuses(t *testing.T) {
 func TestTransport_handshake(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		m, b := NewMem(1), newBook()
+		m, b := memnet.New(1), newBook()
 		server, client := b.open(t, "server", on(m, "server")), b.open(t, "client", on(m, "client"))
 		server.Handle("echo", echo)
 		begin := time.Now()
@@ -295,7 +297,7 @@ func (n badNetwork) Listen(addr string) (net.Listener, error) {
 func TestTransport_acceptFails(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		m, b := NewMem(1), newBook()
+		m, b := memnet.New(1), newBook()
 		server := b.open(t, "server", on(m, "server"), func(o *Options) { o.Network = badNetwork{o.Network} })
 		client := b.open(t, "client", on(m, "client"))
 		server.Handle("echo", echo)

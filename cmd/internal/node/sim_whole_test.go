@@ -19,7 +19,7 @@ import (
 	"example.com/belfry/cluster"
 	"example.com/belfry/cluster/clustertest"
 	"example.com/belfry/cluster/raftstore"
-	"example.com/belfry/cluster/transport"
+	"example.com/belfry/cluster/transport/memnet"
 	"example.com/belfry/config"
 	"example.com/belfry/fsm/model"
 	"example.com/belfry/fsm/seal"
@@ -43,7 +43,7 @@ func simAddr(id, port string) string { return "127.0.1." + strings.TrimPrefix(id
 // raft logs and their clocks are simulated; all other files are real.
 type simWhole struct {
 	s       *sim
-	outside *transport.Mem // to clients and webhooks
+	outside *memnet.Network // to clients and webhooks
 	change  func(*config.Config)
 	keyFile string
 	stopped chan struct{} // closed by stop
@@ -58,7 +58,7 @@ type simWhole struct {
 func newWholeSim(t *testing.T, nodes int, seed uint64, change func(*config.Config)) *sim {
 	t.Helper()
 	s := newSimWithoutCluster(t, nodes, seed)
-	w := &simWhole{s: s, outside: transport.NewMem(seed), change: change, stopped: make(chan struct{}), keyFile: filepath.Join(t.TempDir(), "master.keys"), dirs: map[string]string{}}
+	w := &simWhole{s: s, outside: memnet.New(seed), change: change, stopped: make(chan struct{}), keyFile: filepath.Join(t.TempDir(), "master.keys"), dirs: map[string]string{}}
 	w.outside.Latency(simUserLatency, 0)
 	if err := seal.WriteRing(w.keyFile, s.ring); err != nil {
 		t.Fatal(err)

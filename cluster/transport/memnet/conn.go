@@ -1,4 +1,4 @@
-package transport
+package memnet
 
 import (
 	"errors"
@@ -10,27 +10,27 @@ import (
 	"time"
 )
 
-// memBuffer is how many bytes one direction of a connection in memory holds
+// bufferSize is how many bytes one direction of a connection in memory holds
 // before a write waits.
-const memBuffer = 1 << 20
+const bufferSize = 1 << 20
 
 var (
 	errReset  = errors.New("connection reset by peer")
 	errBroken = fmt.Errorf("the network: %w", errReset)
 )
 
-type memChunk struct {
+type chunk struct {
 	at time.Time
 	b  []byte
 }
 
-// memPipe is one direction of a connection.
-type memPipe struct {
-	m        *Mem
+// pipe is one direction of a connection.
+type pipe struct {
+	m        *Network
 	from, to string
 
 	mu       sync.Mutex
-	queue    []memChunk
+	queue    []chunk
 	size     int
 	wclosed  bool // the writer has closed
 	rclosed  bool // the reader has closed
@@ -41,23 +41,23 @@ type memPipe struct {
 	lastSent time.Time
 }
 
-func newMemPipe(m *Mem, from, to string) *memPipe {
-	return &memPipe{m: m, from: from, to: to, changed: make(chan struct{})}
+func newPipe(m *Network, from, to string) *pipe {
+	return &pipe{m: m, from: from, to: to, changed: make(chan struct{})}
 }
 
-func (p *memPipe) set(f func()) {
+func (p *pipe) set(f func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	f()
 	p.wake()
 }
 
-func (p *memPipe) wake() {
+func (p *pipe) wake() {
 	close(p.changed)
 	p.changed = make(chan struct{})
 }
 
-func (p *memPipe) read(b []byte) (int, error) {
+func (p *pipe) read(b []byte) (int, error) {
 	for {
 		isCut, linkChanged := p.m.state(p.from, p.to)
 		now := time.Now()
@@ -114,7 +114,7 @@ func pause(wait time.Duration, a, b <-chan struct{}) {
 	}
 }
 
-func (p *memPipe) write(b []byte) (int, error) {
+func (p *pipe) write(b []byte) (int, error) {
 	for {
 		at, takes, breaks := p.m.send(p.from, p.to, len(b))
 		now := time.Now()
@@ -132,13 +132,13 @@ func (p *memPipe) write(b []byte) (int, error) {
 		case !p.wdead.IsZero() && !now.Before(p.wdead):
 			p.mu.Unlock()
 			return 0, os.ErrDeadlineExceeded
-		case p.size < memBuffer:
+		case p.size < bufferSize:
 			if at.Before(p.lastSent) {
 				at = p.lastSent
 			}
 			at = at.Add(takes)
 			p.lastSent = at
-			p.queue = append(p.queue, memChunk{at, append([]byte(nil), b...)})
+			p.queue = append(p.queue, chunk{at, append([]byte(nil), b...)})
 			p.size += len(b)
 			p.wake()
 			p.mu.Unlock()
@@ -154,15 +154,15 @@ func (p *memPipe) write(b []byte) (int, error) {
 	}
 }
 
-type memConn struct {
-	m             *Mem
+type conn struct {
+	m             *Network
 	from, to      string
-	out, in       *memPipe
+	out, in       *pipe
 	local, remote address
 }
 
 // Read reads what the other end wrote.
-func (c *memConn) Read(b []byte) (int, error) {
+func (c *conn) Read(b []byte) (int, error) {
 	if len(b) == 0 {
 		return 0, nil
 	}
@@ -170,7 +170,7 @@ func (c *memConn) Read(b []byte) (int, error) {
 }
 
 // Write queues b for the other end.
-func (c *memConn) Write(b []byte) (int, error) {
+func (c *conn) Write(b []byte) (int, error) {
 	if len(b) == 0 {
 		return 0, nil
 	}
@@ -182,14 +182,14 @@ func (c *memConn) Write(b []byte) (int, error) {
 }
 
 // abort breaks both directions; what was on its way is lost.
-func (c *memConn) abort() {
-	for _, p := range []*memPipe{c.out, c.in} {
+func (c *conn) abort() {
+	for _, p := range []*pipe{c.out, c.in} {
 		p.set(func() { p.broken, p.queue, p.size = true, nil, 0 })
 	}
 }
 
 // Close ends both directions; the other end may read what was written.
-func (c *memConn) Close() error {
+func (c *conn) Close() error {
 	c.m.mu.Lock()
 	delete(c.m.conns, c)
 	c.m.mu.Unlock()
@@ -198,23 +198,23 @@ func (c *memConn) Close() error {
 	return nil
 }
 
-func (c *memConn) LocalAddr() net.Addr  { return c.local }
-func (c *memConn) RemoteAddr() net.Addr { return c.remote }
+func (c *conn) LocalAddr() net.Addr  { return c.local }
+func (c *conn) RemoteAddr() net.Addr { return c.remote }
 
 // SetDeadline sets both deadlines.
-func (c *memConn) SetDeadline(t time.Time) error {
+func (c *conn) SetDeadline(t time.Time) error {
 	_ = c.SetReadDeadline(t)
 	return c.SetWriteDeadline(t)
 }
 
 // SetReadDeadline wakes a waiting Read at t.
-func (c *memConn) SetReadDeadline(t time.Time) error {
+func (c *conn) SetReadDeadline(t time.Time) error {
 	c.in.set(func() { c.in.rdead = t })
 	return nil
 }
 
 // SetWriteDeadline wakes a waiting Write at t.
-func (c *memConn) SetWriteDeadline(t time.Time) error {
+func (c *conn) SetWriteDeadline(t time.Time) error {
 	c.out.set(func() { c.out.wdead = t })
 	return nil
 }

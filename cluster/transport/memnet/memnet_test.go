@@ -1,4 +1,4 @@
-package transport
+package memnet
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 )
 
 // pair is a connection in memory between hosts a and b.
-func pair(t *testing.T, m *Mem) (a, b net.Conn) {
+func pair(t *testing.T, m *Network) (a, b net.Conn) {
 	t.Helper()
 	ln, err := m.Host("b").Listen("b:0")
 	if err != nil {
@@ -45,10 +45,10 @@ func send(t *testing.T, c net.Conn, s string) {
 	}
 }
 
-func TestMem_cut(t *testing.T) {
+func TestNetwork_cut(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		m := NewMem(1)
+		m := New(1)
 		a, b := pair(t, m)
 		m.Cut("a", "b")
 		send(t, a, "held")
@@ -78,10 +78,10 @@ func TestMem_cut(t *testing.T) {
 	})
 }
 
-func TestMem_latency(t *testing.T) {
+func TestNetwork_latency(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		m := NewMem(1)
+		m := New(1)
 		a, b := pair(t, m)
 		m.Latency(10*time.Millisecond, 5*time.Millisecond)
 		for range 100 {
@@ -97,12 +97,12 @@ func TestMem_latency(t *testing.T) {
 	})
 }
 
-// TestMem_Reset: the end of a process ends its connections on both sides, also
+// TestNetwork_Reset: the end of a process ends its connections on both sides, also
 // those that it had not accepted yet, and frees its address.
-func TestMem_Reset(t *testing.T) {
+func TestNetwork_Reset(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		m := NewMem(1)
+		m := New(1)
 		ln, err := m.Host("b").Listen("b:1")
 		if err != nil {
 			t.Fatal(err)
@@ -139,12 +139,12 @@ func TestMem_Reset(t *testing.T) {
 	})
 }
 
-// TestMem_resetHost: what is left of a process that was reset reaches nobody,
+// TestNetwork_resetHost: what is left of a process that was reset reaches nobody,
 // its next life does.
-func TestMem_resetHost(t *testing.T) {
+func TestNetwork_resetHost(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		m := NewMem(1)
+		m := New(1)
 		old := m.Host("a")
 		ln, err := m.Host("b").Listen("b:1")
 		if err != nil {
@@ -164,12 +164,12 @@ func TestMem_resetHost(t *testing.T) {
 	})
 }
 
-// TestMem_Delay: one direction of one link is slow, and connections over it
+// TestNetwork_Delay: one direction of one link is slow, and connections over it
 // overtake each other while each keeps its order.
-func TestMem_Delay(t *testing.T) {
+func TestNetwork_Delay(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		m := NewMem(1)
+		m := New(1)
 		m.Delay("a", "b", 10*time.Millisecond, time.Second)
 		overtook := false
 		for range 20 {
@@ -207,15 +207,15 @@ func TestMem_Delay(t *testing.T) {
 	})
 }
 
-// TestMem_Break: what was on its way is lost, and both ends hear of it.
-func TestMem_Break(t *testing.T) {
+// TestNetwork_Break: what was on its way is lost, and both ends hear of it.
+func TestNetwork_Break(t *testing.T) {
 	t.Parallel()
-	for name, how := range map[string]func(m *Mem, a net.Conn) error{
-		"at once": func(m *Mem, _ net.Conn) error {
+	for name, how := range map[string]func(m *Network, a net.Conn) error{
+		"at once": func(m *Network, _ net.Conn) error {
 			m.Break("b", "a")
 			return nil
 		},
-		"by a write": func(m *Mem, a net.Conn) error {
+		"by a write": func(m *Network, a net.Conn) error {
 			m.Unreliable("a", "b", 1)
 			defer m.Heal()
 			if _, err := a.Write([]byte("x")); err == nil {
@@ -227,7 +227,7 @@ func TestMem_Break(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
-				m := NewMem(1)
+				m := New(1)
 				a, b := pair(t, m)
 				m.Latency(time.Second, 0)
 				send(t, a, "lost")
@@ -250,12 +250,12 @@ func TestMem_Break(t *testing.T) {
 	}
 }
 
-// TestMem_closedListener: whoever was not accepted yet is told when the
+// TestNetwork_closedListener: whoever was not accepted yet is told when the
 // listener closes.
-func TestMem_closedListener(t *testing.T) {
+func TestNetwork_closedListener(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		m := NewMem(1)
+		m := New(1)
 		ln, err := m.Host("b").Listen("b:1")
 		if err != nil {
 			t.Fatal(err)
@@ -276,12 +276,12 @@ func TestMem_closedListener(t *testing.T) {
 	})
 }
 
-// TestMem_limit: a writer waits when memBuffer bytes are on the way.
-func TestMem_limit(t *testing.T) {
+// TestNetwork_limit: a writer waits when bufferSize bytes are on the way.
+func TestNetwork_limit(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		a, b := pair(t, NewMem(1))
-		send(t, a, string(make([]byte, memBuffer)))
+		a, b := pair(t, New(1))
+		send(t, a, string(make([]byte, bufferSize)))
 		if err := a.SetWriteDeadline(time.Now().Add(time.Second)); err != nil {
 			t.Fatal(err)
 		}
@@ -295,7 +295,7 @@ func TestMem_limit(t *testing.T) {
 		if _, err := a.Write([]byte("x")); !errors.Is(err, net.ErrClosed) {
 			t.Errorf("a write after Close: %v", err)
 		}
-		if n, err := io.Copy(io.Discard, b); err != nil || n < memBuffer-1 {
+		if n, err := io.Copy(io.Discard, b); err != nil || n < bufferSize-1 {
 			t.Errorf("%d bytes were left, %v", n, err)
 		}
 		if n, err := b.Write(nil); n != 0 || err != nil {

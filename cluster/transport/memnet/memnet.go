@@ -1,4 +1,5 @@
-package transport
+// Package memnet is a network in memory, with faults, for tests in virtual time.
+package memnet
 
 import (
 	"context"
@@ -9,54 +10,57 @@ import (
 	"time"
 )
 
-// Mem is an in-memory network for tests in virtual time. Links between hosts
+// acceptQueue is how many connections wait for a listener to accept them.
+const acceptQueue = 64
+
+// Network connects hosts in memory. Links between them
 // are cut, slowed and broken by direction; what was sent over a cut link is
 // held and arrives when the link heals, as TCP would send it again. A
 // connection keeps its order whatever happens, as a stream does; only what goes
 // over different connections may overtake. It blocks only on channels and
 // timers, so it can be used in a testing/synctest bubble.
-type Mem struct {
+type Network struct {
 	mu        sync.Mutex
 	rng       *rand.Rand
-	listeners map[string]*memListener
+	listeners map[string]*listener
 	hosts     map[string]string // address to host
 	lives     map[string]int    // how often a host was reset
-	links     map[[2]string]memLink
+	links     map[[2]string]link
 	latency   time.Duration
 	jitter    time.Duration
 	changed   chan struct{} // closed and replaced when a link changes
-	conns     map[*memConn]struct{}
+	conns     map[*conn]struct{}
 	nextPort  int
 }
 
-// memLink is what is wrong with a link, in one direction.
-type memLink struct {
+// link is what is wrong with a link, in one direction.
+type link struct {
 	cut             bool
 	latency, jitter time.Duration // on top of those of the network
 	resets          float64       // chance that a write breaks the connection
 	bandwidth       int           // bytes per second of each connection; 0: any number
 }
 
-// NewMem returns a network without faults or latency.
-func NewMem(seed uint64) *Mem {
-	return &Mem{
+// New returns a network without faults or latency.
+func New(seed uint64) *Network {
+	return &Network{
 		rng:       rand.New(rand.NewPCG(seed, seed)), //nolint:gosec // simulation, must be repeatable
-		listeners: map[string]*memListener{}, hosts: map[string]string{}, lives: map[string]int{}, links: map[[2]string]memLink{},
-		changed: make(chan struct{}), conns: map[*memConn]struct{}{}, nextPort: 10000,
+		listeners: map[string]*listener{}, hosts: map[string]string{}, lives: map[string]int{}, links: map[[2]string]link{},
+		changed: make(chan struct{}), conns: map[*conn]struct{}{}, nextPort: 10000,
 	}
 }
 
 // Host gives the network as the named host sees it, until its next Reset: what
 // is left of the process then reaches nobody.
-func (m *Mem) Host(name string) Network {
+func (m *Network) Host(name string) *Host {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return &memHost{m, name, m.lives[name]}
+	return &Host{m, name, m.lives[name]}
 }
 
 // Latency sets the one-way delay of everything sent from now on: base plus up
 // to jitter.
-func (m *Mem) Latency(base, jitter time.Duration) {
+func (m *Network) Latency(base, jitter time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.latency, m.jitter = base, jitter
@@ -65,26 +69,26 @@ func (m *Mem) Latency(base, jitter time.Duration) {
 // Delay adds base and up to jitter to what is sent from now on from one host
 // to another, in this direction only. With a large jitter connections overtake
 // each other.
-func (m *Mem) Delay(from, to string, base, jitter time.Duration) {
-	m.link(from, to, func(l *memLink) { l.latency, l.jitter = base, jitter })
+func (m *Network) Delay(from, to string, base, jitter time.Duration) {
+	m.changeLink(from, to, func(l *link) { l.latency, l.jitter = base, jitter })
 }
 
 // Throttle lets each connection of a link carry so many bytes per second.
-func (m *Mem) Throttle(from, to string, bytes int) {
-	m.link(from, to, func(l *memLink) { l.bandwidth = bytes })
+func (m *Network) Throttle(from, to string, bytes int) {
+	m.changeLink(from, to, func(l *link) { l.bandwidth = bytes })
 }
 
 // Unreliable gives every write from one host to another a chance, from 0 to 1,
 // to break its connection; see Break.
-func (m *Mem) Unreliable(from, to string, chance float64) {
-	m.link(from, to, func(l *memLink) { l.resets = chance })
+func (m *Network) Unreliable(from, to string, chance float64) {
+	m.changeLink(from, to, func(l *link) { l.resets = chance })
 }
 
 // Cut stops everything from one host to another, in this direction only.
-func (m *Mem) Cut(from, to string) { m.link(from, to, func(l *memLink) { l.cut = true }) }
+func (m *Network) Cut(from, to string) { m.changeLink(from, to, func(l *link) { l.cut = true }) }
 
 // Isolate cuts a host off in both directions from the given others.
-func (m *Mem) Isolate(host string, others ...string) {
+func (m *Network) Isolate(host string, others ...string) {
 	for _, o := range others {
 		if o != host {
 			m.Cut(host, o)
@@ -94,10 +98,10 @@ func (m *Mem) Isolate(host string, others ...string) {
 }
 
 // Heal repairs every link.
-func (m *Mem) Heal() { m.update(func() { clear(m.links) }) }
+func (m *Network) Heal() { m.update(func() { clear(m.links) }) }
 
 // Join repairs every link of one host, in both directions.
-func (m *Mem) Join(host string) {
+func (m *Network) Join(host string) {
 	m.update(func() {
 		for l := range m.links {
 			if l[0] == host || l[1] == host {
@@ -110,9 +114,9 @@ func (m *Mem) Join(host string) {
 // Break resets every connection between two hosts, as a firewall that drops its state
 // does: what was in flight is lost, both ends get an error, and neither
 // knows what the other has read. They may dial again at once.
-func (m *Mem) Break(a, b string) {
+func (m *Network) Break(a, b string) {
 	m.mu.Lock()
-	var broken []*memConn
+	var broken []*conn
 	for c := range m.conns {
 		if c.from == a && c.to == b || c.from == b && c.to == a {
 			broken = append(broken, c)
@@ -126,10 +130,10 @@ func (m *Mem) Break(a, b string) {
 
 // Reset breaks every connection of a host and its listeners, as the end of
 // its process does.
-func (m *Mem) Reset(host string) {
+func (m *Network) Reset(host string) {
 	m.mu.Lock()
 	m.lives[host]++
-	var broken []*memConn
+	var broken []*conn
 	for c := range m.conns {
 		if c.from == host || c.to == host {
 			broken = append(broken, c)
@@ -147,7 +151,7 @@ func (m *Mem) Reset(host string) {
 	}
 }
 
-func (m *Mem) update(f func()) {
+func (m *Network) update(f func()) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	f()
@@ -155,7 +159,7 @@ func (m *Mem) update(f func()) {
 	m.changed = make(chan struct{})
 }
 
-func (m *Mem) link(from, to string, f func(l *memLink)) {
+func (m *Network) changeLink(from, to string, f func(l *link)) {
 	m.update(func() {
 		l := m.links[[2]string{from, to}]
 		f(&l)
@@ -163,7 +167,7 @@ func (m *Mem) link(from, to string, f func(l *memLink)) {
 	})
 }
 
-func (m *Mem) state(from, to string) (isCut bool, changed <-chan struct{}) {
+func (m *Network) state(from, to string) (isCut bool, changed <-chan struct{}) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.links[[2]string{from, to}].cut, m.changed
@@ -171,7 +175,7 @@ func (m *Mem) state(from, to string) (isCut bool, changed <-chan struct{}) {
 
 // send says when n bytes that are sent now begin to arrive and how long that takes, or
 // that they break their connection.
-func (m *Mem) send(from, to string, n int) (at time.Time, takes time.Duration, breaks bool) {
+func (m *Network) send(from, to string, n int) (at time.Time, takes time.Duration, breaks bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	l := m.links[[2]string{from, to}]
@@ -185,17 +189,18 @@ func (m *Mem) send(from, to string, n int) (at time.Time, takes time.Duration, b
 	return time.Now().Add(d), takes, l.resets > 0 && m.rng.Float64() < l.resets
 }
 
-type memHost struct {
-	m    *Mem
+// Host is the network as one process sees it. It implements transport.Network.
+type Host struct {
+	m    *Network
 	name string
 	life int
 }
 
 // gone reports whether the host was reset. h.m.mu is held.
-func (h *memHost) gone() bool { return h.life != h.m.lives[h.name] }
+func (h *Host) gone() bool { return h.life != h.m.lives[h.name] }
 
 // Listen listens on addr; port 0 picks one.
-func (h *memHost) Listen(addr string) (net.Listener, error) {
+func (h *Host) Listen(addr string) (net.Listener, error) {
 	h.m.mu.Lock()
 	defer h.m.mu.Unlock()
 	if h.gone() {
@@ -208,13 +213,13 @@ func (h *memHost) Listen(addr string) (net.Listener, error) {
 	if h.m.listeners[addr] != nil {
 		return nil, fmt.Errorf("listen %s: address in use", addr)
 	}
-	l := &memListener{m: h.m, host: h.name, addr: address(addr), queue: make(chan net.Conn, acceptQueue), done: make(chan struct{})}
+	l := &listener{m: h.m, host: h.name, addr: address(addr), queue: make(chan net.Conn, acceptQueue), done: make(chan struct{})}
 	h.m.listeners[addr], h.m.hosts[addr] = l, h.name
 	return l, nil
 }
 
 // Dial connects to addr. Over a cut link it waits for ctx.
-func (h *memHost) Dial(ctx context.Context, addr string) (net.Conn, error) {
+func (h *Host) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	for {
 		h.m.mu.Lock()
 		to, known := h.m.hosts[addr]
@@ -233,16 +238,18 @@ func (h *memHost) Dial(ctx context.Context, addr string) (net.Conn, error) {
 				return nil, fmt.Errorf("dial %s: %w", addr, ctx.Err())
 			}
 		}
-		a, b := newMemPipe(h.m, h.name, to), newMemPipe(h.m, to, h.name)
+		a, b := newPipe(h.m, h.name, to), newPipe(h.m, to, h.name)
 		local := address(h.name + ":0")
-		near := &memConn{m: h.m, from: h.name, to: to, out: a, in: b, local: local, remote: address(addr)}
-		far := &memConn{m: h.m, from: to, to: h.name, out: b, in: a, local: address(addr), remote: local}
+		near := &conn{m: h.m, from: h.name, to: to, out: a, in: b, local: local, remote: address(addr)}
+		far := &conn{m: h.m, from: to, to: h.name, out: b, in: a, local: address(addr), remote: local}
 		h.m.mu.Lock()
 		h.m.conns[near], h.m.conns[far] = struct{}{}, struct{}{}
 		h.m.mu.Unlock()
 		select {
 		case l.queue <- far:
-			if !closed(l.done) {
+			select {
+			case <-l.done:
+			default:
 				return near, nil
 			}
 		case <-l.done:
@@ -254,8 +261,8 @@ func (h *memHost) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	}
 }
 
-type memListener struct {
-	m     *Mem
+type listener struct {
+	m     *Network
 	host  string
 	addr  address
 	queue chan net.Conn
@@ -264,7 +271,7 @@ type memListener struct {
 }
 
 // Accept gives the next connection.
-func (l *memListener) Accept() (net.Conn, error) {
+func (l *listener) Accept() (net.Conn, error) {
 	select {
 	case c := <-l.queue:
 		return c, nil
@@ -274,7 +281,7 @@ func (l *memListener) Accept() (net.Conn, error) {
 }
 
 // Close frees the address and breaks the connections that were not accepted.
-func (l *memListener) Close() error {
+func (l *listener) Close() error {
 	l.m.mu.Lock()
 	if l.m.listeners[string(l.addr)] == l {
 		delete(l.m.listeners, string(l.addr))
@@ -291,7 +298,7 @@ func (l *memListener) Close() error {
 	}
 }
 
-func (l *memListener) closeLocked() {
+func (l *listener) closeLocked() {
 	if !l.shut {
 		l.shut = true
 		close(l.done)
@@ -299,4 +306,9 @@ func (l *memListener) closeLocked() {
 }
 
 // Addr is the bound address.
-func (l *memListener) Addr() net.Addr { return l.addr }
+func (l *listener) Addr() net.Addr { return l.addr }
+
+type address string
+
+func (address) Network() string  { return "tcp" }
+func (a address) String() string { return string(a) }
