@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"example.com/belfry/fsm/job"
 )
 
 // ackTransport notes when followers last agreed that this node leads.
@@ -47,13 +49,13 @@ func (t *ackTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress
 				t.acks.record(id, args.Term, sent)
 				t.matched(id, args)
 			} else if resp.Term == args.Term && !resp.NoRetryBackoff { // the follower cannot write its log
-				resp.NoRetryBackoff = sleep(t.g.n.tasks.ctx, appendRetry)
+				resp.NoRetryBackoff = job.Sleep(t.g.n.tasks.ctx, appendRetry)
 			}
 			return nil
 		}
 		t.g.n.contacts.failed(id, err)
 		//mutant:append-waits-double
-		if isHeartbeat(args) || !sleep(t.g.n.tasks.ctx, appendRetry) || !t.g.feeds(id, args.Term) {
+		if isHeartbeat(args) || !job.Sleep(t.g.n.tasks.ctx, appendRetry) || !t.g.feeds(id, args.Term) {
 			return err
 		}
 		*resp = raft.AppendEntriesResponse{}
@@ -64,7 +66,7 @@ func (t *ackTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress
 // A rejected heartbeat counts as an answer: raft learns of a newer term only from its next request.
 func (t *ackTransport) awaitFollower(id raft.ServerID, target raft.ServerAddress, term uint64) {
 	heartbeat := &raft.AppendEntriesRequest{RPCHeader: t.g.rpcHeader(), Term: term}
-	for sleep(t.g.n.tasks.ctx, appendRetry) && t.g.feeds(id, term) {
+	for job.Sleep(t.g.n.tasks.ctx, appendRetry) && t.g.feeds(id, term) {
 		if t.AppendEntries(id, target, heartbeat, &raft.AppendEntriesResponse{}) == nil {
 			return
 		}

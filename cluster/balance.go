@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"example.com/belfry/fsm/job"
 )
 
 const (
@@ -22,7 +24,7 @@ const (
 // INV cluster-leaders-balanced: no node keeps leading two groups more than another that is fit to.
 func (n *Node) balance(ctx context.Context) {
 	var before raft.ServerID
-	for sleep(ctx, balanceEvery) {
+	for job.Sleep(ctx, balanceEvery) {
 		g, to := n.surplus()
 		if g == nil || to.ID != before {
 			before = to.ID
@@ -35,7 +37,7 @@ func (n *Node) balance(ctx context.Context) {
 		}); err != nil {
 			// Proposals wait during a transfer, so one that fails must be rare.
 			g.log.Warn("leadership transfer failed", "error", err)
-			sleep(ctx, slowPause)
+			job.Sleep(ctx, slowPause)
 		}
 	}
 }

@@ -233,8 +233,8 @@ func (b *bootstrapper) poll(ctx context.Context, claim string) pollResult {
 		wg.Go(func() {
 			if addr == b.peers.addr() {
 				replies[i] = own
-			} else if replies[i], errs[i] = b.peers.status(ctx, addr, claim); errs[i] != nil && b.peers.knowsLeader(ctx, addr) {
-				replies[i], errs[i] = nodeStatus{Member: true}, nil
+			} else {
+				replies[i], errs[i] = b.peers.status(ctx, addr, claim)
 			}
 		})
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"example.com/belfry/cluster/internal/clock"
+	"example.com/belfry/fsm/job"
 )
 
 // MaxClockSkew is how far a wall clock may be from those of the other nodes before it
@@ -85,7 +86,7 @@ func (g *Group) stampedWell(cmd []byte) error {
 // of the members' hands over to one whose clock is not, once in slowPause.
 func (g *Group) watchClock(ctx context.Context) {
 	wrong := false
-	for sleep(ctx, clockCheck) {
+	for job.Sleep(ctx, clockCheck) {
 		var readings []clock.Reading
 		leader := g.IsLeader()
 		if leader {

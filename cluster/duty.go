@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"example.com/belfry/fsm/job"
 )
 
 // Duty is a task of a group's leader. Run is called with the term once this node
@@ -39,7 +41,7 @@ func (g *Group) lead(ctx context.Context) {
 		if g.raft.State() == raft.Leader {
 			g.serveTerm(ctx, g.raft.CurrentTerm(), duties)
 			if g.raft.State() == raft.Leader {
-				sleep(ctx, dutyPause)
+				job.Sleep(ctx, dutyPause)
 				continue
 			}
 		}
@@ -68,7 +70,7 @@ func (g *Group) serveTerm(ctx context.Context, term uint64, duties []Duty) {
 				if err := d.Run(ctx, term); err != nil && ctx.Err() == nil {
 					g.log.Error("a task of the leader failed, will retry", "task", d.Name(), "error", err)
 				}
-				sleep(ctx, dutyPause)
+				job.Sleep(ctx, dutyPause)
 			}
 		})
 	}

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"example.com/belfry/fsm/job"
 )
 
 const (
@@ -174,7 +176,7 @@ func (h *hints) run(s raft.Server, f *hinted) {
 		if known {
 			h.learnt(s.ID, x.index)
 		} else {
-			sleep(h.g.n.tasks.ctx, hintPause)
+			job.Sleep(h.g.n.tasks.ctx, hintPause)
 		}
 		if tries++; known || err != nil || tries >= hintTries {
 			done, tries = x, 0

@@ -7,6 +7,7 @@ import (
 
 	"example.com/belfry/cluster/transport"
 	"example.com/belfry/fsm/datafile"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -59,7 +60,7 @@ func (c *identityCheck) findDuplicate(ctx context.Context) {
 // watch looks for a duplicate until ctx ends or the node is disabled.
 func (c *identityCheck) watch(ctx context.Context, cancel context.CancelCauseFunc) {
 	for !c.isDisabled() {
-		if !sleep(ctx, duplicateInterval) {
+		if !job.Sleep(ctx, duplicateInterval) {
 			return
 		}
 		c.findDuplicate(ctx)

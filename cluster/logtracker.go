@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"example.com/belfry/cluster/internal/watermark"
+	"example.com/belfry/fsm/job"
 )
 
 // watermarkSyncInterval is how often watermarks are synced; a power failure loses at most as much.
@@ -54,7 +55,7 @@ func (t *logTracker) reached() watermark.Position {
 
 // syncLoop syncs the watermarks until ctx ends.
 func (t *logTracker) syncLoop(ctx context.Context) {
-	for sleep(ctx, watermarkSyncInterval) {
+	for job.Sleep(ctx, watermarkSyncInterval) {
 		if err := t.marks.Sync(); err != nil && t.failed.CompareAndSwap(false, true) {
 			t.log.Error("cannot sync the log positions of other nodes, so after a power failure this node cannot detect that they lost data: check its disk", "error", err)
 		}

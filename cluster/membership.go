@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -65,7 +66,7 @@ func (n *Node) join(ctx context.Context, fail context.CancelCauseFunc) {
 			return
 		}
 		if n.groups[0].member() && !stranger {
-			sleep(ctx, joinPause)
+			job.Sleep(ctx, joinPause)
 			continue
 		}
 		addr := addrs[turn%len(addrs)]
@@ -92,15 +93,14 @@ func (n *Node) join(ctx context.Context, fail context.CancelCauseFunc) {
 		if err != nil && ctx.Err() == nil {
 			n.reasons.say(addr, reason(err))
 		}
-		sleep(ctx, joinPause)
+		job.Sleep(ctx, joinPause)
 	}
 }
 
 // joinThrough asks the node at a peer address to admit this one.
 func (n *Node) joinThrough(ctx context.Context, addr string) error {
-	// A node of an older build does not understand the question.
 	switch a, err := n.peers.status(ctx, addr, ""); {
-	case err != nil:
+	case err != nil: // the request to join gives the reason
 	case a.Run == n.peers.run:
 		return unavailable("this is the address of this node itself")
 	case !a.Member:

@@ -15,6 +15,7 @@ import (
 
 	"example.com/belfry/cluster"
 	"example.com/belfry/cluster/clustertest"
+	"example.com/belfry/cluster/raftstore"
 	"example.com/belfry/fsm/model"
 )
 
@@ -82,12 +83,12 @@ func TestJoin_removedBeforeItHasItsVote(t *testing.T) {
 // stranger starts a node that clustertest does not know of, until it ends.
 func (s *sim) stranger(o cluster.Options) error {
 	s.t.Helper()
-	disk := map[string]cluster.Stores{}
+	disk := map[string]raftstore.Stores{}
 	o.Network = s.Net.Host(o.PeerListen)
 	o.Groups = []cluster.GroupSpec{{Name: "config", FSM: &ledger{}}, {Name: "events", FSM: &ledger{}}}[:max(1, len(o.APIAddress))]
-	o.Stores = func(group string) (cluster.Stores, error) {
+	o.Stores = func(group string) (raftstore.Stores, error) {
 		mem := raft.NewInmemStore()
-		disk[group] = cluster.Stores{Log: mem, Stable: mem, Snapshots: raft.NewInmemSnapshotStore()}
+		disk[group] = raftstore.Stores{Log: mem, Stable: mem, Snapshots: raft.NewInmemSnapshotStore()}
 		return disk[group], nil
 	}
 	n, err := cluster.Open(s.t.Context(), o)
@@ -238,7 +239,7 @@ func TestRemove_mark(t *testing.T) {
 			_, err := cluster.Open(t.Context(), cluster.Options{
 				NodeID: "x", PeerListen: "x:1", DataDir: dirs[id], Network: s.Net.Host("x"), Incarnation: "1",
 				Groups: []cluster.GroupSpec{{Name: "config", FSM: &ledger{}}},
-				Stores: func(string) (cluster.Stores, error) { return cluster.Stores{}, errors.New("opened") },
+				Stores: func(string) (raftstore.Stores, error) { return raftstore.Stores{}, errors.New("opened") },
 			})
 			if errors.Is(err, cluster.ErrRemoved) != (want != nil) {
 				t.Errorf("the directory of %s: %v", id, err)

@@ -18,6 +18,7 @@ import (
 	"example.com/belfry/cluster/internal/clock"
 	"example.com/belfry/cluster/transport"
 	"example.com/belfry/fsm/datafile"
+	"example.com/belfry/fsm/job"
 )
 
 // ErrRemoved is what Run returns when the cluster has removed this node.
@@ -202,7 +203,7 @@ func (n *Node) Founder(ctx context.Context) (bool, error) { return n.boot.wait(c
 
 // Run reports to the leaders, joins the cluster if asked to, and runs the duties of
 // the groups that this node leads, until ctx ends (then it returns nil) or the node
-// cannot go on: ErrRemoved, ErrSuperseded, ErrPutBack, ErrLogFailed, or a refusal to
+// cannot go on: ErrRemoved, ErrSuperseded, ErrPutBack, raftstore.ErrLogFailed, or a refusal to
 // join.
 func (n *Node) Run(ctx context.Context) error {
 	whole := ctx
@@ -324,7 +325,7 @@ func (g *Group) catchUp(ctx context.Context) {
 			g.n.reportNow()
 			return
 		}
-		sleep(ctx, lastRetry)
+		job.Sleep(ctx, lastRetry)
 	}
 }
 

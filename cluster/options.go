@@ -50,7 +50,7 @@ type GroupSpec struct {
 	// FSM gets only commands, never configuration entries. Its responses are
 	// nil, []byte or error. A raft.BatchingFSM gets batches.
 	FSM raft.FSM
-	// Log is LogBolt (default) or LogWAL.
+	// Log is raftstore.LogBolt (default) or raftstore.LogWAL.
 	Log string
 	// DurableFSM says that the FSM keeps its state on disk and implements
 	// AppliedIndex() uint64. It is restored from a snapshot at start only when
@@ -122,10 +122,6 @@ type Options struct {
 	// a cluster when a caller rejects its certificate: a cluster exists then, which the node
 	// cannot join by itself. nil: it waits until the certificates are fixed.
 	CertificateRejected error
-	// Estranged is the former name of CertificateRejected.
-	//
-	// Deprecated: use CertificateRejected.
-	Estranged error
 	// Groups are the raft groups; the leader of the first is the leader of
 	// the cluster. All nodes must have the same.
 	Groups []GroupSpec
@@ -201,7 +197,6 @@ func (o *Options) validate() error {
 			return err
 		}
 	}
-	o.CertificateRejected = cmp.Or(o.CertificateRejected, o.Estranged)
 	o.HeartbeatTimeout = cmp.Or(o.HeartbeatTimeout, DefaultHeartbeat)
 	o.ElectionTimeout = cmp.Or(o.ElectionTimeout, o.HeartbeatTimeout)
 	o.FounderWait = cmp.Or(o.FounderWait, max(DefaultFounderWait, 2*o.ElectionTimeout+dialSlack))

@@ -74,15 +74,6 @@ func (c *peerClient) status(ctx context.Context, addr, claim string) (s nodeStat
 	return s, err
 }
 
-// knowsLeader reports whether the node at addr knows a leader. It is for older builds,
-// which lack methodStatus.
-func (c *peerClient) knowsLeader(ctx context.Context, addr string) bool {
-	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
-	defer cancel()
-	a, err := c.report(ctx, addr, nodeReport{NodeID: nodeOf(c.self), ServerID: string(c.self), PeerAddress: c.addr()})
-	return err == nil && (a.Leader != "" || a.Stranger)
-}
-
 func (c *peerClient) query(ctx context.Context, addr, method string, request, reply any) error {
 	b, err := c.trans.QueryAddr(ctx, addr, method, mustJSON(request))
 	if err != nil {

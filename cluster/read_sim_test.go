@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"example.com/belfry/cluster"
+	"example.com/belfry/cluster/raftstore"
 	"example.com/belfry/fsm/model"
 )
 
@@ -179,7 +180,7 @@ func (l *stuckLog) StoreLog(e *raft.Log) error { return l.StoreLogs([]*raft.Log{
 func stuckLogs(logs map[string]*stuckLog) func(*cluster.Options) {
 	return func(o *cluster.Options) {
 		open := o.Stores
-		o.Stores = func(group string) (cluster.Stores, error) {
+		o.Stores = func(group string) (raftstore.Stores, error) {
 			st, err := open(group)
 			if group == "config" && err == nil {
 				l := &stuckLog{LogStore: st.Log}

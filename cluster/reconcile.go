@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"example.com/belfry/fsm/job"
 )
 
 const (
@@ -26,7 +28,7 @@ func (reconciler) Name() string { return "members" }
 
 // Run reconciles until ctx ends.
 func (r reconciler) Run(ctx context.Context, term uint64) error {
-	for sleep(ctx, reconcileEvery) {
+	for job.Sleep(ctx, reconcileEvery) {
 		if err := r.g.changing(ctx, func() error { return r.g.reconcile(ctx) }); err != nil && ctx.Err() == nil {
 			r.g.log.Warn("cannot update the members of the raft group, will retry", "term", term, "error", err, "cause", errors.Unwrap(err))
 		}

@@ -104,8 +104,8 @@ type reportReply struct {
 	// absent: none, as far as the answering node knows.
 	Successor string `json:"successor,omitempty"`
 	// ServerID is that of the answering node, Yours what it knows of the reporting one,
-	// and Others, sometimes from a leader, what it knows of the rest. Absent: its build
-	// records nothing.
+	// and Others, sometimes from a leader, what it knows of the rest. Release 0.1 sends
+	// none of them.
 	ServerID string                `json:"serverId,omitempty"`
 	Yours    *logSummary           `json:"yours,omitempty"`
 	Others   map[string]logSummary `json:"others,omitempty"`
@@ -272,7 +272,7 @@ func (n *Node) tell(ctx context.Context, addr string, r nodeReport) (hint string
 		n.log.Warn("the response to a status report could not be read", "peer", addr, "error", err)
 		return ""
 	}
-	if a.Stranger && a.ServerID == "" { // a build that does not say who it is
+	if a.Stranger && a.ServerID == "" { // release 0.1, which may lead another cluster: see sameCluster
 		id, err := n.peers.ping(ctx, addr)
 		a.ServerID, a.Stranger = string(id), err == nil
 	}
@@ -287,9 +287,6 @@ func (n *Node) tell(ctx context.Context, addr string, r nodeReport) (hint string
 	}
 	for id, s := range a.Others {
 		n.rollback.record(raft.ServerID(id), s)
-	}
-	if len(a.Known) == 0 { // a build that does not say where it is
-		a.Known = []string{addr}
 	}
 	n.discovery.verify(a.Known...)
 	return a.LeaderAddress

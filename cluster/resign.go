@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"example.com/belfry/cluster/internal/stepdown"
+	"example.com/belfry/fsm/job"
 )
 
 const (
@@ -26,7 +27,7 @@ const (
 // rate.
 func (g *Group) watchPace(ctx context.Context) {
 	var detector stepdown.Detector
-	for sleep(ctx, stepdown.CheckInterval) {
+	for job.Sleep(ctx, stepdown.CheckInterval) {
 		if id, ok := g.Leader(); ok && id != g.n.o.NodeID {
 			g.leaderState.RecordNewLeader()
 		}

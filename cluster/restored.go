@@ -16,7 +16,7 @@ type Identity struct {
 	ID string
 	// RestoredAt is zero unless the cluster is such a copy.
 	RestoredAt time.Time
-	// Drill reports whether the copy is for practice. Builds that know no drills cannot join it.
+	// Drill reports whether the copy is for practice.
 	Drill bool
 }
 
@@ -24,8 +24,8 @@ type Identity struct {
 // node that was never its member.
 //
 // INV cluster-copy-expels-nobody: no reply of a restored cluster makes a node of another cluster
-// believe that it was removed. An older build would take the reply for its removal; this build checks
-// the sender, see sameCluster.
+// believe that it was removed. The backup may be of a cluster that still runs a release before 0.5,
+// whose nodes believe any leader. Later releases check the sender, see sameCluster.
 func (n *Node) refuseForeign(r nodeReport) error {
 	own := n.o.Identity()
 	if own.RestoredAt.IsZero() || r.Cluster == own.ID || hasServer(n.groups[0].servers(), raft.ServerID(r.ServerID)) || n.origin.superseded(r.ServerID) != "" {
@@ -33,14 +33,14 @@ func (n *Node) refuseForeign(r nodeReport) error {
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.heard[r.NodeID].report.ServerID == r.ServerID { // it was removed, and its build names no cluster
+	if n.heard[r.NodeID].report.ServerID == r.ServerID { // it was removed, and does not know its cluster's id
 		return nil
 	}
 	return unavailable("the node at this address belongs to another cluster, which was restored from a backup")
 }
 
 // sameCluster reports whether the reply from addr comes from a known member, or from the leader that a
-// known member has just named. The cluster id cannot decide that: a copy that an older build has
+// known member has just named. The cluster id cannot decide that: a copy that a release before 0.5 has
 // restored has the id of the original.
 //
 // INV cluster-copy-expels-nobody: a copy shares no server with its original.

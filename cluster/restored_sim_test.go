@@ -10,7 +10,7 @@ import (
 )
 
 // INV cluster-copy-expels-nobody. A node without a leader finds an unknown one at a member's
-// address. Older builds have no identity.
+// address. Releases before 0.5 have no identity.
 func TestRemoval_byUnknownLeader(t *testing.T) {
 	t.Parallel()
 	original, restored := cluster.Identity{ID: "original"}, cluster.Identity{ID: "copy", RestoredAt: time.Unix(1, 0)}

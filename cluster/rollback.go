@@ -148,8 +148,8 @@ func (r *rollbackGuard) record(id raft.ServerID, s logSummary) {
 	}
 }
 
-// check compares this node's data with what another server knows of it. s is nil if the build
-// of that server records nothing.
+// check compares this node's data with what another server knows of it. s is nil if that
+// server records nothing.
 func (r *rollbackGuard) check(from raft.ServerID, s *logSummary) {
 	if !r.started.Load() {
 		return
@@ -336,7 +336,8 @@ func (r *rollbackGuard) ask(addr string) {
 		}
 		if a.ServerID != "" {
 			r.check(raft.ServerID(a.ServerID), a.Yours)
-		} else if id, err := r.peers.ping(ctx, addr); err == nil { // a build that records nothing
+		} else if id, err := r.peers.ping(ctx, addr); err == nil {
+			// Release 0.1 records nothing. A member of it that was upgraded by mistake must still vote.
 			r.check(id, nil)
 		}
 	})

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"example.com/belfry/cluster/raftstore"
+	"example.com/belfry/fsm/job"
 )
 
 const (
@@ -96,7 +97,7 @@ func (s scrub) serveBarrier(ctx context.Context, _ string, _ []byte) ([]byte, er
 
 func (s scrub) awaitFollowers(ctx context.Context) error {
 	g := s.g
-	if len(g.servers()) > 1 && sleep(ctx, scrubGrace) {
+	if len(g.servers()) > 1 && job.Sleep(ctx, scrubGrace) {
 		poll(ctx, maxScrubWait, func() bool {
 			return !g.IsLeader() || !slices.ContainsFunc(g.servers(), func(f raft.Server) bool {
 				return g.acks.lacks(f.ID, g.Term(), s.index+1, time.Now().Add(-scrubGrace))
@@ -139,7 +140,7 @@ func (s scrub) truncate(ctx context.Context) error {
 		if err := s.g.stores.Log.DeleteRange(first, min(s.index, first+scrubEntries-1)); err != nil {
 			return err
 		}
-		sleep(ctx, scrubPoll)
+		job.Sleep(ctx, scrubPoll)
 	}
 	return context.Cause(ctx)
 }
@@ -147,7 +148,7 @@ func (s scrub) truncate(ctx context.Context) error {
 // poll reports whether done became true within limit and ctx.
 func poll(ctx context.Context, limit time.Duration, done func() bool) bool {
 	for end := time.Now().Add(limit); !done(); {
-		if time.Now().After(end) || !sleep(ctx, scrubPoll) {
+		if time.Now().After(end) || !job.Sleep(ctx, scrubPoll) {
 			return false
 		}
 	}

@@ -29,7 +29,7 @@ type SeedOptions struct {
 	// the address that other nodes will dial. The data directory has no raft
 	// group of these names.
 	NodeID, DataDir, PeerAddress string
-	// Log is GroupSpec.Log of the group; empty: LogBolt.
+	// Log is GroupSpec.Log of the group; empty: raftstore.LogBolt.
 	Log    string
 	Logger hclog.Logger // nil: none
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"time"
+
+	"example.com/belfry/fsm/job"
 )
 
 const (
@@ -20,7 +22,7 @@ const (
 func (n *Node) watchSize(ctx context.Context) {
 	said := len(votersIn(n.groups[0].servers()))
 	now, since := said, time.Now()
-	for sleep(ctx, adviceCheck) {
+	for job.Sleep(ctx, adviceCheck) {
 		if v := len(votersIn(n.groups[0].servers())); v != now {
 			now, since = v, time.Now()
 		}

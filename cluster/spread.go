@@ -16,8 +16,8 @@ const (
 	methodSpread = "spread"
 	// maxFresh bounds freshFor, and with it the wait of a change, whatever the lease time.
 	maxFresh = 3 * time.Second
-	// spreadLook is how often a change that waits checks the member list, which is the only
-	// place where older builds say what they have applied.
+	// spreadLook is how often a change that waits checks the member list, which shows what a
+	// node has applied even if the call to it fails.
 	spreadLook = 20 * time.Millisecond
 )
 
@@ -227,7 +227,7 @@ func (s *spreading) earlierLeaders() time.Time {
 	return elected
 }
 
-// ask delivers the answer of a server, if it gives one. Older builds give none.
+// ask delivers the answer of a server, if it gives one.
 func (s *spreading) ask(id raft.ServerID) {
 	ctx, cancel := context.WithTimeout(s.n.tasks.ctx, s.lasts)
 	defer cancel()

@@ -293,8 +293,8 @@ func TestSpread_anyCuts(t *testing.T) {
 	}
 }
 
-// TestSpread_olderBuilds: a node that does not have the method is waited for by its reports.
-func TestSpread_olderBuilds(t *testing.T) {
+// TestSpread_failedCalls: a node whose call fails is waited for by its reports.
+func TestSpread_failedCalls(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.com/belfry/cluster/transport"
+	"example.com/belfry/fsm/job"
 )
 
 // errSucceeded ends the wait for a leader that has been replaced.
@@ -34,8 +35,8 @@ func (g *Group) untilSuccessor(ctx context.Context, leader string, grace time.Du
 		// A slow leader's answer is on its way. It usually says that nothing was appended, which
 		// spares the client an unknown outcome. Events are proposed again without it. The round
 		// trip is read last, as the first slow one may only just have ended.
-		if grace > 0 && sleep(ctx, grace) && g == g.first {
-			sleep(ctx, g.n.trips.to(leader))
+		if grace > 0 && job.Sleep(ctx, grace) && g == g.first {
+			job.Sleep(ctx, g.n.trips.to(leader))
 		}
 	}()
 	return ctx, func() { cancel(nil) }

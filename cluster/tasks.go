@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"sync"
-	"time"
 )
 
 // tasks are the goroutines that a node runs from Open to Close.
@@ -61,15 +60,5 @@ func offer[T any](ch chan T, v T) {
 	select {
 	case ch <- v:
 	default:
-	}
-}
-
-// sleep waits for d or ctx and reports whether ctx is still alive.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }

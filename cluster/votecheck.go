@@ -10,8 +10,6 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-
-	"example.com/belfry/cluster/transport"
 )
 
 const (
@@ -119,7 +117,7 @@ func (c *voteCheck) agrees(ctx context.Context, id raft.ServerID, own voterAddre
 	}
 	switch {
 	case err == nil:
-	case transport.UnknownMethod(err), c.isDown(nodeOf(id)): // an older build cannot say
+	case c.isDown(nodeOf(id)):
 		return nil
 	default:
 		return fmt.Errorf("node %s has not confirmed the vote and address of this node yet: %s", nodeOf(id), reason(err))

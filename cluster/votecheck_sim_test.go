@@ -71,8 +71,8 @@ func TestReady_addedGroups(t *testing.T) {
 	})
 }
 
-// TestReady_waitsForNoDeadNode: a member that is down, or of a build that cannot confirm anything,
-// keeps no node from becoming ready; one that is up and silent towards it does, and is named.
+// TestReady_waitsForNoDeadNode: a member that is down keeps no node from becoming ready;
+// one that is up and silent towards it does, and is named.
 func TestReady_waitsForNoDeadNode(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -80,7 +80,6 @@ func TestReady_waitsForNoDeadNode(t *testing.T) {
 		s.leads("n1", "config")
 		s.leads("n1", "events")
 		s.Crash("n5")
-		s.Node("n4").Handle("seats", nil)
 		s.Net.Isolate("n6", "n3")
 		s.Add("n6")
 		s.Wait("n6 waits for n3", func() bool {

@@ -17,6 +17,7 @@ import (
 	"github.com/hashicorp/raft-wal/segment"
 
 	"example.com/belfry/fsm/datafile"
+	"example.com/belfry/fsm/job"
 )
 
 // The layout of a segment of raft-wal: a header, then frames, each with its kind in the first byte of
@@ -200,12 +201,10 @@ func (e *segmentEdit) clearEntries(ctx context.Context, index uint64) error {
 		if err := e.file.Sync(); err != nil {
 			return err
 		}
-		select {
-		case <-time.After(scrubPause):
-			e.unsynced = 0
-		case <-ctx.Done():
+		if !job.Sleep(ctx, scrubPause) {
 			return context.Cause(ctx)
 		}
+		e.unsynced = 0
 	}
 	return nil
 }

@@ -22,22 +22,14 @@ const (
 	headerFrom = "Belfry-From"
 	// headerTo names the node that a call is for; none: whoever listens there.
 	headerTo = "Belfry-To"
-	// headerCluster goes with headerTo. Older builds do not send it.
+	// headerCluster goes with headerTo; none: the caller does not know its cluster yet.
 	headerCluster = "Belfry-Cluster"
 	pathPrefix    = "/call/"
 	// statusError marks a reply whose body is a *model.Error.
 	statusError = http.StatusUnprocessableEntity
 	// writeBuffer lets a usual proposal go out in one write.
 	writeBuffer = 16 << 10
-	// noMethod begins the answer of every build to a method that it does not have.
-	noMethod = "this node has no peer method"
 )
-
-// UnknownMethod reports whether a call failed because the peer does not have the method.
-func UnknownMethod(err error) bool {
-	e, ok := errors.AsType[*model.Error](err)
-	return ok && strings.HasPrefix(e.Message, noMethod)
-}
 
 // Handle registers the handler of method, replacing an earlier one.
 func (t *Transport) Handle(method string, h Handler) {
@@ -202,7 +194,7 @@ func (t *Transport) lost(ctx context.Context, sent bool, addr string, responses 
 
 // serve answers calls from peers.
 func (t *Transport) serve(w http.ResponseWriter, r *http.Request) {
-	method, ok := cutPrefix(r.URL.Path)
+	method, ok := strings.CutPrefix(r.URL.Path, pathPrefix)
 	t.mu.Lock()
 	h, closed := t.handlers[method], t.closed
 	if !closed {
@@ -224,7 +216,7 @@ func (t *Transport) serve(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if !ok || h == nil || r.Method != http.MethodPost {
-		t.fail(w, model.Errorf(model.CodeUnavailable, "%s %q", noMethod, method))
+		t.fail(w, model.Errorf(model.CodeUnavailable, "this node has no peer method %q", method))
 		return
 	}
 	arrived := t.arriving(r.Header.Get(headerFrom), method)
@@ -264,11 +256,4 @@ func (t *Transport) fail(w http.ResponseWriter, e *model.Error) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(statusError)
 	_, _ = w.Write(b)
-}
-
-func cutPrefix(path string) (string, bool) {
-	if len(path) <= len(pathPrefix) || path[:len(pathPrefix)] != pathPrefix {
-		return "", false
-	}
-	return path[len(pathPrefix):], true
 }

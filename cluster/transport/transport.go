@@ -21,6 +21,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -252,13 +253,11 @@ func (t *Transport) accept() {
 	for {
 		c, err := t.ln.Accept()
 		if err != nil {
-			select {
-			case <-t.ctx.Done():
+			if !job.Sleep(t.ctx, 50*time.Millisecond) {
 				return
-			case <-time.After(50 * time.Millisecond): // for example no file descriptor left
-				t.log.Warn("cannot accept a peer connection", "err", err)
-				continue
 			}
+			t.log.Warn("cannot accept a peer connection", "err", err) // for example no file descriptor left
+			continue
 		}
 		select {
 		case t.pending <- struct{}{}:

@@ -29,7 +29,7 @@ type Clock struct {
 
 // Reading is the wall clock of another voter, from its latest report.
 type Reading struct {
-	UnixNano int64     // 0: its build reports no clock
+	UnixNano int64     // 0: not known
 	At       time.Time // when the report arrived; zero: there is no recent one
 	Agreed   bool      // it matches the agreed time that the voter knows
 }
