@@ -61,7 +61,12 @@ func (d *Disk) attach() error {
 	server, err := fusefs.Mount(d.mount, root, &fusefs.Options{
 		EntryTimeout: &second, AttrTimeout: &second,
 		RootStableAttr: &fusefs.StableAttr{Ino: root.e.id},
-		MountOptions:   fuse.MountOptions{DirectMountStrict: true, FsName: "lossy", Name: "belfrychaos", MaxWrite: 1 << 20, DisableXAttrs: true},
+		MountOptions: fuse.MountOptions{
+			DirectMountStrict: true, FsName: "lossy", Name: "belfrychaos", MaxWrite: 1 << 20, DisableXAttrs: true,
+			// Reads return bytes, which cannot be spliced. The library would still prepare a pipe
+			// for each, and print a warning for those that no pipe can hold.
+			DisableSplice: true,
+		},
 	})
 	if err != nil {
 		return fmt.Errorf("mount %s: %w", d.mount, err)
