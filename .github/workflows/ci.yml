@@ -1,4 +1,4 @@
-# The steps of .ci/run, side by side, for each change.
+# The steps of .ci/run, side by side, for each change. A skipped suite fails its job.
 name: CI
 
 on:
@@ -22,9 +22,6 @@ jobs:
         target: [lint, test, test-more]
     runs-on: ubuntu-24.04
     timeout-minutes: 90
-    env:
-      # A runner has a network, so a vulnerability check that cannot run is a failure.
-      BELFRY_CI_REQUIRE_VULNCHECK: "1"
     steps:
       - uses: actions/checkout@v7
         with:
@@ -35,4 +32,9 @@ jobs:
       # The interop tests get MinIO, DuckDB and SeaweedFS from conda-forge, and lint gets ruff and mypy.
       - if: matrix.target != 'test'
         uses: mamba-org/setup-micromamba@v3
-      - run: make ${{ matrix.target }}
+      # The interop tests download packages, and the chart's pods need the user namespaces that Ubuntu restricts.
+      - if: matrix.target == 'test-more'
+        run: sudo apt-get update
+      - if: matrix.target == 'test-more'
+        run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
+      - run: .ci/strict ${{ matrix.target }}

@@ -1,4 +1,5 @@
 # The suites that .ci/run omits. docs/testing.md says which do not run here, and why.
+# A skipped suite fails its job.
 name: Nightly
 
 on:
@@ -27,7 +28,10 @@ jobs:
       # Kubernetes, etcd and Helm come from conda-forge.
       - if: matrix.target == 'kube'
         uses: mamba-org/setup-micromamba@v3
-      - run: make ${{ matrix.target }}
+      # The pods run in user namespaces, which Ubuntu restricts.
+      - if: matrix.target == 'kube'
+        run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
+      - run: .ci/strict ${{ matrix.target }}
 
   # Network namespaces, power failures and full volumes need root.
   make-as-root:
@@ -41,7 +45,7 @@ jobs:
     steps:
       - uses: actions/checkout@v7
         with:
-          # The upgrade drills build the releases from their commits, and skip without them.
+          # The upgrade drills build the releases from their commits, and fail the job without them.
           fetch-depth: 0
           persist-credentials: false
       - uses: actions/setup-go@v7
@@ -49,4 +53,4 @@ jobs:
           go-version-file: go.mod
           # Root has caches of its own.
           cache: false
-      - run: sudo env "PATH=$PATH" make ${{ matrix.target }}
+      - run: sudo env "PATH=$PATH" .ci/strict ${{ matrix.target }}

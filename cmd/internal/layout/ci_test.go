@@ -12,11 +12,8 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// requireVulncheck is the variable that makes a skipped vulnerability check a failure.
-const requireVulncheck = "BELFRY_CI_REQUIRE_VULNCHECK"
-
-// The last line of .ci/run names the checks that could not run. The scripts are
-// real; make and govulncheck are fakes.
+// The last line of .ci/run names the checks that could not run, and .ci/strict fails for them.
+// The scripts are real; make and govulncheck are fakes.
 func TestCI_lastLine(t *testing.T) {
 	t.Parallel()
 	if _, err := exec.LookPath("bash"); err != nil {
@@ -29,42 +26,62 @@ func TestCI_lastLine(t *testing.T) {
 	)
 	// The cases run in turn: a script cannot be started while another case's fork holds it open for writing.
 	for _, tt := range []struct {
-		name, govulncheck, more, required, want string
-		code                                    int
+		name, govulncheck, more, want string
+		code                          int
 	}{
-		{"no findings", `echo 'No vulnerabilities found.'`, ":", "", `^=== everything passed in \d+ s$`, 0},
-		{"no database", offline, ":", "", skipped + `$`, 0},
-		{"no findings, check required", `echo 'No vulnerabilities found.'`, ":", "1", `^=== everything passed in \d+ s$`, 0},
-		{"no database, check required", offline, ":", "1", failed, 1},
-		{"a finding", `echo '#1: api.Forbidden calls http.Error'; exit 3`, ":", "", failed, 1},
-		{"another error", `echo 'govulncheck: loading packages' >&2; exit 1`, ":", "", failed, 1},
-		{"two tests lack a program", offline, ".ci/interop unknown; .ci/interop unknown; :", "", skipped + `; the interop tests with unknown$`, 0},
+		{"no findings", `echo 'No vulnerabilities found.'`, ":", `^=== everything passed in \d+ s$`, 0},
+		{"no database", offline, ":", skipped + `$`, 0},
+		{"a finding", `echo '#1: api.Forbidden calls http.Error'; exit 3`, ":", failed, 1},
+		{"another error", `echo 'govulncheck: loading packages' >&2; exit 1`, ":", failed, 1},
+		{"two tests lack a program", offline, ".ci/interop unknown; .ci/interop unknown; :", skipped + `; the interop tests with unknown$`, 0},
 	} {
-		dir := t.TempDir()
-		for name, script := range map[string]string{
-			"govulncheck": tt.govulncheck,
-			"make":        `case $1 in lint) .ci/vulncheck govulncheck ;; test-more) ` + tt.more + ` ;; esac`,
-		} {
-			if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\n"+script+"\n"), 0o700); err != nil {
-				t.Fatal(err)
-			}
+		runCI(t, tt.name, tt.govulncheck, `case $1 in lint) .ci/vulncheck govulncheck ;; test-more) `+tt.more+` ;; esac`, tt.code, tt.want, "run")
+	}
+
+	const refused = `^=== make suite: FAILED, because it SKIPPED: `
+	for _, tt := range []struct {
+		name, makes, want string
+		code              int
+	}{
+		{"nothing is skipped", `echo "made $1"`, `^made suite$`, 0},
+		{"make fails", `echo broken; exit 2`, `^broken$`, 2},
+		{"no database", `.ci/vulncheck govulncheck`, refused + `the vulnerability check \(its database cannot be reached\)$`, 1},
+		{"a test lacks a program", `.ci/interop unknown; :`, refused + `the interop tests with unknown$`, 1},
+		{"a drill skips", `echo '    --- SKIP: TestDrill_upgrade/0.5 (0.00s)'`, refused + `TestDrill_upgrade/0\.5$`, 1},
+		{"a long run is left out", `echo '--- SKIP: TestSim_days (0.00s)'`, `^--- SKIP`, 0},
+	} {
+		runCI(t, "strict: "+tt.name, offline, tt.makes, tt.code, tt.want, "strict", "suite")
+	}
+}
+
+// runCI runs a script of .ci with fakes of govulncheck and make, and checks its exit code and last line.
+func runCI(t *testing.T, name, govulncheck, makes string, code int, want, script string, args ...string) {
+	t.Helper()
+	dir := t.TempDir()
+	for program, text := range map[string]string{"govulncheck": govulncheck, "make": makes} {
+		if err := os.WriteFile(filepath.Join(dir, program), []byte("#!/bin/sh\n"+text+"\n"), 0o700); err != nil {
+			t.Fatal(err)
 		}
-		cmd := exec.CommandContext(t.Context(), filepath.Join(rootDir(t), ".ci", "run"))
-		cmd.Env = append(os.Environ(), "PATH="+dir+string(os.PathListSeparator)+os.Getenv("PATH"), requireVulncheck+"="+tt.required)
-		out, err := cmd.CombinedOutput()
-		lines := strings.Split(strings.TrimSpace(string(out)), "\n")
-		if cmd.ProcessState.ExitCode() != tt.code || !regexp.MustCompile(tt.want).MatchString(lines[len(lines)-1]) {
-			t.Errorf("%s: %v, want exit code %d and a last line like %s:\n%s", tt.name, err, tt.code, tt.want, out)
-		}
+	}
+	cmd := exec.CommandContext(t.Context(), filepath.Join(rootDir(t), ".ci", script), args...)
+	cmd.Env = append(os.Environ(), "PATH="+dir+string(os.PathListSeparator)+os.Getenv("PATH"))
+	out, err := cmd.CombinedOutput()
+	lines := strings.Split(strings.TrimSpace(string(out)), "\n")
+	if cmd.ProcessState.ExitCode() != code || !regexp.MustCompile(want).MatchString(lines[len(lines)-1]) {
+		t.Errorf("%s: %v, want exit code %d and a last line like %s:\n%s", name, err, code, want, out)
 	}
 }
 
 // workflowJob is the part of a GitHub workflow's job that the tests read.
 type workflowJob struct {
 	Strategy struct{ Matrix struct{ Target []string } }
-	Env      map[string]string
-	Steps    []struct{ Run string }
+	Steps    []workflowStep
 }
+
+type workflowStep struct{ If, Run string }
+
+// allowUserNamespaces lifts the restriction that Ubuntu has had since 24.04.
+const allowUserNamespaces = "sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0"
 
 func workflowJobs(t *testing.T, name string) map[string]workflowJob {
 	t.Helper()
@@ -85,7 +102,8 @@ func readFromRoot(t *testing.T, path string) string {
 	return string(b)
 }
 
-// The workflows only call make, with targets that exist, so all that they do can be run without GitHub.
+// The workflows prepare their runner and call make, with targets that exist, so all that they do can
+// be run without GitHub. They call it through .ci/strict, so that a skipped suite fails.
 func TestCI_workflowsCallMake(t *testing.T) {
 	t.Parallel()
 	makefile := readFromRoot(t, "Makefile")
@@ -93,8 +111,8 @@ func TestCI_workflowsCallMake(t *testing.T) {
 		for _, job := range workflowJobs(t, name) {
 			for _, step := range job.Steps {
 				command := strings.TrimPrefix(step.Run, `sudo env "PATH=$PATH" `)
-				if command != "" && command != "make ${{ matrix.target }}" {
-					t.Errorf("%s runs %q; give that a target in the Makefile", name, step.Run)
+				if !slices.Contains([]string{"", "sudo apt-get update", allowUserNamespaces, ".ci/strict ${{ matrix.target }}"}, command) {
+					t.Errorf("%s runs %q; give that a target in the Makefile, and call it through .ci/strict", name, step.Run)
 				}
 			}
 			for _, arguments := range job.Strategy.Matrix.Target {
@@ -107,7 +125,7 @@ func TestCI_workflowsCallMake(t *testing.T) {
 	}
 }
 
-// The workflow for each change runs the steps of .ci/run, and cannot skip the vulnerability check.
+// The workflow for each change runs the steps of .ci/run.
 func TestCI_workflowMatchesRun(t *testing.T) {
 	t.Parallel()
 	var steps []string
@@ -118,7 +136,16 @@ func TestCI_workflowMatchesRun(t *testing.T) {
 	if len(steps) == 0 || !slices.Equal(job.Strategy.Matrix.Target, steps) {
 		t.Errorf("ci.yml runs %v, but .ci/run runs %v", job.Strategy.Matrix.Target, steps)
 	}
-	if job.Env[requireVulncheck] == "" {
-		t.Errorf("ci.yml does not set %s", requireVulncheck)
+}
+
+// The targets that run the chart's pods get user namespaces first.
+func TestCI_userNamespaces(t *testing.T) {
+	t.Parallel()
+	for name, target := range map[string]string{"ci.yml": "test-more", "nightly.yml": "kube"} {
+		steps := workflowJobs(t, name)["make"].Steps
+		allow := workflowStep{If: "matrix.target == '" + target + "'", Run: allowUserNamespaces}
+		if !slices.Contains(steps[:len(steps)-1], allow) {
+			t.Errorf("%s does not allow user namespaces before make %s", name, target)
+		}
 	}
 }

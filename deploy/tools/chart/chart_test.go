@@ -245,9 +245,7 @@ func TestChart_podsStart(t *testing.T) {
 	got, k := render(t, nil), newKubelet(t)
 	for i := range int(*got.set.Spec.Replicas) {
 		p := k.add(podOf(got.set, i), got)
-		if err := p.canRun(); err != nil {
-			t.Skip(err)
-		}
+		p.skipUnlessRunnable(t)
 		p.keepRunning()
 	}
 	for _, p := range k.pods {

@@ -242,6 +242,22 @@ func (p *pod) command(words ...string) *exec.Cmd {
 	return cmd
 }
 
+// skipUnlessRunnable skips the test if the pod cannot run here, and tells .ci/run and .ci/strict.
+func (p *pod) skipUnlessRunnable(t *testing.T) {
+	t.Helper()
+	why := p.canRun()
+	if why == nil {
+		return
+	}
+	if path := os.Getenv("BELFRY_CI_SKIPPED"); path != "" {
+		f, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND, 0)
+		must(t, err)
+		_, err = fmt.Fprintln(f, "the chart's pods (neither root nor user namespaces)")
+		must(t, errors.Join(err, f.Close()))
+	}
+	t.Skip(why)
+}
+
 // canRun returns why this system cannot run the pod in its own root folder.
 func (p *pod) canRun() error {
 	cmd := p.command()

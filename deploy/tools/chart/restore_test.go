@@ -35,9 +35,7 @@ func TestChart_restore(t *testing.T) {
 		})
 	}
 	p := add(map[string]any{"replicas": 1}, 0)
-	if err := p.canRun(); err != nil {
-		t.Skip(err)
-	}
+	p.skipUnlessRunnable(t)
 	answers(p, http.MethodPost, "/subscriptions/1/security", `{"authId":"s","type":"BASIC","credentials":{"username":"kept","password":"p"}}`, http.StatusCreated)
 	p.stop(syscall.SIGKILL)
 	p = add(map[string]any{"replicas": 1, "backup": map[string]any{"to": folder}}, 0)
