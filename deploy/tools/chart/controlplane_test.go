@@ -145,9 +145,6 @@ type site struct {
 	namespace, helmDir, home string
 }
 
-// releasedTag is an image whose pods never start, like those of the build that refuses its key file.
-const releasedTag = "033c351"
-
 func (c *controlPlane) site(t *testing.T, helm, namespace string) *site {
 	t.Helper()
 	s := &site{controlPlane: c, kubelet: newKubelet(t), namespace: helm + "-" + namespace, helmDir: filepath.Join(c.tools, helm, "bin"), home: t.TempDir()}
@@ -159,7 +156,7 @@ func (c *controlPlane) site(t *testing.T, helm, namespace string) *site {
 	return s
 }
 
-// try runs a script with helm, kubectl and belfry. $NEW and $OLD are the chart and that of the last release.
+// try runs a script with helm, kubectl and belfry. $CHART is the chart.
 func (s *site) try(script string) (string, error) {
 	here, err := os.Getwd()
 	must(s.t, err)
@@ -168,7 +165,7 @@ func (s *site) try(script string) (string, error) {
 	cmd.Env = []string{
 		"PATH=" + strings.Join([]string{s.helmDir, filepath.Join(s.tools, "server/bin"), built, os.Getenv("PATH")}, ":"),
 		"HOME=" + s.home, "KUBECONFIG=" + filepath.Join(s.home, "kubeconfig"),
-		"NEW=" + filepath.Join(here, dir), "OLD=" + filepath.Join(here, "testdata", releasedTag),
+		"CHART=" + filepath.Join(here, dir),
 	}
 	if p := s.pods["belfry-0"]; p != nil {
 		cmd.Env = append(cmd.Env, "BELFRY_URL=http://"+p.ip+":8600", "BELFRY_API_KEY="+string(p.mounted["keys"]["admin.key"]))
@@ -233,9 +230,7 @@ func (s *site) sync() {
 			must(s.t, p.canRun())
 		}
 		p.project(files)
-		if !strings.HasSuffix(p.container().Image, ":"+releasedTag) {
-			p.keepRunning()
-		}
+		p.keepRunning()
 		ready := corev1.ConditionFalse
 		if p.passes(p.container().ReadinessProbe) {
 			ready = corev1.ConditionTrue

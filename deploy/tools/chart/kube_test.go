@@ -20,15 +20,15 @@ import (
 func TestKube(t *testing.T) {
 	c := startControlPlane(t)
 	for _, helm := range []string{"helm3", "helm4"} {
-		for name, story := range map[string]func(*site){"keys": keys, "scale": scale, "volume": volume, "released": released, "rendered": rendered, "restored": restored} {
+		for name, story := range map[string]func(*site){"keys": keys, "scale": scale, "volume": volume, "immutable": immutable, "rendered": rendered, "restored": restored} {
 			t.Run(helm+"/"+name, func(t *testing.T) { story(c.site(t, helm, name)) })
 		}
 	}
 }
 
 const (
-	install = "helm install belfry $NEW --set config.shutdownDelay=0s "
-	upgrade = "helm upgrade belfry $NEW --reuse-values "
+	install = "helm install belfry $CHART --set config.shutdownDelay=0s "
+	upgrade = "helm upgrade belfry $CHART --reuse-values "
 )
 
 // storeSecret gives the cluster something that only its master key opens.
@@ -72,8 +72,8 @@ func (s *site) rotate(secret string) map[string][]byte {
 		s.t.Fatal("the manual has no commands for the rotation")
 	}
 	s.run(block[1])
-	s.until("all nodes have the new key", func() bool { _, err := s.try("belfry keys rotate"); return err == nil })
-	s.until("the old key is not needed", func() bool { return strings.Contains(s.run("belfry keys status"), "not needed") })
+	s.until("all nodes have the new key", func() bool { _, err := s.try("belfry cluster master-keys rotate"); return err == nil })
+	s.until("the old key is not needed", func() bool { return strings.Contains(s.run("belfry cluster master-keys status"), "not needed") })
 	s.run("sed -i '/^1 /d' master.keys\n" + block[2])
 	keys := s.stored().secrets[secret].Data
 	if ring := string(keys["master.keys"]); strings.Contains(ring, "\n1 ") || !strings.Contains(ring, "\n2 ") {
@@ -155,23 +155,19 @@ func volume(s *site) {
 	wantSizes(3, "512Gi")
 }
 
-// A release of the last chart keeps its keys, can go back to its first revision, and can rotate them.
-func released(s *site) {
-	s.run("helm install belfry $OLD --set config.shutdownDelay=0s,image.tag=" + releasedTag)
-	s.until("its pods exist", func() bool { return len(s.pods) == 3 })
-	old := s.stored().secrets
-	s.follow(s.run(upgrade+"--set image.tag=v2"), "delete")
+// Immutable secrets, which the chart of release 0.2 has made, are succeeded by copies whose keys can be rotated.
+func immutable(s *site) {
+	s.run(install)
 	s.settled(3)
 	s.storeSecret()
+	old := s.stored().secrets
+	s.run(`kubectl patch secret belfry-keys belfry-peer-tls --patch '{"immutable":true}'; ` + upgrade)
+	s.settled(3)
 	s.wantData(old["belfry-keys"].Data)
 	if !maps.EqualFunc(s.pods["belfry-0"].mounted["peers"], old["belfry-peer-tls"].Data, bytes.Equal) {
 		s.t.Error("the pods have other certificates")
 	}
-	s.run("helm rollback belfry 1; " + upgrade + "--set image.tag=v3")
-	s.settled(3)
 	keys := s.rotate("belfry-keys-2")
-	s.run("helm rollback belfry 2")
-	s.settled(3)
 	s.run("kubectl delete secret belfry-keys belfry-peer-tls; " + upgrade)
 	s.settled(3)
 	s.wantData(keys)
@@ -179,7 +175,7 @@ func released(s *site) {
 
 // What is rendered without the cluster and applied twice does not replace the keys.
 func rendered(s *site) {
-	const apply = "helm template belfry $NEW --set replicas=0 | kubectl apply --filename - "
+	const apply = "helm template belfry $CHART --set replicas=0 | kubectl apply --filename - "
 	s.run(apply)
 	before := s.stored().secrets
 	s.refused(apply, "field is immutable")
@@ -196,7 +192,7 @@ func restored(s *site) {
 	manual, err := os.ReadFile("../../../docs/operations/kubernetes.md")
 	must(s.t, err)
 	_, section, _ := strings.Cut(string(manual), "## Restoring in Kubernetes")
-	section = strings.NewReplacer("deploy/kubernetes", "$NEW", "s3://BUCKET/PREFIX", folder, "-f values.yaml", "--set config.shutdownDelay=0s", " --wait", "").Replace(section)
+	section = strings.NewReplacer("deploy/kubernetes", "$CHART", "s3://BUCKET/PREFIX", folder, "-f values.yaml", "--set config.shutdownDelay=0s", " --wait", "").Replace(section)
 	steps := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(section, 3)
 
 	s.run(install + "--set replicas=1")
