@@ -124,8 +124,8 @@ type count struct {
 
 type skips struct{ Retention, Erased, NotKept, Deleted int }
 
-// job is a replay, a catch-up or a recovery.
-type job struct {
+// replayJob is a replay, a catch-up or a recovery.
+type replayJob struct {
 	coverage
 
 	ReplayID, State       string
@@ -141,7 +141,7 @@ type job struct {
 }
 
 // lacksHistory reports whether the job is incomplete for another reason than what it counts as skipped.
-func (j job) lacksHistory() bool {
+func (j replayJob) lacksHistory() bool {
 	counted := map[string]int{"RETENTION": j.Skipped.Retention, "ERASED": j.Skipped.Erased, "NOT_KEPT": j.Skipped.NotKept}
 	return j.Incomplete && (len(j.Gaps) == 0 || slices.ContainsFunc(j.Gaps, func(g gap) bool { return counted[g.Reason] == 0 }))
 }

@@ -14,7 +14,7 @@ type audit struct {
 	lists       []listing           // of all events, from each node
 	byStatus    map[string]listing
 	deadLetters []delivery
-	jobs        []job
+	jobs        []replayJob
 	backlog     int
 	usage       []usage // from each node
 }
@@ -28,11 +28,11 @@ func (a *audit) record(id string) record {
 }
 
 // job returns the job with an id, or a zero one.
-func (a *audit) job(id string) job {
-	if i := slices.IndexFunc(a.jobs, func(j job) bool { return j.ReplayID == id }); i >= 0 {
+func (a *audit) job(id string) replayJob {
+	if i := slices.IndexFunc(a.jobs, func(j replayJob) bool { return j.ReplayID == id }); i >= 0 {
 		return a.jobs[i]
 	}
-	return job{}
+	return replayJob{}
 }
 
 // incomplete reports whether the history says that it lacks something.
@@ -273,7 +273,7 @@ func (m *model) counted(a *audit, u usage) {
 }
 
 // selects returns how many deliveries of an event a job for a profile is for.
-func (a *audit) selects(j job, profile string, k *known) (n int) {
+func (a *audit) selects(j replayJob, profile string, k *known) (n int) {
 	r := a.record(k.EventID)
 	own := slices.DeleteFunc(slices.Clone(r.Deliveries), func(d delivery) bool { return d.ProfileID != profile })
 	switch {
@@ -288,7 +288,7 @@ func (a *audit) selects(j job, profile string, k *known) (n int) {
 }
 
 // jobEnded judges a job that began after an audit, when nothing else was under way.
-func (m *model) jobEnded(before *audit, j job, began time.Time) {
+func (m *model) jobEnded(before *audit, j replayJob, began time.Time) {
 	defer m.lock()()
 	profile := cmp.Or(j.Filter.SubscriptionID, j.Filter.ProfileID)
 	subject := m.account + " " + profile

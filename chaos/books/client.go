@@ -13,6 +13,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"example.com/belfry/fsm/job"
 )
 
 // retryPause is between two tries of a request.
@@ -147,7 +149,7 @@ func (c *client) insist(ctx context.Context, r request) (a answer, unknown int) 
 		if a = c.try(ctx, r); a.unknown() {
 			unknown++
 		}
-		if !a.unavailable() || !pause(ctx, retryPause) {
+		if !a.unavailable() || !job.Sleep(ctx, retryPause) {
 			return a, unknown
 		}
 	}
@@ -166,18 +168,6 @@ func (c *client) create(ctx context.Context, r request) error {
 		return nil
 	}
 	return a.into(nil)
-}
-
-// pause waits for d, and reports false if ctx ends first.
-func pause(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }
 
 func pick[T any](rng *rand.Rand, of ...T) T { return of[rng.IntN(len(of))] }

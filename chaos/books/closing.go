@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"time"
+
+	"example.com/belfry/fsm/job"
 )
 
 const (
@@ -64,12 +66,12 @@ func (c *customer) closeDeleted(ctx context.Context) (err error) {
 	}
 	for waiting := 1; waiting > 0 && err == nil; {
 		waiting, err = runningErasures(ctx, &c.admin) // its erasure is listed in the account default
-		pause(ctx, drainPause)
+		job.Sleep(ctx, drainPause)
 	}
 	if err != nil {
 		return err
 	}
-	pause(ctx, 2*settleFor)
+	job.Sleep(ctx, 2*settleFor)
 	a := &audit{deleted: true}
 	if err = c.readUsage(ctx, a); err == nil {
 		c.model.audited(a)
@@ -102,7 +104,7 @@ func (c *customer) drain(ctx context.Context) error {
 		if w != (work{}) {
 			idle = 0
 		}
-		if !pause(ctx, drainPause) {
+		if !job.Sleep(ctx, drainPause) {
 			return fmt.Errorf("work does not end: %+v", w)
 		}
 	}
@@ -134,7 +136,7 @@ func (c *customer) finishWork(ctx context.Context) (w work, err error) {
 
 // readWork reads the jobs, and then the backlog.
 func (c *customer) readWork(ctx context.Context, a *audit) error {
-	var list struct{ Replays []job }
+	var list struct{ Replays []replayJob }
 	if err := c.do(ctx, get(replaysPath), &list); err != nil {
 		return err
 	}
@@ -162,7 +164,7 @@ func (c *customer) readUsage(ctx context.Context, a *audit) error {
 // audit reads all that the API says of the account, and has the model judge it. Each event is looked
 // up at one node, or at every node.
 func (c *customer) audit(ctx context.Context, everyNode bool) (*audit, error) {
-	pause(ctx, settleFor)
+	job.Sleep(ctx, settleFor)
 	a := &audit{records: map[string][]record{}, byStatus: map[string]listing{}}
 	for _, node := range c.o.Nodes() {
 		l, err := c.listEvents(ctx, node, "")

@@ -8,6 +8,8 @@ import (
 	"net/url"
 	"slices"
 	"time"
+
+	"example.com/belfry/fsm/job"
 )
 
 const (
@@ -133,7 +135,7 @@ func (c *customer) operations() []operation {
 }
 
 func (c *customer) run(ctx context.Context, stop <-chan struct{}) error {
-	for !c.left && pause(ctx, time.Duration(c.rng.Int64N(int64(2*c.o.Pace)))) {
+	for !c.left && job.Sleep(ctx, time.Duration(c.rng.Int64N(int64(2*c.o.Pace)))) {
 		if stopped(stop) {
 			return nil
 		}
@@ -363,7 +365,7 @@ func (c *customer) startReplay(ctx context.Context, profile, status string) (str
 	if status == delivered {
 		filter["from"] = c.model.began.Add(-time.Hour)
 	}
-	var j job
+	var j replayJob
 	a, _ := c.insist(ctx, post(replaysPath, object{"filter": filter}))
 	err := a.into(&j, http.StatusTooManyRequests)
 	return j.ReplayID, err
@@ -380,7 +382,7 @@ func (c *customer) startCatchUp(ctx context.Context) (string, error) {
 		return "", err
 	}
 	c.model.catchingUp()
-	var j job
+	var j replayJob
 	a, _ := c.insist(ctx, post(replaysPath, object{"filter": object{"channel": "SMS", "subscriptionId": late, "from": c.model.began.Add(-time.Hour)}}))
 	err := a.into(&j, http.StatusTooManyRequests)
 	c.model.startedCatchUp(a, j.ReplayID)

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"example.com/belfry/fsm/job"
 )
 
 const (
@@ -71,7 +73,7 @@ func (e *editor) useShop(ctx context.Context, stop <-chan struct{}) error {
 	e.shops, s.own = append(e.shops, s), &endpoint{path: s.name + "/own"}
 	err := inTurn(ctx, s.addEndpoint, s.addEndpoint, s.addSubscription, s.setRouting, s.postNew)
 	for i := 0; i < shopLife && err == nil && !stopped(stop); i++ {
-		pause(ctx, time.Duration(s.rng.Int64N(int64(2*s.o.Pace/editorHaste))))
+		job.Sleep(ctx, time.Duration(s.rng.Int64N(int64(2*s.o.Pace/editorHaste))))
 		err = draw(s.rng, s.operations()).do(ctx)
 	}
 	if err == nil {
@@ -208,7 +210,7 @@ func lacking(got, want []string) []string {
 func (s *shop) reuseIDs(ctx context.Context) error {
 	early := only(s.messages, func(m *message) bool { return len(m.parcels) > 0 })
 	for _, first := range early[:min(len(early), 4)] {
-		pause(ctx, time.Until(first.accepted.Add(s.o.IDWindow+settleFor)))
+		job.Sleep(ctx, time.Until(first.accepted.Add(s.o.IDWindow+settleFor)))
 		m := s.newMessage()
 		m.id = first.id
 		if len(s.winners(m)) == 0 {

@@ -8,6 +8,8 @@ import (
 	"net/url"
 	"slices"
 	"time"
+
+	"example.com/belfry/fsm/job"
 )
 
 // errand is a job with what the model expects of it.
@@ -44,9 +46,9 @@ func (s *shop) recoverEvents(ctx context.Context) error {
 	if err := s.setState(ctx, p, true, false); err != nil {
 		return err
 	}
-	pause(ctx, s.o.Transit)
+	job.Sleep(ctx, s.o.Transit)
 	if p.ages && s.rng.IntN(3) == 0 {
-		pause(ctx, maxAge)
+		job.Sleep(ctx, maxAge)
 	}
 	if err := s.settle(ctx); err != nil {
 		return err
@@ -178,7 +180,7 @@ func (s *shop) runJob(ctx context.Context, x *errand) error {
 	return s.settle(ctx)
 }
 
-func (s *shop) judgeJob(x *errand, c count, j job, repeated bool) error {
+func (s *shop) judgeJob(x *errand, c count, j replayJob, repeated bool) error {
 	calm := !s.disturbed(x.began)
 	sent := func(d *parcel) bool { // under a fault, an attempt can fail that no webhook sees
 		return s.visits(d).taken > 0 || !calm && (d.to.brittle || d.to.ages) && slices.Contains(d.of.parcels, d)
@@ -207,7 +209,7 @@ func (s *shop) judgeJob(x *errand, c count, j job, repeated bool) error {
 }
 
 // finishJob starts a job and waits for its end. repeated: an earlier try may have started one too.
-func (s *shop) finishJob(ctx context.Context, x *errand) (j job, repeated bool, _ error) {
+func (s *shop) finishJob(ctx context.Context, x *errand) (j replayJob, repeated bool, _ error) {
 	a, unknown := s.write(ctx, x.start)
 	if err := a.into(&j); err != nil {
 		return j, false, err
@@ -217,19 +219,19 @@ func (s *shop) finishJob(ctx context.Context, x *errand) (j job, repeated bool, 
 			return j, false, err
 		}
 	}
-	pause(ctx, retryPause)
+	job.Sleep(ctx, retryPause)
 	err := s.await(ctx, Served, func() (amiss string, _ error) {
 		if err := s.poll(ctx); err != nil { // a job may wait for an ordered endpoint, whose events would expire
 			return "", err
 		}
-		var list struct{ Replays []job }
+		var list struct{ Replays []replayJob }
 		err := s.do(ctx, get(replaysPath), &list)
 		for _, listed := range list.Replays {
 			if listed.ReplayID == j.ReplayID {
 				j = listed
 			}
 		}
-		if running := only(append(list.Replays, j), func(j job) bool { return j.State == "RUNNING" }); len(running) > 0 {
+		if running := only(append(list.Replays, j), func(j replayJob) bool { return j.State == "RUNNING" }); len(running) > 0 {
 			amiss = fmt.Sprintf("a job still runs: %+v", running[0])
 		}
 		return amiss, err

@@ -6,6 +6,8 @@ import (
 	"net/url"
 	"slices"
 	"time"
+
+	"example.com/belfry/fsm/job"
 )
 
 // parcels returns the deliveries of the model that fit.
@@ -30,7 +32,7 @@ func (s *shop) visits(d *parcel) visits {
 // settle returns when only outages hold deliveries back, and the model has the status of each.
 // It asks for the retries that a repaired endpoint would else get in an hour.
 func (s *shop) settle(ctx context.Context) error {
-	pause(ctx, firstLook)
+	job.Sleep(ctx, firstLook)
 	return s.await(ctx, OneEnd, func() (string, error) {
 		if err := s.poll(ctx); err != nil {
 			return "", err
@@ -252,9 +254,9 @@ func (s *shop) missNothing(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	pause(ctx, retryPause+s.o.Transit)
+	job.Sleep(ctx, retryPause+s.o.Transit)
 	from := time.Now()
-	pause(ctx, retryPause)
+	job.Sleep(ctx, retryPause)
 	if err := inTurn(ctx, s.postNew, s.postNew, s.settle, s.rename, s.removePayloads); err != nil {
 		return err
 	}

@@ -106,9 +106,9 @@ func archive(ends ...string) func(*scene) {
 }
 
 // resendJob has e-1 delivered, and then selected by a job that ends as change says.
-func resendJob(change func(*scene, *job)) func(*scene) {
+func resendJob(change func(*scene, *replayJob)) func(*scene) {
 	return func(s *scene) {
-		before, j := s.rightAudit(), job{State: "DONE"}
+		before, j := s.rightAudit(), replayJob{State: "DONE"}
 		j.Filter.ProfileID, j.Filter.Status = plain, delivered
 		began := s.tick()
 		change(s, &j)
@@ -201,7 +201,7 @@ func TestModel(t *testing.T) {
 		{"catch-up leaves it out", Resent, audited(func(s *scene, a *audit) {
 			s.catchingUp()
 			s.startedCatchUp(s.answer("n1"), "j1")
-			a.jobs = []job{{ReplayID: "j1", State: "DONE"}}
+			a.jobs = []replayJob{{ReplayID: "j1", State: "DONE"}}
 		})},
 
 		{"archived at least once", right, archive("r1 DELIVERED", "r1 DELIVERED")},
@@ -209,11 +209,11 @@ func TestModel(t *testing.T) {
 		{"archived as two ends", Archived, archive("r1 DELIVERED", "r2 DELIVERED")},
 		{"archived with another end", Archived, archive("r1 DEAD")},
 
-		{"job sends it", right, resendJob(func(s *scene, j *job) { s.send(plain, http.StatusOK); j.Replayed = 1 })},
-		{"job only says so", Resent, resendJob(func(_ *scene, j *job) { j.Replayed = 1 })},
-		{"job skips it in silence", Resent, resendJob(func(s *scene, _ *job) { s.retaining() })},
-		{"job skips it and says why", right, resendJob(func(s *scene, j *job) { s.retaining(); j.Skipped.Retention = 1 })},
-		{"job gives a wrong reason", Resent, resendJob(func(s *scene, j *job) { s.retaining(); j.Skipped.Erased = 1 })},
+		{"job sends it", right, resendJob(func(s *scene, j *replayJob) { s.send(plain, http.StatusOK); j.Replayed = 1 })},
+		{"job only says so", Resent, resendJob(func(_ *scene, j *replayJob) { j.Replayed = 1 })},
+		{"job skips it in silence", Resent, resendJob(func(s *scene, _ *replayJob) { s.retaining() })},
+		{"job skips it and says why", right, resendJob(func(s *scene, j *replayJob) { s.retaining(); j.Skipped.Retention = 1 })},
+		{"job gives a wrong reason", Resent, resendJob(func(s *scene, j *replayJob) { s.retaining(); j.Skipped.Erased = 1 })},
 	} {
 		s := newScene()
 		tt.play(s)

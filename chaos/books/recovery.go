@@ -63,7 +63,7 @@ func (c *customer) startRecovery(ctx context.Context, x recovery, rate int) (str
 		}
 		c.model.catchingUp()
 	}
-	var j job
+	var j replayJob
 	a, _ := c.insist(ctx, post("/events/1/profiles/"+x.profile+"/recover", object{"from": x.from, "rate": rate}))
 	if x.profile == gone && a.status == http.StatusConflict {
 		return "", nil
@@ -139,7 +139,7 @@ func (m *model) askedTwice(anew bool, o *owed) bool {
 
 // revived is how many dead letters a recovery has made pending again. It also counts as failed those that are
 // gone. A fault can lose the count of a step that replays those of an earlier event group.
-func (m *model) revived(j job) (n bounds) {
+func (m *model) revived(j replayJob) (n bounds) {
 	n.most = j.Recovered.Failed
 	if !m.limited && !j.MayRepeat {
 		n.least = n.most

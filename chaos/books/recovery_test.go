@@ -28,9 +28,9 @@ func TestModel_recovery(t *testing.T) {
 	} {
 		s := newScene()
 		s.send(plain, http.StatusBadRequest)
-		letter, j := s.with(dead).Deliveries[0], job{ReplayID: "j", State: "DONE"}
+		letter, j := s.with(dead).Deliveries[0], replayJob{ReplayID: "j", State: "DONE"}
 		letter.DeadAt, j.Filter.ProfileID, j.Filter.Recover = s.tick(), plain, true
-		a := &audit{records: map[string][]record{"e-1": {s.with(dead)}}, deadLetters: []delivery{letter}, jobs: []job{j}}
+		a := &audit{records: map[string][]record{"e-1": {s.with(dead)}}, deadLetters: []delivery{letter}, jobs: []replayJob{j}}
 		x := recovery{profile: plain, from: letter.DeadAt, letters: []delivery{letter}}
 		tt.change(a, &x)
 		s.startedRecovery(s.answer("n1"), "j", x)
@@ -58,10 +58,10 @@ func TestModel_resendBesideRecovery(t *testing.T) {
 		s.limited = true
 		s.send(plain, http.StatusOK)
 		s.resent(s.e.EventID, plain, tt.resent, false)
-		r, j := s.with(tt.d1), job{ReplayID: "j", State: "DONE", Replayed: 1}
+		r, j := s.with(tt.d1), replayJob{ReplayID: "j", State: "DONE", Replayed: 1}
 		r.Deliveries = append(r.Deliveries, delivery{DeliveryID: "d2", ProfileID: plain, Status: delivered})
 		j.Filter.ProfileID, j.Filter.Recover = plain, true
-		s.audited(&audit{records: map[string][]record{"e-1": {r}}, jobs: []job{j}})
+		s.audited(&audit{records: map[string][]record{"e-1": {r}}, jobs: []replayJob{j}})
 		var lines []line
 		for i, id := range append([]string{"d1", "d2"}, tt.lines...) {
 			l := line{RecordID: fmt.Sprint(i), EventID: s.e.EventID, delivery: delivery{DeliveryID: id, ProfileID: plain, Status: delivered}}

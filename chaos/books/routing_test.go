@@ -112,7 +112,7 @@ func TestShop_judgeJob(t *testing.T) {
 		}
 		x := &errand{must: []*parcel{d}, deleted: bounds{1, 1}, gap: c.gap}
 		var got Rule
-		if s.judgeJob(x, count{Count: c.counted, Skipped: skipped}, job{State: "DONE", Total: c.replayed, Replayed: c.replayed, Skipped: skipped}, false) != nil {
+		if s.judgeJob(x, count{Count: c.counted, Skipped: skipped}, replayJob{State: "DONE", Total: c.replayed, Replayed: c.replayed, Skipped: skipped}, false) != nil {
 			got = s.world.findings[0].Rule
 		}
 		if got != c.want {
@@ -143,7 +143,7 @@ func TestShop_judgeJob_rivalDies(t *testing.T) {
 		after := record{EventID: m.id, Deliveries: []delivery{{DeliveryID: "rival", Status: c.after}}}
 		x := &errand{may: []*parcel{d}, after: listing{Events: []record{after}}}
 		counted := count{Count: c.counted, kinds: kinds{NeverSent: c.counted}}
-		err := s.judgeJob(x, counted, job{State: "DONE", Total: 1, Replayed: 1, Recovered: kinds{NeverSent: 1}}, false)
+		err := s.judgeJob(x, counted, replayJob{State: "DONE", Total: 1, Replayed: 1, Recovered: kinds{NeverSent: 1}}, false)
 		if (err == nil) != c.right {
 			t.Errorf("%s: %v, want right %t", name, s.world.findings, c.right)
 		}

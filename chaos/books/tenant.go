@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"slices"
 	"time"
+
+	"example.com/belfry/fsm/job"
 )
 
 const (
@@ -74,10 +76,10 @@ func (t *tenant) write(ctx context.Context, r request) (a answer, unknown int) {
 		if a = t.try(ctx, r); a.unknown() && !a.unsent {
 			unknown++
 			for t.world.lasts(a.answered) && time.Since(a.answered) < lateFor && ctx.Err() == nil {
-				pause(ctx, retryPause)
+				job.Sleep(ctx, retryPause)
 			}
 		}
-		if !a.unavailable() || !pause(ctx, retryPause) {
+		if !a.unavailable() || !job.Sleep(ctx, retryPause) {
 			return a, unknown
 		}
 	}
@@ -126,7 +128,7 @@ func (t *tenant) await(ctx context.Context, rule Rule, look func() (amiss string
 			return err
 		}
 		overdue := time.Since(began) > awaitFor && !t.disturbed(time.Now().Add(-awaitFor))
-		if amiss == "" || overdue || !pause(ctx, wait) {
+		if amiss == "" || overdue || !job.Sleep(ctx, wait) {
 			return t.hold(amiss == "", rule, "after %v, %s", time.Since(began).Round(time.Second), amiss)
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"slices"
 	"time"
+
+	"example.com/belfry/fsm/job"
 )
 
 // watched is the id of a watcher's endpoint.
@@ -99,7 +101,7 @@ func (w *watcher) outage(ctx context.Context, why cause) error {
 }
 
 func (w *watcher) tinker(ctx context.Context) error {
-	defer pause(ctx, time.Second) // for a wrong notice to come
+	defer job.Sleep(ctx, time.Second) // for a wrong notice to come
 	switch w.rng.IntN(3) {
 	case 0:
 		return w.rename(ctx)

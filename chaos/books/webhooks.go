@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"example.com/belfry/fsm/job"
 )
 
 // webhooks are those of one account.
@@ -47,7 +49,7 @@ func (h *webhooks) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if h.log != nil {
 		h.log(fmt.Sprintf("webhook %s %s: %d after %v", r.URL.Path, body, in.status, in.after))
 	}
-	pause(r.Context(), in.after)
+	job.Sleep(r.Context(), in.after)
 	w.WriteHeader(in.status)
 	if len(in.payloads) == 1 { // what an erasure must remove from the attempt
 		_, _ = w.Write([]byte("about " + in.payloads[0].Text))

@@ -21,9 +21,6 @@ func revoked(h *History, o Options, v *Verdict) {
 		if op.Outcome != history.OK {
 			continue
 		}
-		if r := op.in.Revokes; r != nil { //nolint:staticcheck // of a released history
-			worst = max(worst, h.revocation(op, r, o, v))
-		}
 		for k := range op.in.Revocations {
 			worst = max(worst, h.revocation(op, &op.in.Revocations[k], o, v))
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.com/belfry/chaos/process"
+	"example.com/belfry/fsm/job"
 )
 
 // Every class of files is damaged in every way on a follower, under load: the
@@ -33,8 +34,8 @@ func TestChaosDamage_everyClass(t *testing.T) {
 		}
 	}()
 	defer run(func(ctx context.Context) error { return load(ctx, c) })()
-	if err := sleep(ctx, 2*time.Second); err != nil { // until there is something to damage
-		t.Fatal(err)
+	if !job.Sleep(ctx, 2*time.Second) { // until there is something to damage
+		t.Fatal(ctx.Err())
 	}
 	ways := map[string]func(*process.Node, string, *rand.Rand) (string, error){
 		"bit": (*process.Node).FlipBit, "bit2": (*process.Node).FlipBit, "cut": (*process.Node).Truncate,
@@ -63,8 +64,8 @@ func TestChaosDamage_everyClass(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if err := sleep(ctx, 700*time.Millisecond); err != nil {
-				t.Fatal(err)
+			if !job.Sleep(ctx, 700*time.Millisecond) {
+				t.Fatal(ctx.Err())
 			}
 			after, err := active.Undo(ctx)
 			if err != nil {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"example.com/belfry/chaos/process"
+	"example.com/belfry/fsm/job"
 )
 
 func diskNemeses() []Nemesis {
@@ -90,9 +91,9 @@ func beginPowerCut(ctx context.Context, e Env) (Active, error) {
 	victim := e.Cluster.Node(rest[e.Rng.IntN(len(rest))])
 	undo := e.Cluster.Net().Change(across([]string{leader.ID()}, rest, true), func(s *process.Shape) { s.Cut = true })
 	// The rest elects a leader and takes changes before the power fails.
-	if err := sleep(ctx, e.For/2); err != nil {
+	if !job.Sleep(ctx, e.For/2) {
 		undo()
-		return Active{}, err
+		return Active{}, ctx.Err()
 	}
 	lost, err := powerOff(e, []*process.Node{victim})
 	if err = errors.Join(err, bringUp([]*process.Node{victim})); err != nil {
@@ -148,7 +149,7 @@ func beginSyncBlips(_ context.Context, e Env) (Active, error) {
 			n.ExpectExit()
 			n.Disk().SetFault(process.DiskFault{SyncErr: syscall.EIO})
 			defer n.Disk().SetFault(process.DiskFault{})
-			_ = sleep(ctx, e.between(5*time.Millisecond, 200*time.Millisecond)) // repeat sees that ctx is over
+			job.Sleep(ctx, e.between(5*time.Millisecond, 200*time.Millisecond)) // repeat sees that ctx is over
 			return nil
 		})
 	})
@@ -212,8 +213,11 @@ func beginStale(ctx context.Context, e Env) (Active, error) {
 	if err = errors.Join(err, n.Start()); err != nil {
 		return Active{}, err
 	}
-	if err := errors.Join(n.Ready(ctx), sleep(ctx, e.For/2)); err != nil {
+	if err := n.Ready(ctx); err != nil {
 		return Active{}, err
+	}
+	if !job.Sleep(ctx, e.For/2) {
+		return Active{}, ctx.Err()
 	}
 	n.Kill()
 	what, err := n.PutBack(old)
@@ -235,8 +239,11 @@ func beginRevert(ctx context.Context, e Env) (Active, error) {
 	if err = errors.Join(err, n.Start()); err != nil {
 		return Active{}, err
 	}
-	if err := errors.Join(n.Ready(ctx), sleep(ctx, e.For/2)); err != nil {
+	if err := n.Ready(ctx); err != nil {
 		return Active{}, err
+	}
+	if !job.Sleep(ctx, e.For/2) {
+		return Active{}, ctx.Err()
 	}
 	n.Kill()
 	if err := n.Revert(old); err != nil {

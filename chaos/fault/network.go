@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.com/belfry/chaos/process"
+	"example.com/belfry/fsm/job"
 )
 
 func networkNemeses() []Nemesis {
@@ -210,7 +211,7 @@ func beginRepliesLost(_ context.Context, e Env) (Active, error) {
 		return repeat(ctx, func() time.Duration { return e.between(100*time.Millisecond, 500*time.Millisecond) }, func() error {
 			undo := net.Change(paths, func(s *process.Shape) { s.Sever = true })
 			defer undo()
-			_ = sleep(ctx, 200*time.Millisecond) // repeat sees that ctx is over
+			job.Sleep(ctx, 200*time.Millisecond) // repeat sees that ctx is over
 			return nil
 		})
 	})

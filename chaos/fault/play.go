@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.com/belfry/chaos/process"
+	"example.com/belfry/fsm/job"
 )
 
 // Phase is how far a step is.
@@ -79,14 +80,16 @@ func Play(ctx context.Context, s Schedule, c *process.Cluster, notify func(Repor
 	}
 	begun := time.Now()
 	for i := range s.Steps {
-		if err := sleep(ctx, time.Until(begun.Add(time.Duration(s.Steps[i].At)))); err != nil {
+		job.Sleep(ctx, time.Until(begun.Add(time.Duration(s.Steps[i].At))))
+		if err := ctx.Err(); err != nil { // also if the step was due already
 			return err
 		}
 		if err := playStep(ctx, s, i, c, notify); err != nil {
 			return fmt.Errorf("step %d %v: %w", i, s.Steps[i].Faults, err)
 		}
 	}
-	return sleep(ctx, time.Until(begun.Add(time.Duration(s.Total))))
+	job.Sleep(ctx, time.Until(begun.Add(time.Duration(s.Total))))
+	return ctx.Err()
 }
 
 // player plays one step.
@@ -109,7 +112,8 @@ func playStep(ctx context.Context, s Schedule, i int, c *process.Cluster, notify
 	}
 	p.tell(Report{Phase: Begin})
 	p.begin(ctx)
-	waitErr := sleep(ctx, time.Duration(s.Steps[i].For))
+	job.Sleep(ctx, time.Duration(s.Steps[i].For))
+	waitErr := ctx.Err()
 	// What is broken is made good also when ctx is over.
 	if err := errors.Join(p.undo(context.WithoutCancel(ctx)), waitErr); err != nil {
 		return err
@@ -179,16 +183,4 @@ func (p *player) converge(ctx context.Context) error {
 	}
 	p.tell(r)
 	return err
-}
-
-// sleep waits for d or until ctx ends.
-func sleep(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return ctx.Err()
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"example.com/belfry/chaos/process"
+	"example.com/belfry/fsm/job"
 )
 
 // choose picks the victims of a nemesis.
@@ -120,7 +121,7 @@ func beginBlips(_ context.Context, e Env) (Active, error) {
 			n := e.some(1)[0]
 			n.Pause()
 			defer n.Resume()
-			_ = sleep(ctx, e.between(100*time.Millisecond, 1500*time.Millisecond)) // repeat sees that ctx is over
+			job.Sleep(ctx, e.between(100*time.Millisecond, 1500*time.Millisecond)) // repeat sees that ctx is over
 			return nil
 		})
 	})

@@ -1,7 +1,6 @@
 package fault
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -152,15 +151,6 @@ func (s Schedule) Validate() error {
 		}
 	}
 	return nil
-}
-
-// ParseSchedule reads the JSON of a Schedule and validates it.
-func ParseSchedule(b []byte) (Schedule, error) {
-	var s Schedule
-	if err := json.Unmarshal(b, &s); err != nil {
-		return Schedule{}, fmt.Errorf("fault: schedule: %w", err)
-	}
-	return s, s.Validate()
 }
 
 // String has a line for every step.

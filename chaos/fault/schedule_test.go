@@ -131,7 +131,7 @@ func TestSchedule_json(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	back, err := ParseSchedule(b)
+	back, err := parseSchedule(b)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -143,7 +143,16 @@ func TestSchedule_json(t *testing.T) {
 	}
 }
 
-func TestParseSchedule_refuses(t *testing.T) {
+// parseSchedule reads the JSON of a Schedule and validates it.
+func parseSchedule(b []byte) (Schedule, error) {
+	var s Schedule
+	if err := json.Unmarshal(b, &s); err != nil {
+		return Schedule{}, err
+	}
+	return s, s.Validate()
+}
+
+func TestSchedule_Validate_refuses(t *testing.T) {
 	t.Parallel()
 	for name, text := range map[string]string{
 		"no JSON":           `{`,
@@ -159,11 +168,11 @@ func TestParseSchedule_refuses(t *testing.T) {
 		"not alone":         `{"nodes":5,"steps":[{"at":"1s","for":"1s","faults":["wipe","resets"]}]}`,
 		"three":             `{"nodes":5,"steps":[{"at":"1s","for":"1s","faults":["kill-one","resets","transfer"]}]}`,
 	} {
-		if s, err := ParseSchedule([]byte(text)); err == nil {
+		if s, err := parseSchedule([]byte(text)); err == nil {
 			t.Errorf("%s: took %s", name, s)
 		}
 	}
-	if _, err := ParseSchedule([]byte(`{"nodes":5,"steps":[{"at":"1s","for":"1s","faults":["kill-one","isolate-one"]}]}`)); err != nil {
+	if _, err := parseSchedule([]byte(`{"nodes":5,"steps":[{"at":"1s","for":"1s","faults":["kill-one","isolate-one"]}]}`)); err != nil {
 		t.Errorf("two single nodes of five: %v", err)
 	}
 }

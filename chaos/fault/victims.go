@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.com/belfry/chaos/process"
+	"example.com/belfry/fsm/job"
 )
 
 // leaderWithin bounds how long a nemesis that needs the leader looks for it.
@@ -93,7 +94,7 @@ func run(f func(ctx context.Context) error) (stop func() error) {
 
 // repeat calls f until ctx ends, with waits between that wait draws.
 func repeat(ctx context.Context, wait func() time.Duration, f func() error) error {
-	for sleep(ctx, wait()) == nil {
+	for job.Sleep(ctx, wait()) {
 		if err := f(); err != nil {
 			return err
 		}

@@ -108,10 +108,6 @@ type (
 		Security     *Security     `json:"security,omitempty"`
 		// Revocations are what must not be used any more after this change was answered.
 		Revocations []Revocation `json:"revocations,omitempty"`
-		// Revokes is one of them, in histories of the first release.
-		//
-		// Deprecated: use Revocations.
-		Revokes *Revocation `json:"revokes,omitempty"`
 	}
 
 	// Subscription is a subscription as far as the workloads vary it. Its channel

@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"example.com/belfry/fsm/job"
 )
 
 const (
@@ -212,15 +214,5 @@ func (c *conn) write(dst net.Conn, l *link, b []byte) bool {
 
 // pause waits for d. false: the connection is over.
 func (c *conn) pause(d time.Duration) bool {
-	if d <= 0 {
-		return true
-	}
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-c.ctx.Done():
-		return false
-	}
+	return d <= 0 || job.Sleep(c.ctx, d)
 }

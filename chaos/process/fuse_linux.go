@@ -8,10 +8,11 @@ import (
 	"maps"
 	"slices"
 	"syscall"
-	"time"
 
 	fusefs "github.com/hanwen/go-fuse/v2/fs"
 	"github.com/hanwen/go-fuse/v2/fuse"
+
+	"example.com/belfry/fsm/job"
 )
 
 // fuseNode is an inode as go-fuse sees it. Its methods are what the kernel
@@ -203,14 +204,8 @@ func (n *fuseNode) Write(_ context.Context, _ fusefs.FileHandle, data []byte, of
 
 // Fsync makes a file or directory survive.
 func (n *fuseNode) Fsync(ctx context.Context, _ fusefs.FileHandle, _ uint32) syscall.Errno {
-	if d := n.d.faults().SyncTakes; d > 0 {
-		t := time.NewTimer(d)
-		defer t.Stop()
-		select {
-		case <-t.C:
-		case <-ctx.Done(): // whoever waits was killed
-			return syscall.EINTR
-		}
+	if d := n.d.faults().SyncTakes; d > 0 && !job.Sleep(ctx, d) {
+		return syscall.EINTR // whoever waits was killed
 	}
 	n.d.mu.Lock()
 	defer n.d.mu.Unlock()

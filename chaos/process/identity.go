@@ -36,7 +36,7 @@ func newIdentity(binary, dir string) (*identity, error) {
 		return nil, fmt.Errorf("make keys: %w", err)
 	}
 	x := &identity{dir: dir}
-	if out, err := exec.Command(binary, "keys", "create", "--out", x.file("master.keys")).CombinedOutput(); err != nil { //nolint:gosec,noctx // the binary under test; it asks nobody
+	if out, err := exec.Command(binary, "cluster", "master-keys", "create", "--out", x.file("master.keys")).CombinedOutput(); err != nil { //nolint:gosec,noctx // the binary under test; it asks nobody
 		return nil, fmt.Errorf("make a master key: %w\n%s", err, out)
 	}
 	if err := x.issue("ca", &x509.Certificate{IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign}); err != nil {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"example.com/belfry/chaos/history"
+	"example.com/belfry/fsm/job"
 )
 
 // behaviour is how one request is answered. The zero value is an empty 200.
@@ -66,7 +67,7 @@ func (b *behaviour) answer(life context.Context, w http.ResponseWriter, r *http.
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
 	defer context.AfterFunc(life, cancel)()
-	if b.delay > 0 && !pause(ctx, b.delay) {
+	if b.delay > 0 && !job.Sleep(ctx, b.delay) {
 		return ctx.Err()
 	}
 	switch {
@@ -119,7 +120,7 @@ var packedBomb = sync.OnceValue(func() []byte {
 })
 
 func (b *behaviour) dripOn(ctx context.Context, w io.Writer, flush func() error) error {
-	for pause(ctx, b.drip) {
+	for job.Sleep(ctx, b.drip) {
 		if _, err := io.WriteString(w, "."); err != nil {
 			return err
 		}

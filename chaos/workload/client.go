@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"example.com/belfry/chaos/history"
+	"example.com/belfry/fsm/job"
 )
 
 // adminAccount is the account of Options.AdminKey.
@@ -247,7 +248,7 @@ func (c *client) insist(ctx context.Context, f func() answer) error {
 			return nil
 		case !a.again():
 			return fmt.Errorf("status %d: %s", a.status, a.text)
-		case !pause(ctx, wait):
+		case !job.Sleep(ctx, wait):
 			return fmt.Errorf("%s: %w", a.text, ctx.Err())
 		}
 	}
@@ -256,19 +257,7 @@ func (c *client) insist(ctx context.Context, f func() answer) error {
 // pace waits for the client's next turn: half to one and a half times d. It
 // reports whether there is one.
 func (c *client) pace(ctx context.Context, d time.Duration) bool {
-	return pause(ctx, time.Duration((0.5+c.rng.Float64())*float64(d)))
-}
-
-// pause waits for d and reports whether ctx goes on.
-func pause(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return ctx.Err() == nil
-	case <-ctx.Done():
-		return false
-	}
+	return job.Sleep(ctx, time.Duration((0.5+c.rng.Float64())*float64(d)))
 }
 
 // pick is one of the elements.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.com/belfry/chaos/history"
+	"example.com/belfry/fsm/job"
 )
 
 const (
@@ -69,7 +70,7 @@ func (w *deadLetters) round(ctx context.Context, dest string, node int, interval
 	c := w.client("op-"+dest, node, false, w.account)
 	p := &history.Profile{URL: w.sink.url(w.account.ID, dest, 0), Bucket: 1, Schedule: []int64{1}, MaxAttempts: deadAttempts}
 	if err := c.subscribe(ctx, w.account, channelSMS, dest, p, []string{dest}); err != nil {
-		pause(ctx, lastWait)
+		job.Sleep(ctx, lastWait)
 		return
 	}
 	s := w.stream(w.account, dest, node, false, channelSMS)
@@ -80,7 +81,7 @@ func (w *deadLetters) round(ctx context.Context, dest string, node int, interval
 	for s.barrier(posting, w.account.ID); s.pace(posting, interval); {
 		s.post(posting, 1)
 	}
-	if !pause(ctx, deadPatience) {
+	if !job.Sleep(ctx, deadPatience) {
 		return
 	}
 	letters, ok := c.deadLetters(ctx, history.DeadList, dest)
@@ -103,18 +104,18 @@ func (w *deadLetters) job(ctx context.Context, c *client, dest string) {
 		method: http.MethodPost, path: replaysPath, change: true,
 		body: map[string]any{"filter": map[string]string{"profileId": dest}, "rate": replayRate},
 	})
-	job := replayOf(&a)
-	c.note(history.ReplayStart, dest, in, job, a)
-	if !a.ok() || job.ID == "" {
+	started := replayOf(&a)
+	c.note(history.ReplayStart, dest, in, started, a)
+	if !a.ok() || started.ID == "" {
 		return
 	}
 	for range 60 {
-		if !pause(ctx, lastWait) {
+		if !job.Sleep(ctx, lastWait) {
 			return
 		}
-		a := c.send(ctx, request{method: http.MethodGet, path: replaysPath + "/" + url.PathEscape(job.ID)})
+		a := c.send(ctx, request{method: http.MethodGet, path: replaysPath + "/" + url.PathEscape(started.ID)})
 		now := replayOf(&a)
-		c.note(history.ReplayGet, job.ID, history.DeadQuery{Account: w.account.ID}, now, a)
+		c.note(history.ReplayGet, started.ID, history.DeadQuery{Account: w.account.ID}, now, a)
 		if a.ok() && now.State != "RUNNING" {
 			return
 		}

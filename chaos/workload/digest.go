@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"example.com/belfry/chaos/history"
+	"example.com/belfry/fsm/job"
 )
 
 // digestTries is how often digests are asked for until all are of one index:
@@ -34,7 +35,7 @@ func (f *Final) digests(ctx context.Context, group string) {
 		for _, d := range got.Digests {
 			even = even && d.SHA256 != "" && d.Index == got.Digests[0].Index
 		}
-		if even || try+1 >= digestTries || !pause(ctx, lastWait) {
+		if even || try+1 >= digestTries || !job.Sleep(ctx, lastWait) {
 			break
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"example.com/belfry/chaos/history"
+	"example.com/belfry/fsm/job"
 )
 
 const (
@@ -73,7 +74,7 @@ func (f *Final) Drain(ctx context.Context) error {
 				calm = 0
 			}
 		})
-		if calm < 2 && !pause(ctx, drainEvery) {
+		if calm < 2 && !job.Sleep(ctx, drainEvery) {
 			return ErrBacklog
 		}
 	}
@@ -203,7 +204,7 @@ func (f *Final) list(ctx context.Context, c *client, path string, q url.Values, 
 	for p := 0; ; p++ {
 		q.Set("page", strconv.Itoa(p))
 		a := c.send(ctx, request{method: http.MethodGet, path: path + "?" + q.Encode()})
-		for try := 0; !a.ok() && a.again() && try < 3 && pause(ctx, lastWait); try++ {
+		for try := 0; !a.ok() && a.again() && try < 3 && job.Sleep(ctx, lastWait); try++ {
 			a = c.send(ctx, request{method: http.MethodGet, path: path + "?" + q.Encode()})
 		}
 		var got page

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"example.com/belfry/chaos/history"
+	"example.com/belfry/fsm/job"
 )
 
 const (
@@ -78,7 +79,7 @@ func (e *env) settle(ctx context.Context, a Account) error {
 	for i := range e.o.Target.Nodes() {
 		c := e.client(fmt.Sprintf("settle-%s-%d", a.ID, i+1), i, true, a)
 		for !c.barrier(ctx, a.ID) {
-			if !pause(ctx, lastWait) {
+			if !job.Sleep(ctx, lastWait) {
 				return fmt.Errorf("wait for node %d: %w", i+1, ctx.Err())
 			}
 		}
@@ -128,7 +129,7 @@ func (w *ingest) produce(ctx context.Context, s *stream, batch, producers int) {
 		s.post(ctx, n)
 		due = due.Add(time.Duration(n) * perEvent)
 		if late := time.Until(due); late > 0 {
-			if !pause(ctx, late) {
+			if !job.Sleep(ctx, late) {
 				return
 			}
 		} else if late < -time.Second {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.com/belfry/chaos/history"
+	"example.com/belfry/fsm/job"
 )
 
 const (
@@ -124,7 +125,7 @@ func (d *guarded) replace(ctx context.Context) answer {
 		return a
 	}
 	// Long enough for a request with the old setting to be seen as one.
-	if !pause(ctx, 3*time.Second) {
+	if !job.Sleep(ctx, 3*time.Second) {
 		return answer{}
 	}
 	next := d.newAuth()

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"example.com/belfry/chaos/history"
+	"example.com/belfry/fsm/job"
 )
 
 const eventsPath = "/events/1/events"
@@ -88,7 +89,7 @@ func (s *stream) post(ctx context.Context, n int) bool {
 				wait = min(time.Duration(sec)*time.Second, time.Second)
 			}
 		}
-		if !pause(ctx, wait) {
+		if !job.Sleep(ctx, wait) {
 			return false
 		}
 		wait = min(2*wait, lastWait)

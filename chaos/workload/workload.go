@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"example.com/belfry/chaos/history"
+	"example.com/belfry/fsm/job"
 )
 
 // Node is where a node's API is reached.
@@ -180,7 +181,7 @@ func (e *env) settled(ctx context.Context) error {
 			if ans.decode(&got) && got.Total.Backlog == 0 {
 				break
 			}
-			if !pause(ctx, drainEvery) {
+			if !job.Sleep(ctx, drainEvery) {
 				return fmt.Errorf("account %s: %d deliveries: %w", a.ID, got.Total.Backlog, ErrBacklog)
 			}
 		}

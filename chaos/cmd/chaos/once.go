@@ -18,6 +18,7 @@ import (
 	"example.com/belfry/chaos/process"
 	"example.com/belfry/chaos/report"
 	"example.com/belfry/chaos/workload"
+	"example.com/belfry/fsm/job"
 )
 
 const (
@@ -195,7 +196,7 @@ func (o *once) play(ctx context.Context) error {
 			}
 		})
 	}
-	wait(ctx, warmUp)
+	job.Sleep(ctx, warmUp)
 	// That the cluster does not become whole, or that something cannot be undone,
 	// is in the history and in the chronicle's verdict.
 	if err := fault.Play(ctx, schedule, o.cluster, o.told); err != nil {
@@ -339,14 +340,4 @@ func artifacts(dir string) []string {
 func firstLine(s string) string {
 	line, _, _ := strings.Cut(s, "\n")
 	return line
-}
-
-// wait waits for d or until ctx ends.
-func wait(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-ctx.Done():
-	}
 }
