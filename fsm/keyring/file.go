@@ -11,8 +11,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"example.com/belfry/config"
-	"example.com/belfry/dispatch/history/query"
 	"example.com/belfry/fsm/datafile"
 	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
@@ -35,26 +33,27 @@ type File struct {
 	read        *seal.Ring        // nil: the file does not exist yet
 }
 
-// Path returns where the configuration puts the master key file.
-func Path(c config.Config) string {
-	return cmp.Or(c.MasterKeyFile, filepath.Join(c.DataDir, seal.RingFile))
+// FileOptions are the flags that say where the master key file is, and whether it may be missing.
+type FileOptions struct {
+	MasterKeyFile, DataDir string
+	Dev, AutoTLS           bool
 }
 
-// ReadFile reads the master key file. With --dev or --auto-tls it may be missing,
+// LoadFile reads the master key file. With --dev or --auto-tls it may be missing,
 // and Keyring.Open creates it.
-func ReadFile(c config.Config) (File, error) {
-	f := File{path: Path(c), dev: c.Dev}
+func LoadFile(o FileOptions) (File, error) {
+	f := File{path: cmp.Or(o.MasterKeyFile, filepath.Join(o.DataDir, seal.RingFile)), dev: o.Dev}
 	switch {
-	case c.MasterKeyFile != "":
+	case o.MasterKeyFile != "":
 		f.label = "--master-key-file"
-	case c.Dev:
+	case o.Dev:
 		f.label = "development master key file"
-	case c.AutoTLS:
+	case o.AutoTLS:
 		f.label = "master key file"
 	default:
 		return f, errors.New("--master-key-file is required without --dev and --auto-tls: create one with \"belfry cluster master-keys create --out FILE\" and give every node the same file")
 	}
-	if _, err := os.Stat(f.path); (c.MasterKeyFile == "" || c.AutoTLS) && errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Stat(f.path); (o.MasterKeyFile == "" || o.AutoTLS) && errors.Is(err, fs.ErrNotExist) {
 		return f, nil
 	}
 	err := f.load()
@@ -102,7 +101,7 @@ func (f *File) create(ctx context.Context, hasAccounts bool, o OpenOptions) erro
 }
 
 // fetchDevKey asks the current leader until it responds.
-func fetchDevKey(ctx context.Context, c query.Caller, leader func() (string, bool)) (b []byte, err error) {
+func fetchDevKey(ctx context.Context, c Caller, leader func() (string, bool)) (b []byte, err error) {
 	err = model.Errorf(model.CodeUnavailable, "no leader is known")
 	if job.Retry(ctx, retryPause, func(ctx context.Context) error {
 		if id, ok := leader(); ok {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"iter"
 
-	"example.com/belfry/dispatch/history/query"
 	"example.com/belfry/fsm/model"
 	"example.com/belfry/fsm/seal"
 )
@@ -35,9 +34,17 @@ type Ask func(ctx context.Context, addr, method string, body []byte) ([]byte, er
 
 // SampleHandler serves MethodSample. That discloses nothing: wrapped keys need the
 // master key, and a peer that may call would get them with the log anyway.
-func (k *Keyring) SampleHandler() query.Handler { return query.Answer(k.sample) }
+func (k *Keyring) SampleHandler() func(ctx context.Context, from string, body []byte) ([]byte, error) {
+	return func(context.Context, string, []byte) ([]byte, error) {
+		s, err := k.sample()
+		if err != nil {
+			return nil, err
+		}
+		return json.Marshal(s)
+	}
+}
 
-func (k *Keyring) sample(context.Context, struct{}) (keySample, error) {
+func (k *Keyring) sample() (keySample, error) {
 	out := keySample{DataKeys: []sampledKey{}}
 	given := map[uint32]int{}
 	err := k.store.WideView(func(v model.WideView) error {
@@ -73,7 +80,7 @@ func (k *Keyring) checkMembers(ctx context.Context, members []string, ask Ask) e
 	if !k.newNode {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, query.Timeout)
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	for _, member := range members {
 		if err := k.BeforeJoin(ctx, member, ask); model.CodeOf(err) == model.CodeInvalid {
@@ -91,8 +98,8 @@ func (k *Keyring) BeforeJoin(ctx context.Context, member string, ask Ask) error 
 	}
 	b, err := ask(ctx, member, MethodSample, []byte("{}"))
 	if model.CodeOf(err) == model.CodeUnavailable {
-		// Either its version lacks the call, and Run checks the ring once the state is
-		// here, or the member is down, which the next step finds.
+		// The member is down, which the next step finds. If it is back by then, Run checks the
+		// ring once the state is here.
 		return nil
 	}
 	if err != nil {

@@ -15,8 +15,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"example.com/belfry/dispatch"
-	"example.com/belfry/dispatch/history/query"
 	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
@@ -31,7 +29,14 @@ const (
 	checkShare = 20
 	// retryPause is the time between two tries to reach the leader.
 	retryPause = 100 * time.Millisecond
+	// askTimeout bounds a question to the other members.
+	askTimeout = 2 * time.Second
 )
+
+// Caller calls a method of another member.
+type Caller interface {
+	Call(ctx context.Context, nodeID, method string, body []byte) ([]byte, error)
+}
 
 // Options configures a Keyring.
 type Options struct {
@@ -98,7 +103,7 @@ type OpenOptions struct {
 	Founder func(ctx context.Context) (bool, error)
 	Peers   func() []string // the ids of the other members
 	Leader  func() (id string, known bool)
-	Caller  query.Caller
+	Caller  Caller
 	// Join has the addresses of --join, which Ask calls.
 	Join     []string
 	Ask      Ask
@@ -257,11 +262,13 @@ func (p Proposer) Propose(ctx context.Context, cmd []byte) (index uint64, resp [
 
 // Lease withholds the node's lease until Keys is ready. INV node-keys-tried-first.
 type Lease struct {
-	Next dispatch.Lease
+	Next interface {
+		Lease() (valid bool, until time.Time)
+	}
 	Keys *Keyring
 }
 
-// Lease implements dispatch.Lease.
+// Lease reports whether the node may deliver, and until when.
 func (l Lease) Lease() (valid bool, until time.Time) {
 	if !l.Keys.verified.Load() {
 		return false, time.Time{}

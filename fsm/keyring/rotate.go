@@ -8,8 +8,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"example.com/belfry/api"
-	"example.com/belfry/dispatch/history/query"
 	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
@@ -28,51 +26,61 @@ const (
 	rewrapShare = 100
 )
 
+// NodeKeys are the master keys of one node. Its JSON is the response to MethodStatus.
+type NodeKeys struct {
+	NodeID string         `json:"nodeId"`
+	Keys   []seal.KeyInfo `json:"keys"`
+	// Problem says why the node does not use what its master key file has now.
+	Problem string `json:"problem,omitempty"`
+}
+
+// Status says which master keys the nodes have, and which are needed.
+type Status struct {
+	// InUse is the number of the key that wraps the data keys of new accounts.
+	InUse uint32
+	// Nodes are ordered by id. Unreachable are those that did not respond.
+	Nodes       []NodeKeys
+	Unreachable []string
+	// Uses and Damaged are those of seal.Fit.
+	Uses    []seal.Use
+	Damaged []string
+}
+
 // Rotator reports and rotates the master keys of all nodes.
 type Rotator struct {
 	NodeID  string
 	Keys    *Keyring
 	Writer  *fsm.Writer
 	CatchUp func(ctx context.Context) error // makes the local state current
-	Caller  query.Caller
-	Peers   func() []string // the ids of the other members
-	Now     func() time.Time
+	// AskPeers calls MethodStatus of all other members. It hands the responses to take, one at a
+	// time, and returns the members that gave none.
+	AskPeers func(ctx context.Context, take func(NodeKeys)) (unreachable []string)
+	Now      func() time.Time
 }
 
-var _ api.MasterKeys = Rotator{}
-
-// Status serves MethodStatus: it reloads the file and returns the keys of this node.
-func (m Rotator) Status(ctx context.Context, _ struct{}) (api.NodeMasterKeys, error) {
-	out := api.NodeMasterKeys{NodeID: m.NodeID}
+// Own serves MethodStatus: it reloads the file and returns the keys of this node.
+func (m Rotator) Own(ctx context.Context) NodeKeys {
+	out := NodeKeys{NodeID: m.NodeID}
 	if err := m.Keys.reload(ctx); err != nil {
 		out.Problem = err.Error()
 	}
-	for _, k := range m.Keys.Ring().Keys() {
-		out.Keys = append(out.Keys, api.MasterKey{Number: k.Number, Check: k.Check})
-	}
-	return out, nil
+	out.Keys = m.Keys.Ring().Keys()
+	return out
 }
 
-// MasterKeys reports which keys the nodes have and which are needed.
-func (m Rotator) MasterKeys(ctx context.Context) (api.MasterKeyStatus, error) {
-	ctx, cancel := context.WithTimeout(ctx, query.Timeout)
+// Status asks all nodes for their keys. It needs no quorum.
+func (m Rotator) Status(ctx context.Context) (Status, error) {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	var out api.MasterKeyStatus
-	own, err := m.Status(ctx, struct{}{})
-	if err != nil {
-		return out, err
-	}
-	out.Nodes = []api.NodeMasterKeys{own}
-	out.Unreachable = query.Gather(ctx, m.Caller, m.Peers(), MethodStatus, struct{}{}, func(n api.NodeMasterKeys) { out.Nodes = append(out.Nodes, n) })
-	slices.SortFunc(out.Nodes, func(a, b api.NodeMasterKeys) int { return cmp.Compare(a.NodeID, b.NodeID) })
-	err = m.Keys.store.WideView(func(v model.WideView) error {
+	out := Status{Nodes: []NodeKeys{m.Own(ctx)}}
+	out.Unreachable = m.AskPeers(ctx, func(n NodeKeys) { out.Nodes = append(out.Nodes, n) })
+	slices.SortFunc(out.Nodes, func(a, b NodeKeys) int { return cmp.Compare(a.NodeID, b.NodeID) })
+	err := m.Keys.store.WideView(func(v model.WideView) error {
 		if a, ok := v.Account(model.DefaultAccount); ok {
 			out.InUse, _ = seal.WrappedBy(a.DataKey)
 		}
 		f := m.Keys.Ring().Fit(v.DataKeys(""))
-		for _, u := range f.Uses {
-			out.Accounts = append(out.Accounts, api.MasterKeyUse{Number: u.Master, Accounts: u.Accounts})
-		}
+		out.Uses = f.Uses
 		out.Damaged = f.Damaged
 		return nil
 	})
@@ -86,10 +94,7 @@ func (m Rotator) RotateMasterKey(ctx context.Context, by model.Actor) error {
 	if err := m.CatchUp(ctx); err != nil {
 		return err
 	}
-	if err := m.Writer.AllowsLevelTwo(); err != nil {
-		return err // older nodes do not report which keys they have either
-	}
-	st, err := m.MasterKeys(ctx)
+	st, err := m.Status(ctx)
 	if err != nil {
 		return err
 	}
@@ -118,8 +123,8 @@ func (m Rotator) RotateMasterKey(ctx context.Context, by model.Actor) error {
 }
 
 // newestOfAll is the highest number of a master key, when every node has that key.
-func newestOfAll(st api.MasterKeyStatus) (uint32, error) {
-	var newest api.MasterKey
+func newestOfAll(st Status) (uint32, error) {
+	var newest seal.KeyInfo
 	var from string
 	for _, n := range st.Nodes {
 		for _, k := range n.Keys {
@@ -132,7 +137,7 @@ func newestOfAll(st api.MasterKeyStatus) (uint32, error) {
 		return 0, model.Errorf(model.CodeConflict, "node %s is unreachable and may lack master key %d: start it, or remove it from the cluster", id, newest.Number)
 	}
 	for _, n := range st.Nodes {
-		i := slices.IndexFunc(n.Keys, func(k api.MasterKey) bool { return k.Number == newest.Number })
+		i := slices.IndexFunc(n.Keys, func(k seal.KeyInfo) bool { return k.Number == newest.Number })
 		switch {
 		case i < 0 && n.Problem != "":
 			return 0, model.Errorf(model.CodeConflict, "node %s lacks master key %d: %s", n.NodeID, newest.Number, n.Problem)
@@ -170,10 +175,6 @@ func (r Rewrapper) Run(ctx context.Context, _ uint64) error {
 		inUse, _ := r.Keys.store.DataKey(model.DefaultAccount)
 		if master, ok := seal.WrappedBy(inUse); !ok || master == settled && time.Since(scanned) < pause {
 			return nil
-		}
-		level, err := r.Keys.store.FeatureLevel()
-		if err != nil || level < model.LevelTwo {
-			return err
 		}
 		begin := time.Now()
 		master, todo, err := r.next(after)

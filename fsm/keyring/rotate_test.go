@@ -59,7 +59,7 @@ func keyedStore(t *testing.T) (k *Keyring, log *applied, writer func(fsm.Sealer)
 	w := writer(k.sealer)
 	err = w.Bootstrap(t.Context(), job.System, model.Account{ID: model.DefaultAccount}, model.Key{Account: model.DefaultAccount, ID: "k", Hash: make([]byte, 32), Scopes: model.ScopesAt(0)})
 	if err == nil {
-		err = w.SetFeatureLevel(t.Context(), job.System, model.LevelTwo)
+		err = w.SetFeatureLevel(t.Context(), job.System, model.FeatureLevel)
 	}
 	if err != nil {
 		t.Fatal(err)

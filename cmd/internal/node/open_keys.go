@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"example.com/belfry/api"
+	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/history/query"
 	"example.com/belfry/fsm/datafile"
 	"example.com/belfry/fsm/keyring"
@@ -49,10 +49,35 @@ func (n *Node) leaveIfKeysMismatch(ctx context.Context) error {
 }
 
 // serveMasterKeys makes what reports on the master keys of all nodes, and rotates them.
-func (n *Node) serveMasterKeys() api.MasterKeys {
+func (n *Node) serveMasterKeys() masterKeys {
 	rotator := keyring.Rotator{
-		NodeID: n.cfg.NodeID, Keys: n.keys, Writer: n.writer, CatchUp: n.members.Linearize, Caller: n.cluster.Caller(), Peers: n.members.others, Now: n.cluster.Now,
+		NodeID: n.cfg.NodeID, Keys: n.keys, Writer: n.writer, CatchUp: n.members.Linearize, Now: n.cluster.Now,
+		AskPeers: func(ctx context.Context, take func(keyring.NodeKeys)) []string {
+			return query.Gather(ctx, n.cluster.Caller(), n.members.others(), keyring.MethodStatus, struct{}{}, take)
+		},
 	}
-	n.cluster.Handle(keyring.MethodStatus, query.Answer(rotator.Status))
-	return rotator
+	n.cluster.Handle(keyring.MethodStatus, query.Answer(func(ctx context.Context, _ struct{}) (keyring.NodeKeys, error) {
+		return rotator.Own(ctx), nil
+	}))
+	return masterKeys{rotator}
+}
+
+// masterKeys gives the API the status of the master keys in its types.
+type masterKeys struct{ keyring.Rotator }
+
+// MasterKeys reports which keys the nodes have and which are needed.
+func (m masterKeys) MasterKeys(ctx context.Context) (client.MasterKeys, error) {
+	st, err := m.Status(ctx)
+	out := client.MasterKeys{InUse: st.InUse, Unreachable: st.Unreachable, Damaged: st.Damaged}
+	for _, n := range st.Nodes {
+		node := client.NodeMasterKeys{NodeID: n.NodeID, Problem: n.Problem}
+		for _, k := range n.Keys {
+			node.Keys = append(node.Keys, client.MasterKey(k))
+		}
+		out.Nodes = append(out.Nodes, node)
+	}
+	for _, u := range st.Uses {
+		out.Accounts = append(out.Accounts, client.MasterKeyUse{Number: u.Master, Accounts: u.Accounts})
+	}
+	return out, err
 }
