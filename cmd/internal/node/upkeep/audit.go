@@ -6,8 +6,10 @@ import (
 
 	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/job"
-	"example.com/belfry/fsm/model"
 )
+
+// auditInterval is the time between two checks for expired audit logs.
+const auditInterval = 500 * time.Millisecond
 
 // AuditRetention is the duty of the config leader to remove the audit logs of deleted
 // accounts when they expire.
@@ -23,11 +25,8 @@ func (AuditRetention) Name() string { return "audit logs of deleted accounts" }
 // Run checks until ctx ends. A check that finds nothing reads one row.
 func (a AuditRetention) Run(ctx context.Context, _ uint64) error {
 	closed := false
-	return job.Every(ctx, LevelInterval, func() error {
-		if level, err := a.Store.FeatureLevel(); err != nil || level < model.LevelThree {
-			return err
-		}
-		if !closed { // from this level on a deletion closes the log itself
+	return job.Every(ctx, auditInterval, func() error {
+		if !closed { // releases 0.1 and 0.2 left them open
 			if err := a.Writer.CloseAuditLogs(ctx); err != nil {
 				return err
 			}

@@ -16,7 +16,7 @@ import (
 	"example.com/belfry/fsm/seal"
 )
 
-// testConfig is a configuration at feature level two with the operator's account, and no raft log.
+// testConfig is a configuration with the operator's account, and no raft log.
 type testConfig struct {
 	store  *fsm.Store
 	ring   *seal.Ring
@@ -26,9 +26,14 @@ type testConfig struct {
 
 func newTestConfig(t *testing.T) *testConfig {
 	t.Helper()
+	return newConfigAt(t, model.FeatureLevel)
+}
+
+func newConfigAt(t *testing.T, level uint64) *testConfig {
+	t.Helper()
 	c := newEmptyConfig(t)
 	key := model.Key{Account: model.DefaultAccount, ID: "k", Hash: make([]byte, 32), Scopes: model.ScopesAt(0)}
-	if err := errors.Join(c.writer.Bootstrap(t.Context(), job.System, model.Account{ID: key.Account}, key), c.writer.SetFeatureLevel(t.Context(), job.System, model.LevelTwo)); err != nil {
+	if err := errors.Join(c.writer.Bootstrap(t.Context(), job.System, model.Account{ID: key.Account}, key), c.writer.SetFeatureLevel(t.Context(), job.System, level)); err != nil {
 		t.Fatal(err)
 	}
 	return c
@@ -58,11 +63,11 @@ func (c *testConfig) Propose(_ context.Context, cmd []byte) (index uint64, resp 
 	return index, resp, err
 }
 
-// The log of an account that an earlier release deleted is kept for its time from the upgrade on.
+// The log of an account that release 0.2 deleted is kept for its time from the upgrade on.
 func TestAuditRetention(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		k := newTestConfig(t)
+		k := newConfigAt(t, model.LevelTwo)
 		w, ctx := k.writer, t.Context()
 		_, err := w.CreateAccount(ctx, job.System, model.Account{ID: "shop"})
 		if err = errors.Join(err, w.AuditReplay(ctx, job.System, "shop", "account.view", "shop"), w.DeleteAccount(ctx, job.System, "shop")); err != nil {
@@ -80,10 +85,8 @@ func TestAuditRetention(t *testing.T) {
 			}
 			return len(p.Items)
 		}
-		if keptAfter(2*time.Minute) != 1 {
-			t.Error("it was removed below level three")
-		}
-		if err := w.SetFeatureLevel(ctx, job.System, model.LevelThree); err != nil {
+		time.Sleep(2 * time.Minute) // virtual time
+		if err := w.SetFeatureLevel(ctx, job.System, model.FeatureLevel); err != nil {
 			t.Fatal(err)
 		}
 		if keptAfter(time.Minute) != 1 {

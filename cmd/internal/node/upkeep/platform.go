@@ -250,7 +250,7 @@ func (p *Platform) forgetDeleted(ctx context.Context, group int) error {
 }
 
 func (p *Platform) unused(s outbox.OutageSubject) bool {
-	if s.ProfileID != "" || p.opts.Outboxes.Levels.Due() < model.LevelFive {
+	if s.ProfileID != "" {
 		return false
 	}
 	run, _, ok := outbox.OutageOf(p.opts.Outboxes, s.Key)

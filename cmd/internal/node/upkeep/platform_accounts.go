@@ -18,9 +18,6 @@ import (
 // publishToOwners publishes an event group's queued notices to the accounts that own the webhooks, and removes
 // them from the queue.
 func (p *Platform) publishToOwners(ctx context.Context, group int, now time.Time) error {
-	if p.opts.Outboxes.Store(group).Level() < model.LevelFive {
-		return nil
-	}
 	var due bool
 	p.opts.Outboxes.Outages(group, func(l *outbox.OutageLedger) { due = l.Accounts.Due(now) })
 	if due {

@@ -75,7 +75,6 @@ func TestPlatform_deletedWhileNoticesWait(t *testing.T) {
 func noticesAfter(t *testing.T, steps []string) map[string][]*event.Event {
 	t.Helper()
 	groups := dispatchtest.NewGroups(t, &dispatchtest.Group{Stores: []*outbox.Store{dispatchtest.OpenOutbox(t)}})
-	groups.Must(0, &outbox.Raise{Level: model.LevelFive})
 	acme, x, now := &editedAccount{created: 1}, index.New(), time.Now()
 	x.Restored(twoPlatforms{})
 	p := NewPlatform(PlatformOptions{

@@ -158,7 +158,6 @@ func TestPlatform_outages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		config, x := twoPlatforms{}, index.New()
 		groups := dispatchtest.NewGroups(t, &dispatchtest.Group{Stores: []*outbox.Store{dispatchtest.OpenOutbox(t)}})
-		groups.Must(0, &outbox.Raise{Level: model.LevelFour})
 		p := NewPlatform(PlatformOptions{
 			Outboxes: groups.Set, Index: x, Accounts: platformAccounts{config}, Account: config.ReadAccount,
 			Expiry: &Expiry{Config: certified{}}, Now: time.Now, Logger: hclog.NewNullLogger(),
@@ -208,7 +207,6 @@ func TestPlatform_accounts(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		groups := dispatchtest.NewGroups(t, &dispatchtest.Group{Stores: []*outbox.Store{dispatchtest.OpenOutbox(t)}})
-		groups.Must(0, &outbox.Raise{Level: model.LevelFive})
 		now, queued := time.Now(), 0
 		p := NewPlatform(PlatformOptions{
 			Outboxes: groups.Set, Index: index.New(), Accounts: platformAccounts{}, Notify: func(report.Notice) { queued++ },

@@ -26,7 +26,7 @@ func TestHeaderSealer(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const canary = "CANARY7d1f"
-		k := newTestConfig(t)
+		k := newConfigAt(t, model.LevelTwo)
 		w, cuts := k.writer, make(chan struct{}, 3)
 		store := func(id string) {
 			cmd, err := fsm.Encode(fsm.CreateProfile{NewProfile: fsm.NewProfile{Profile: model.Profile{
@@ -52,18 +52,18 @@ func TestHeaderSealer(t *testing.T) {
 			})
 		}
 		store("old")
+		if !wait(0) {
+			t.Fatal("the old profile does not have it in the clear")
+		}
+		if err := w.SetFeatureLevel(t.Context(), job.System, model.FeatureLevel); err != nil {
+			t.Fatal(err)
+		}
 		go func() {
 			cut := func(context.Context) error { cuts <- struct{}{}; return nil }
 			if err := (HeaderSealer{Store: k.store, Writer: w, TruncateLogs: cut, Logger: hclog.NewNullLogger()}).Run(t.Context(), 1); err != nil {
 				t.Error(err)
 			}
 		}()
-		if !wait(5 * time.Second) {
-			t.Error("it was sealed below level three")
-		}
-		if err := w.SetFeatureLevel(t.Context(), job.System, model.LevelThree); err != nil {
-			t.Fatal(err)
-		}
 		if wait(time.Second) {
 			t.Error("a backup has it in the clear")
 		}

@@ -12,11 +12,13 @@ import (
 	"example.com/belfry/dispatch/history/query"
 	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/job"
-	"example.com/belfry/fsm/model"
 )
 
+// Releases 0.1 and 0.2 stored the secret headers of profiles in plain text. This file encrypts them.
+
 const (
-	// maxSealPause is the longest pause between two checks for unencrypted secret headers.
+	// minSealPause and maxSealPause bound the pause between two checks for unencrypted secret headers.
+	minSealPause = 500 * time.Millisecond
 	maxSealPause = time.Hour
 	// MethodTruncate has a node take a snapshot of the configuration and drop the log before it.
 	MethodTruncate = "config.cut"
@@ -39,17 +41,16 @@ func (HeaderSealer) Name() string { return "secret headers" }
 // can bring more, and a master key that was missing can come back.
 func (h HeaderSealer) Run(ctx context.Context, _ uint64) error {
 	var next time.Time
-	pause, masked := LevelInterval, false
-	return checkLevel(ctx, func() error {
-		if level, err := h.Store.FeatureLevel(); err != nil || level < model.LevelThree || time.Now().Before(next) {
-			return err
+	pause, masked := minSealPause, false
+	return job.Every(ctx, minSealPause, func() error {
+		if time.Now().Before(next) {
+			return nil
 		}
 		sealed, left, err := h.Writer.SealStoredHeaders(ctx)
 		if err == nil && !masked {
 			err = h.Writer.MaskStoredHeaders(ctx)
 		}
 		if err != nil {
-			next = time.Now().Add(LevelInterval)
 			return err
 		}
 		if sealed > 0 {
@@ -57,7 +58,7 @@ func (h HeaderSealer) Run(ctx context.Context, _ uint64) error {
 			if err := h.TruncateLogs(ctx); err != nil {
 				h.Logger.Warn("the raft log contains secret headers in plain text until it is truncated", "error", err)
 			}
-			pause = LevelInterval
+			pause = minSealPause
 		} else if left > 0 && pause >= time.Minute {
 			h.Logger.Warn("secret headers of profiles stay unencrypted, because the data keys of their accounts cannot be decrypted: see belfry cluster master-keys status", "profiles", left)
 		}
