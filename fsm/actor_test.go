@@ -53,8 +53,7 @@ func disableKey(disabled bool) Command {
 }
 
 // TestApply_grants: nobody gives away more than they have when the change is
-// made, whatever they had when they asked for it. Below level two the released
-// build decides, which looks at the scopes in the API only.
+// made, whatever they had when they asked for it.
 func TestApply_grants(t *testing.T) {
 	t.Parallel()
 	s := newStore(t)
@@ -67,7 +66,7 @@ func TestApply_grants(t *testing.T) {
 		h.By.Name = name
 		return h
 	}
-	mustDo(t, s, CreateKey{by("key:k"), testKey("a", "before", model.ScopeEventsWrite)}, SetFeatureLevel{head(epoch), model.LevelTwo})
+	mustDo(t, s, CreateKey{head(epoch), testKey("a", "before", model.ScopeEventsWrite)})
 	lasting, ending := testKey("a", "lasting", model.ScopeEventsRead), testKey("a", "ending", model.ScopeEventsRead)
 	ending.ExpiresAt = manager.ExpiresAt
 	for name, c := range map[string]Command{

@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"bytes"
 	"testing"
 
 	"example.com/belfry/fsm/model"
@@ -42,8 +41,7 @@ func TestAllAccounts_guarded(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s, h := newStore(t), head(epoch)
-			mustDo(t, s, bootstrap(), SetFeatureLevel{h, model.LevelFour},
-				CreateKey{h, testKey("default", "holder", model.ScopeAdminEvents)}, CreateKey{h, testKey("default", "editor", model.ScopeSubscriptionsManage)},
+			mustDo(t, s, bootstrap(), CreateKey{h, testKey("default", "holder", model.ScopeAdminEvents)}, CreateKey{h, testKey("default", "editor", model.ScopeSubscriptionsManage)},
 				CreateSubscription{h, toAll("all", ""), new(newProfile(testProfile("default", "p"), new(testSecurity("default", "s"))))}, CreateSubscription{h, plain("own"), nil},
 				CreateProfile{h, newProfile(testProfile("default", "q"), new(testSecurity("default", "t")))})
 			for who, by := range map[string]model.Actor{
@@ -70,22 +68,16 @@ func TestAllAccounts_guarded(t *testing.T) {
 	}
 }
 
-// A node of release 0.3 stops at a field that it does not know.
-func TestAllAccounts_levelAndChannel(t *testing.T) {
+func TestAllAccounts_channel(t *testing.T) {
 	t.Parallel()
-	w, l, _ := newWriter(t)
+	w, _, _ := newWriter(t)
 	ctx, by := t.Context(), model.Actor{Name: "key:root", AdminEvents: true}
-	mustDo(t, l.s, SetFeatureLevel{head(epoch), model.LevelThree})
-	if _, err := w.CreateProfile(ctx, by, model.ProfileDraft{Profile: testProfile("default", "p")}); err != nil || bytes.Contains(l.last, []byte("adminEvents")) {
-		t.Fatalf("proposed %s: %v", l.last, err)
+	if _, err := w.CreateProfile(ctx, by, model.ProfileDraft{Profile: testProfile("default", "p")}); err != nil {
+		t.Fatal(err)
 	}
-	draft, before := model.SubscriptionDraft{Subscription: toAll("all", "p")}, l.s.AppliedIndex()
-	if _, err := w.CreateSubscription(ctx, by, draft); model.CodeOf(err) != model.CodeConflict || l.s.AppliedIndex() != before {
-		t.Errorf("below level four: %v", err)
-	}
-	mustDo(t, l.s, SetFeatureLevel{head(epoch), model.LevelFour})
+	draft := model.SubscriptionDraft{Subscription: toAll("all", "p")}
 	if _, err := w.CreateSubscription(ctx, by, draft); err != nil {
-		t.Errorf("at level four: %v", err)
+		t.Errorf("on the channel of notices: %v", err)
 	}
 	draft.Channel = "SMS"
 	if _, err := w.CreateSubscription(ctx, by, draft); model.CodeOf(err) != model.CodeInvalid {

@@ -14,8 +14,8 @@ func authority(subject string, size int) model.CACertificate {
 }
 
 // The authorities of a profile and the rate of a key are kept, cleared, audited and
-// bounded; nodes of the released build never meet them.
-func TestWriter_membersOfLevelTwo(t *testing.T) {
+// bounded.
+func TestWriter_authoritiesAndRate(t *testing.T) {
 	t.Parallel()
 	w, l, _ := newWriter(t)
 	s, by, ctx := l.s, model.Actor{Name: "system"}, t.Context()
@@ -28,8 +28,6 @@ func TestWriter_membersOfLevelTwo(t *testing.T) {
 		return model.ProfilePatch{CACertificates: model.Some(cas)}
 	}
 	k := testKey("default", "k", model.ScopeEventsWrite)
-	fast := k
-	fast.ID, fast.RequestRate = "fast", 5
 	corp := authority("CN=Corp", 9)
 	refused := func(code model.Code, field string, err error) {
 		t.Helper()
@@ -47,40 +45,12 @@ func TestWriter_membersOfLevelTwo(t *testing.T) {
 		return err
 	}
 
-	_, err := w.CreateProfile(ctx, by, draft("p", corp))
-	refused(model.CodeConflict, "caCertificates", err)
-	sub := testSub("default", "s", "")
-	d := draft("p", corp)
-	_, err = w.CreateSubscription(ctx, by, model.SubscriptionDraft{Subscription: sub, Profile: &d})
-	refused(model.CodeConflict, "profile.caCertificates", err)
-	_, err = w.CreateKey(ctx, by, fast)
-	refused(model.CodeConflict, "requestRate", err)
-	if _, err = w.CreateProfile(ctx, by, draft("p")); err != nil {
+	if _, err := w.CreateProfile(ctx, by, draft("p")); err != nil {
 		t.Fatal(err)
 	}
-	if _, err = w.CreateKey(ctx, by, k); err != nil {
+	if _, err := w.CreateKey(ctx, by, k); err != nil {
 		t.Fatal(err)
 	}
-	refused(model.CodeConflict, "caCertificates", update(patch(corp)))
-	refused(model.CodeConflict, "requestRate", updateKey(model.KeyPatch{RequestRate: model.Some(5)}))
-	refused(model.CodeConflict, "transform", update(model.ProfilePatch{Transform: model.Some("payload")}))
-	transforming, filtering := draft("q"), testSub("default", "s", "p")
-	transforming.Transform, filtering.Filter = "payload", "true"
-	_, err = w.CreateProfile(ctx, by, transforming)
-	refused(model.CodeConflict, "transform", err)
-	_, err = w.CreateSubscription(ctx, by, model.SubscriptionDraft{Subscription: filtering})
-	refused(model.CodeConflict, "filter", err)
-	_, err = w.ReplaceSubscription(ctx, by, filtering)
-	refused(model.CodeConflict, "filter", err)
-	// A form that has nothing to say is no news to an old node.
-	if err := update(model.ProfilePatch{CACertificates: model.Null[[]model.CACertificate]()}); err != nil {
-		t.Error(err)
-	}
-	if err := updateKey(model.KeyPatch{RequestRate: model.Null[int]()}); err != nil {
-		t.Error(err)
-	}
-
-	mustDo(t, s, SetFeatureLevel{head(epoch), model.LevelTwo})
 	if err := update(patch(corp, authority("CN=Next", 1))); err != nil {
 		t.Fatal(err)
 	}

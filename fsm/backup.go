@@ -18,7 +18,7 @@ import (
 
 // Backup writes the whole state at one index to w, in the form of a snapshot,
 // and returns the index. Secrets stay sealed in it, as they are stored. What was
-// written before an error is useless, and CheckBackup reports that. It blocks
+// written before an error is useless, and ReadBackup reports that. It blocks
 // nothing; it ends with the cause when ctx does.
 func (s *Store) Backup(ctx context.Context, w io.Writer) (index uint64, err error) {
 	err = s.view(func(tx *bbolt.Tx) error {
@@ -74,15 +74,14 @@ func readTimedRow(tx *bbolt.Tx, k []byte) (at time.Time, rest []byte) {
 	return time.UnixMilli(int64(readUint(row[:8]))).UTC(), row[8:] //nolint:gosec // timedRow converted it from an int64
 }
 
-// CheckBackup reads a backup to its end and returns its index. It needs as much
-// room in dir as the backup has. The error of one that is damaged, cut short or
-// of another version says so.
+// CheckBackup is ReadBackup without a look at the contents.
 func CheckBackup(r io.Reader, dir string) (index uint64, err error) {
 	return ReadBackup(r, dir, nil)
 }
 
-// ReadBackup is CheckBackup, and calls see, unless it is nil, with what is in a
-// backup that is whole.
+// ReadBackup reads a backup to its end and returns its index. It needs as much room in dir as
+// the backup has. The error of one that is damaged, cut short or of another version says so. If
+// it is whole, see is called with its contents, unless it is nil.
 func ReadBackup(r io.Reader, dir string, see func(model.View) error) (index uint64, err error) {
 	tmp, err := os.MkdirTemp(dir, "backup-*")
 	if err != nil {

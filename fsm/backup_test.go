@@ -26,7 +26,7 @@ func TestStore_backup(t *testing.T) {
 		t.Fatalf("the backup is of index %d, %v", index, err)
 	}
 	dir := t.TempDir()
-	if got, err := CheckBackup(bytes.NewReader(b.Bytes()), dir); err != nil || got != index {
+	if got, err := ReadBackup(bytes.NewReader(b.Bytes()), dir, nil); err != nil || got != index {
 		t.Errorf("checked: %d, %v", got, err)
 	}
 	seen := errors.New("seen")
@@ -47,7 +47,7 @@ func TestStore_backup(t *testing.T) {
 		"one bit":    flip(b.Bytes(), b.Len()/2),
 		"of its sum": flip(b.Bytes(), b.Len()-1),
 	} {
-		if got, err := CheckBackup(bytes.NewReader(bad), dir); err == nil {
+		if got, err := ReadBackup(bytes.NewReader(bad), dir, nil); err == nil {
 			t.Errorf("%s: taken as of index %d", name, got)
 		}
 	}
@@ -86,11 +86,11 @@ func flip(b []byte, at int) []byte {
 	return b
 }
 
-// From level 3 on a backup begins with the level that it needs, in a format that the
-// released builds refuse. Below, they can read it.
+// From level 3 on a backup begins with the level that it needs, in a format that releases
+// 0.1 and 0.2 refuse.
 func TestStore_backupLevel(t *testing.T) {
 	t.Parallel()
-	s := newStore(t)
+	s := newStoreAt(t, 0)
 	mustDo(t, s, bootstrap())
 	var b bytes.Buffer
 	for _, tt := range []struct {
@@ -100,19 +100,20 @@ func TestStore_backupLevel(t *testing.T) {
 		{model.LevelTwo, "BELFRYS1\x01"},
 		{model.LevelThree, "BELFRYS1\x04\x00\x00\x00\x00\x00\x00\x00\x03"},
 		{model.LevelFour, "BELFRYS1\x04\x00\x00\x00\x00\x00\x00\x00\x04"},
+		{model.FeatureLevel, "BELFRYS1\x04" + string(be64(model.FeatureLevel))},
 	} {
 		mustDo(t, s, SetFeatureLevel{head(epoch), tt.level})
 		b.Reset()
 		if _, err := s.Backup(t.Context(), &b); err != nil || !strings.HasPrefix(b.String(), tt.head) {
 			t.Fatalf("at level %d it begins with %.17q, %v", tt.level, b.String(), err)
 		}
-		if got, err := CheckBackup(bytes.NewReader(b.Bytes()), t.TempDir()); err != nil || got != s.AppliedIndex() {
+		if got, err := ReadBackup(bytes.NewReader(b.Bytes()), t.TempDir(), nil); err != nil || got != s.AppliedIndex() {
 			t.Errorf("at level %d: index %d, %v", tt.level, got, err)
 		}
 	}
-	b.Bytes()[16] = SupportedFeatureLevel + 1
-	want := fmt.Sprintf("needs feature level %d, and this version of belfry supports only %d", SupportedFeatureLevel+1, SupportedFeatureLevel)
-	if _, err := CheckBackup(&b, t.TempDir()); err == nil || !strings.Contains(err.Error(), want) {
+	b.Bytes()[16] = model.FeatureLevel + 1
+	want := fmt.Sprintf("needs feature level %d, and this version of belfry supports only %d", model.FeatureLevel+1, model.FeatureLevel)
+	if _, err := ReadBackup(&b, t.TempDir(), nil); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("a backup of a later level: %v", err)
 	}
 }
@@ -121,7 +122,7 @@ func TestStore_backupLevel(t *testing.T) {
 func TestDatedBackup(t *testing.T) {
 	t.Parallel()
 	s := newStore(t)
-	mustDo(t, s, bootstrap(), SetFeatureLevel{head(epoch), model.LevelFour})
+	mustDo(t, s, bootstrap())
 	s, format, taken := restoredFrom(t, s, epoch)
 	if format != levelFormat || !taken.Equal(epoch) {
 		t.Errorf("format %d, taken at %s", format, taken)

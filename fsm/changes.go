@@ -42,7 +42,7 @@ func (t *txn) differences() (out []model.AuditChange, cut bool) {
 	for _, x := range t.rows {
 		out = append(out, compareRows(string(x.bucket), x.before, t.tx.Bucket(x.bucket).Get(x.key))...)
 	}
-	if t.level() >= model.LevelTwo { // before, the log is what the released build makes of it
+	if t.level() >= model.LevelTwo { // before, the log is what release 0.1 makes of it
 		maskChanges(out)
 	}
 	if len(out) > maxAuditChanges {
@@ -136,7 +136,7 @@ func cutValue(s string) string {
 }
 
 // maskChanges hides the values of profile headers whose names are secret. Records
-// of the released build have them, so it is done again when they are read.
+// of release 0.1 have them, so it is done again when they are read.
 func maskChanges(changes []model.AuditChange) {
 	for i := range changes {
 		if c := &changes[i]; c.Member == "headers" || c.Member == "computedHeaders" {

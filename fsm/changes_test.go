@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"go.etcd.io/bbolt"
 
 	"example.com/belfry/fsm/model"
 )
@@ -96,76 +95,5 @@ func TestAudit_bounds(t *testing.T) {
 	mustDo(t, s, DeleteAccount{h, "big"})
 	if r := lastRecord(t, s); r.Action != "account.delete" || !r.ChangesCut || len(r.Changes) == 0 || len(r.Changes) > maxAuditChanges {
 		t.Errorf("a large deletion is %s with %d changes, cut %t", r.Action, len(r.Changes), r.ChangesCut)
-	}
-}
-
-// Secret headers of a profile are masked when a record is made, and those that the
-// released build stored in clear when they are read.
-func TestAudit_headers(t *testing.T) {
-	t.Parallel()
-	s := seeded(t)
-	stored := func() (text string) {
-		t.Helper()
-		err := s.view(func(tx *bbolt.Tx) error {
-			for _, v := range scanBack(tx, bAudit, prefix("default")) {
-				text = string(v)
-				return nil
-			}
-			return nil
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		return text
-	}
-	p := testProfile("default", "old")
-	p.Headers = map[string]string{"Authorization": "Bearer CANARY", "X-Shop": "orders"}
-	for _, level := range []uint64{0, model.LevelTwo} {
-		if level > 0 {
-			mustDo(t, s, SetFeatureLevel{head(epoch), level})
-			p.ID = "new"
-		}
-		mustDo(t, s, CreateProfile{head(epoch), NewProfile{Profile: p}})
-		if shown := strings.Contains(stored(), "CANARY"); shown != (level == 0) {
-			t.Errorf("at level %d the record is stored as %s", level, stored())
-		}
-		want := model.AuditChange{Object: "profile " + p.ID, Member: "headers", After: `{"Authorization":"` + model.AuditMask + `","X-Shop":"orders"}`}
-		if got := lastRecord(t, s).Changes; !slices.Contains(got, want) {
-			t.Errorf("at level %d the log shows %+v", level, got)
-		}
-	}
-}
-
-// From level two on the numbers of an account's records count its own only, and
-// go on after those that the released build gave.
-func TestAudit_numbers(t *testing.T) {
-	t.Parallel()
-	s := seeded(t)
-	numbers := func(account string) (out []uint64) {
-		p, err := s.ListAudit(account, 0, 3)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, r := range p.Items {
-			out = append(out, r.Index)
-		}
-		return out
-	}
-	mustDo(t, s, CreateUser{head(epoch), testUser("default", "u1")})
-	last := numbers("default")[0]
-	if last != s.AppliedIndex() {
-		t.Errorf("below level two a record has the number %d, not the index %d of its command", last, s.AppliedIndex())
-	}
-	mustDo(t, s, SetFeatureLevel{head(epoch), model.LevelTwo}, DeleteUser{head(epoch), "default", "u1"})
-	last = numbers("default")[0]
-	mustDo(t, s, CreateAccount{head(epoch), testAccount("shop")}) // in the log of default
-	for _, name := range []string{"u2", "u3"} {
-		mustDo(t, s, CreateUser{head(epoch), testUser("shop", name)}, CreateUser{head(epoch), testUser("default", "of default "+name)})
-	}
-	if got, want := numbers("shop"), []uint64{2, 1}; !slices.Equal(got, want) {
-		t.Errorf("the new account has the records %v, want %v", got, want)
-	}
-	if got, want := numbers("default"), []uint64{last + 3, last + 2, last + 1}; !slices.Equal(got, want) {
-		t.Errorf("the old account has the records %v, want %v", got, want)
 	}
 }

@@ -7,9 +7,9 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-func TestClientAuth_needsLevelThree(t *testing.T) {
+func TestClientAuth(t *testing.T) {
 	t.Parallel()
-	w, l, _ := newWriter(t)
+	w, _, _ := newWriter(t)
 	create := func(id, method, clientID, tokenURL string) error {
 		_, err := w.CreateSecurity(t.Context(), actor, model.SecurityDraft{Security: model.Security{
 			Account: "default", ID: id, Type: model.CredentialsOAuth, GrantType: model.GrantClientCredentials, TokenURL: tokenURL, ClientID: clientID, ClientAuthMethod: method,
@@ -20,18 +20,10 @@ func TestClientAuth_needsLevelThree(t *testing.T) {
 	if err := create("o", "", "c", url); err != nil {
 		t.Fatal(err)
 	}
-	for _, level := range []uint64{model.LevelTwo, model.LevelThree} {
-		mustDo(t, l.s, SetFeatureLevel{head(epoch), level})
-		for _, method := range []string{model.ClientSecretBasicUnencoded, model.TLSClientAuth} {
-			patch := model.SecurityPatch{ClientAuthMethod: model.Some(method)}
-			_, updated := w.UpdateSecurity(t.Context(), actor, "default", "o", patch)
-			// As a node of an earlier version proposes it.
-			_, applied := ask[model.Refs](t.Context(), w, UpdateSecurity{Header: w.head(actor), Account: "default", ID: "o", Patch: patch})
-			for i, err := range []error{create(method, method, "c", url), updated, applied} {
-				if level == model.LevelThree && err != nil || level == model.LevelTwo && model.CodeOf(err) != model.CodeConflict {
-					t.Errorf("level %d, %s, way %d: %v", level, method, i, err)
-				}
-			}
+	for _, method := range []string{model.ClientSecretBasicUnencoded, model.TLSClientAuth} {
+		_, updated := w.UpdateSecurity(t.Context(), actor, "default", "o", model.SecurityPatch{ClientAuthMethod: model.Some(method)})
+		if err := errors.Join(create(method, method, "c", url), updated); err != nil {
+			t.Errorf("%s: %v", method, err)
 		}
 	}
 	for field, err := range map[string]error{

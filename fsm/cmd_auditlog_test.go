@@ -75,12 +75,11 @@ func wantDeleted(t *testing.T, s *Store, want ...string) {
 // INV fsm-audit-own-life, at every level and after an upgrade.
 func TestAudit_namesake(t *testing.T) {
 	t.Parallel()
-	for _, level := range []uint64{1, model.LevelTwo, model.LevelThree} {
+	for _, level := range []uint64{1, model.LevelTwo, model.LevelThree, model.FeatureLevel} {
 		t.Run(fmt.Sprint("level ", level), func(t *testing.T) {
 			t.Parallel()
-			w, l, _ := newWriter(t)
+			w, l, _ := newWriterAt(t, level)
 			s := l.s
-			mustDo(t, s, SetFeatureLevel{head(epoch), level})
 			mustDo(t, s, append(customer(0, "a", "b"), leaves(1))...)
 			wantAudit(t, s, model.AuditOfCurrent, "")
 			wantAudit(t, s, model.AuditOfDeleted, "b@1 a@1")
@@ -94,10 +93,7 @@ func TestAudit_namesake(t *testing.T) {
 			check()
 			if level < model.LevelThree {
 				wantDeleted(t, s)
-				if err := w.CloseAuditLogs(t.Context()); model.CodeOf(err) != model.CodeConflict {
-					t.Errorf("closed below level three: %v", err)
-				}
-				mustDo(t, s, SetFeatureLevel{head(epoch), model.LevelThree})
+				mustDo(t, s, raiseTo(model.FeatureLevel))
 			}
 			if err := w.CloseAuditLogs(t.Context()); err != nil {
 				t.Fatal(err)
@@ -112,30 +108,10 @@ func TestAudit_namesake(t *testing.T) {
 	}
 }
 
-// Whatever comes before the leader has closed the old logs keeps them apart too.
-func TestAudit_namesakeBeforeClosing(t *testing.T) {
-	t.Parallel()
-	for name, around := range map[string][2][]Command{
-		"created": {nil, customer(2, "b")},
-		"deleted": {customer(2, "b"), nil},
-	} {
-		s := newStore(t)
-		s.limits.audit = 2
-		mustDo(t, s, slices.Concat([]Command{bootstrap(), SetFeatureLevel{head(epoch), model.LevelTwo}}, customer(0, "a"), []Command{leaves(1)}, around[0])...)
-		// The operator's log no longer says when the first one was deleted.
-		mustDo(t, s, SetFeatureLevel{head(epoch), model.LevelThree}, CreateUser{head(epoch), testUser("default", "x")})
-		mustDo(t, s, slices.Concat(around[1], []Command{leaves(3)}, customer(4, "c", "d", "e"))...)
-		wantAudit(t, s, model.AuditOfAll, "e d b@3 a@0")
-		if p, err := s.ListAudit("shop", 0, 1); err != nil || p.Items[0].Index != 3 {
-			t.Errorf("%s: the third record of the account is %+v, %v", name, p.Items, err)
-		}
-	}
-}
-
 func TestAudit_retention(t *testing.T) {
 	t.Parallel()
 	const age = 10 * 24 * time.Hour
-	w, l, _ := newWriter(t)
+	w, l, _ := newWriterAt(t, model.LevelTwo)
 	s := l.s
 	forget := func(now time.Time) {
 		t.Helper()
@@ -144,9 +120,8 @@ func TestAudit_retention(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	mustDo(t, s, SetFeatureLevel{head(epoch), model.LevelTwo})
 	mustDo(t, s, append(customer(0, "a"), leaves(1))...)
-	mustDo(t, s, SetFeatureLevel{head(epoch), model.LevelThree}, TidyAuditLogs{Header: head(epoch.AddDate(0, 0, 20)), Close: []string{"shop", "shop", "default"}})
+	mustDo(t, s, raiseTo(model.FeatureLevel), TidyAuditLogs{Header: head(epoch.AddDate(0, 0, 20)), Close: []string{"shop", "shop", "default"}})
 	mustDo(t, s, slices.Concat(customer(21, "b"), []Command{leaves(22)}, customer(23, "c"))...)
 
 	forget(epoch.AddDate(0, 0, 30)) // the time of the first counts from the upgrade
@@ -174,14 +149,14 @@ func TestAudit_retention(t *testing.T) {
 
 func TestTidyAuditLogs_limits(t *testing.T) {
 	t.Parallel()
-	w, l, _ := newWriter(t)
+	w, l, _ := newWriterAt(t, model.LevelTwo)
 	s, h := l.s, head(epoch)
-	cs := slices.Concat([]Command{SetFeatureLevel{h, model.LevelTwo}}, customer(0), slices.Repeat([]Command{AuditReplay{h, "shop", "a", ""}}, maxForgottenRecords+1), []Command{leaves(0)})
+	cs := slices.Concat(customer(0), slices.Repeat([]Command{AuditReplay{h, "shop", "a", ""}}, maxForgottenRecords+1), []Command{leaves(0)})
 	for i := range maxClosedLogs {
 		id := fmt.Sprint("t", i)
 		cs = append(cs, CreateAccount{h, testAccount(id)}, AuditReplay{h, id, "a", ""}, DeleteAccount{h, id})
 	}
-	for part := range slices.Chunk(append(cs, SetFeatureLevel{h, model.LevelThree}), 500) {
+	for part := range slices.Chunk(append(cs, raiseTo(model.FeatureLevel)), 500) {
 		var batch []*raft.Log
 		for i, c := range part {
 			batch = append(batch, entry(t, s.AppliedIndex()+uint64(i)+1, c))

@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"slices"
 	"strconv"
 
 	"go.etcd.io/bbolt"
@@ -53,26 +52,4 @@ func hidesBuiltIn(tx *bbolt.Tx) bool { return tx.Bucket(bCluster).Get(key(kHidin
 func hiddenByDefault(tx *bbolt.Tx, name string) bool {
 	c, builtIn := model.BuiltInAt(levelIn(tx)).Channel(name)
 	return builtIn && !c.Reserved && hidesBuiltIn(tx)
-}
-
-// allHidden reports whether the platform hides every built-in channel of release 0.3, except the
-// reserved one.
-func allHidden(tx *bbolt.Tx) bool {
-	return !slices.ContainsFunc(model.BuiltInAt(model.LevelThree).Channels(), func(c model.Channel) bool {
-		row, _ := channelAt(tx, c.Name)
-		return !row.Hidden && !c.Reserved
-	})
-}
-
-// addLevelFourNames adds the built-in names of feature level four to the catalogue. The new channel,
-// INSTAGRAM, starts hidden if all others are, or it would turn up in the portal of a platform that
-// sends no messages. Below that level, hiding every channel was the only way to express HideBuiltIn.
-func (t *txn) addLevelFourNames() {
-	if t.level() < model.LevelFour && allHidden(t.tx) {
-		t.put(bCluster, key(kHiding), []byte{1})
-	}
-	if _, declared := channelAt(t.tx, model.ChannelInstagram); !declared && allHidden(t.tx) {
-		t.put(bCluster, key(kChannel, model.ChannelInstagram), encodeRow(channelRow{Hidden: true, Version: t.index}))
-	}
-	t.redeclared.note(model.ChannelInstagram, nil)
 }

@@ -91,15 +91,10 @@ func renewed(p model.Profile, auth model.Security) model.RenewedProfile {
 }
 
 // Renew gives all profiles of r its new certificate in one change, each as an ordinary update.
-// CodeChanged: r is out of date, and nothing was changed. Below feature level three a profile that
-// has begun to use the old certificate since r was read keeps it.
+// CodeChanged: r is out of date, and nothing was changed.
 func (w *Writer) Renew(ctx context.Context, by model.Actor, r model.Renewal) error {
-	level, err := w.o.Store.FeatureLevel()
-	switch {
-	case err != nil || len(r.Profiles) == 0:
-		return err
-	case level < model.LevelTwo:
-		return errUpgradeFirst("")
+	if len(r.Profiles) == 0 {
+		return nil
 	}
 	account, c := r.Old.Account, Together{Header: w.head(by)}
 	var steps []preparedStep
@@ -108,13 +103,11 @@ func (w *Writer) Renew(ctx context.Context, by model.Actor, r model.Renewal) err
 			Header: Header{Seen: p.Version}, Account: account, ID: p.ID, Patch: model.ProfilePatch{CertificateID: model.Some(r.New.ID)},
 		}})
 	}
-	if level >= model.LevelThree {
-		steps = append(steps, preparedStep{Command: RenewCertificate{Header: Header{Seen: r.New.Version()}, Account: account, ID: r.Old.ID, NewID: r.New.ID}})
-	}
+	steps = append(steps, preparedStep{Command: RenewCertificate{Header: Header{Seen: r.New.Version()}, Account: account, ID: r.Old.ID, NewID: r.New.ID}})
 	for _, s := range steps {
 		c.Steps = append(c.Steps, Step{s.Command})
 	}
-	err = w.propose(ctx, c, nil)
+	err := w.propose(ctx, c, nil)
 	if code := model.CodeOf(err); code == model.CodeChanged || code == model.CodeNotFound {
 		return errRenewalOvertaken(r.Old.ID)
 	}

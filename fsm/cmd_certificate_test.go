@@ -8,12 +8,9 @@ import (
 )
 
 // renewalWriter has the certificates old, new and other, and the profiles p and q with old.
-func renewalWriter(t *testing.T, level uint64) *Writer {
+func renewalWriter(t *testing.T) *Writer {
 	t.Helper()
 	w, _, _ := newWriter(t)
-	if level > 0 {
-		succeeds(t, w.SetFeatureLevel(t.Context(), actor, level))
-	}
 	for _, id := range []string{"old", "new", "other"} {
 		addCertificate(t, w, id)
 	}
@@ -58,46 +55,31 @@ func usersOf(t *testing.T, w *Writer, certificate string) int {
 	return p.Total
 }
 
-func TestRenew_levels(t *testing.T) {
+func TestRenew(t *testing.T) {
 	t.Parallel()
-	for level, want := range map[uint64][]string{
-		0:                nil,
-		model.LevelTwo:   {"profile.update q", "profile.update p"},
-		model.LevelThree: {"certificate.renew old", "profile.update q", "profile.update p"},
-	} {
-		w := renewalWriter(t, level)
-		err := w.Renew(t.Context(), actor, renewalOf(t, w))
-		if want == nil {
-			if model.CodeOf(err) != model.CodeConflict || usersOf(t, w, "old") != 2 {
-				t.Errorf("level %d: %v, want a conflict and no change", level, err)
-			}
-			continue
+	w := renewalWriter(t)
+	want := []string{"certificate.renew old", "profile.update q", "profile.update p"}
+	succeeds(t, w.Renew(t.Context(), actor, renewalOf(t, w)))
+	succeeds(t, w.Renew(t.Context(), actor, renewalOf(t, w))) // again: nothing is written
+	log, err := w.o.Store.ListAudit("default", 0, len(want))
+	succeeds(t, err)
+	var got []string
+	for _, r := range log.Items {
+		got = append(got, r.Action+" "+r.Object)
+		if len(r.Changes) != 1 || r.Changes[0].After != "new" || r.Actor != actor.Name {
+			t.Errorf("record %+v", r)
 		}
-		succeeds(t, err)
-		succeeds(t, w.Renew(t.Context(), actor, renewalOf(t, w))) // again: nothing is written
-		log, err := w.o.Store.ListAudit("default", 0, len(want))
-		succeeds(t, err)
-		var got []string
-		for _, r := range log.Items {
-			got = append(got, r.Action+" "+r.Object)
-			if len(r.Changes) != 1 || r.Changes[0].After != "new" || r.Actor != actor.Name {
-				t.Errorf("level %d: record %+v", level, r)
-			}
-		}
-		if !slices.Equal(got, want) || usersOf(t, w, "new") != 2 {
-			t.Errorf("level %d: records %q, want %q; %d profiles moved", level, got, want, usersOf(t, w, "new"))
-		}
-		if err := w.propose(t.Context(), RenewCertificate{w.head(actor), "default", "old", "new"}, nil); (err == nil) != (level == model.LevelThree) {
-			t.Errorf("level %d: the last step alone: %v", level, err)
-		}
-		succeeds(t, w.DeleteCertificate(t.Context(), actor, "default", "old"))
 	}
+	if !slices.Equal(got, want) || usersOf(t, w, "new") != 2 {
+		t.Errorf("records %q, want %q; %d profiles moved", got, want, usersOf(t, w, "new"))
+	}
+	succeeds(t, w.DeleteCertificate(t.Context(), actor, "default", "old"))
 }
 
 // INV fsm-renewal-complete.
 func TestRenew_overtaken(t *testing.T) {
 	t.Parallel()
-	w := renewalWriter(t, model.LevelThree)
+	w := renewalWriter(t)
 	for _, tc := range []struct {
 		name      string
 		meanwhile func()
@@ -125,7 +107,7 @@ func TestRenew_overtaken(t *testing.T) {
 
 func TestRenewal(t *testing.T) {
 	t.Parallel()
-	w := renewalWriter(t, model.LevelThree)
+	w := renewalWriter(t)
 	for id, s := range map[string]model.Security{
 		"basic": {Type: model.CredentialsBasic, Username: "u"},
 		"oauth": {Type: model.CredentialsOAuth, GrantType: model.GrantPassword, Username: "u", ClientID: "c", TokenURL: "https://id.test/"},
@@ -163,7 +145,7 @@ func TestRenewal(t *testing.T) {
 
 func TestListCertificates_inUse(t *testing.T) {
 	t.Parallel()
-	s, f := renewalWriter(t, 0).o.Store, model.CertificateFilter{InUse: true}
+	s, f := renewalWriter(t).o.Store, model.CertificateFilter{InUse: true}
 	page, err := s.ListCertificates("default", f, 0, 10)
 	succeeds(t, err)
 	part, err := s.CertificatesBefore("default", f, 1<<40, 10)

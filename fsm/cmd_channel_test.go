@@ -6,7 +6,6 @@ import (
 	"maps"
 	"math/rand/v2"
 	"path/filepath"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -51,7 +50,7 @@ func resubscribe(events ...string) Command {
 
 func prepareCatalogue(t *testing.T, s *Store) *Store {
 	t.Helper()
-	mustDo(t, s, bootstrap(), SetFeatureLevel{head(epoch), model.LevelThree}, CreateProfile{head(epoch), newProfile(testProfile("default", "p"), nil)})
+	mustDo(t, s, bootstrap(), CreateProfile{head(epoch), newProfile(testProfile("default", "p"), nil)})
 	return s
 }
 
@@ -227,7 +226,7 @@ func (g *generator) catalogueCommand(kind int) Command {
 		return names
 	}
 	h := head(epoch)
-	h.AllowArchived = g.topLevel >= model.LevelFour && g.chance(3)
+	h.AllowArchived = g.chance(3)
 	switch kind {
 	case 0:
 		return putChannel(channel, some("", "", "", "!")...)
@@ -257,12 +256,7 @@ func TestChannel_reference(t *testing.T) {
 	mustDo(t, s, putChannel("SMS"))
 	mustDo(t, other, putChannel("SMS"))
 	ref, codes := catalogueReference{map[string]map[string]bool{"SMS": {}}, map[[2]string][]string{}}, map[model.Code]int{}
-	for round := range 1200 {
-		if round == 600 {
-			g.topLevel = model.LevelFour
-			mustDo(t, s, SetFeatureLevel{head(epoch), g.topLevel})
-			mustDo(t, other, SetFeatureLevel{head(epoch), g.topLevel})
-		}
+	for range 1200 {
 		batch, want := make([]*raft.Log, 1+g.IntN(8)), map[int]bool{}
 		for i := range batch {
 			c := g.catalogueCommand(g.IntN(8))
@@ -320,7 +314,8 @@ func (w *catalogueWatcher) Restored(model.View)                   { w.seen = w.s
 func TestStore_Catalogue(t *testing.T) {
 	t.Parallel()
 	w := &catalogueWatcher{}
-	w.s = openStore(t, filepath.Join(t.TempDir(), "state.db"), w)
+	w.s = openStoreAt(t, 0, filepath.Join(t.TempDir(), "state.db"), w) // the watcher needs the store first
+	mustDo(t, w.s, raiseTo(model.FeatureLevel))
 	s := prepareCatalogue(t, w.s)
 	empty := snapshotOf(t, s)
 	const example = `{"z":1.50,"a":"<b>&\\u003c","n":12345678901234567890}`
@@ -352,7 +347,7 @@ func TestStore_Catalogue(t *testing.T) {
 		t.Error("an unchanged event type was decoded again")
 	}
 	mustDo(t, s, DeleteSubscription{head(epoch), "default", "B", "s"}, DeleteChannel{head(epoch), "B"}, DeleteChannel{head(epoch), "C"})
-	if w.seen.Undeclared() || len(w.seen.Channels()) != len(model.BuiltInAt(model.LevelThree).Channels()) {
+	if w.seen.Undeclared() || len(w.seen.Channels()) != len(model.BuiltInAt(model.FeatureLevel).Channels()) {
 		t.Errorf("after the last deletion: %v", w.seen)
 	}
 	if err := restore(s, empty); err != nil || !w.seen.Undeclared() {
@@ -395,14 +390,7 @@ func TestChannels(t *testing.T) {
 	ctx, by, c, s := t.Context(), model.Actor{Name: "system"}, Channels{w}, l.s
 	billing := putChannel("B", "x", "y").Change
 	one := []model.ObjectChange{{At: "channels[0]", Entity: model.EntityChannel, ID: "B", ChannelChange: &billing}}
-	mustDo(t, s, SetFeatureLevel{head(epoch), model.LevelTwo})
-	_, together := w.Together(ctx, by, one, nil, true)
-	for _, err := range []error{c.Change(ctx, by, billing), c.Delete(ctx, by, "B"), together, do(t, s, putChannel("B")), do(t, s, steps(putChannel("B")))} {
-		if model.CodeOf(err) != model.CodeConflict || !strings.Contains(err.Error()+shown(err), "upgrade the others first") {
-			t.Fatalf("below level 3: %v", err)
-		}
-	}
-	mustDo(t, s, SetFeatureLevel{head(epoch), model.LevelThree}, CreateProfile{head(epoch), newProfile(testProfile("default", "p"), nil)})
+	mustDo(t, s, CreateProfile{head(epoch), newProfile(testProfile("default", "p"), nil)})
 	for _, want := range []int{1, 0} {
 		if out, err := w.Together(ctx, by, one, nil, false); err != nil || len(out) != want {
 			t.Fatalf("%+v, %v; want %d changes", out, err, want)
@@ -427,91 +415,7 @@ func TestChannels(t *testing.T) {
 	}
 }
 
-// The last command of a row gets the answer. Then the catalogue shows the wanted INSTAGRAM.
-func TestChannel_levelFour(t *testing.T) {
-	t.Parallel()
-	const ig, builtIn = model.ChannelInstagram, "[DELIVERY INBOUND_MESSAGE]"
-	type cs = []Command
-	raise, drop := SetFeatureLevel{head(epoch), model.LevelFour}, DeleteChannel{head(epoch), ig}
-	put := patchChannel(model.ChannelSpec{Name: ig, Events: eventTypes("x")}.Change())
-	patch := patchChannel(model.ChannelChange{Name: ig, Events: eventTypes("x")})
-	hide := func(name string) Command {
-		return ChangeChannel{Header: head(epoch), Change: model.ChannelChange{Name: name, Hidden: model.Some(true)}}
-	}
-	var hiding cs
-	for _, c := range model.BuiltInAt(model.LevelThree).Channels() {
-		if !c.Reserved {
-			hiding = append(hiding, hide(c.Name))
-		}
-	}
-	hideAll, update := steps(hiding...), subscribeTo("s", "RCS", "PROVIDER_UPDATE")
-	on, off := HideBuiltIn{head(epoch), true}, HideBuiltIn{head(epoch), false}
-	builtInChange := func(c model.ChannelChange) Command { return ChangeChannel{Header: head(epoch), Change: c} }
-	show, describe := builtInChange(model.ChannelChange{Name: ig, Hidden: model.Some(false)}), builtInChange(model.ChannelChange{Name: ig, Description: model.Some("d")})
-	later := func(more ...Command) cs { return append(cs{put, raise, on, drop}, more...) } // it becomes built in after the setting
-	for name, tc := range map[string]struct {
-		commands cs
-		code     model.Code
-		want     string
-	}{
-		"no setting before":         {cs{on}, model.CodeConflict, "[]"},
-		"setting leaves present":    {cs{raise, on}, "", builtIn},
-		"setting hides later":       {later(), "", "hidden " + builtIn},
-		"later is described":        {later(describe), "", "hidden " + builtIn},
-		"later is shown":            {later(show), "", builtIn},
-		"shown is reset":            {later(show, drop), "", "hidden " + builtIn},
-		"later is replaced":         {later(put), "", "own [x]"},
-		"setting ends":              {later(off), "", "hidden " + builtIn},
-		"reset without setting":     {later(off, drop), "", builtIn},
-		"all hidden is the setting": {cs{hideAll, put, raise, builtInChange(model.ChannelChange{Name: "SMS", Hidden: model.Some(false)}), drop}, "", "hidden " + builtIn},
-		"no channel before":         {cs{subscribeTo("s", ig)}, model.CodeInvalid, "[]"},
-		"no event before":           {cs{hide("RCS"), update}, model.CodeInvalid, "[]"},
-		"the channel after":         {cs{raise, subscribeTo("s", ig, "DELIVERY")}, "", builtIn},
-		"the event after":           {cs{hide("RCS"), raise, update}, "", builtIn},
-		"own stays own":             {cs{put, raise, subscribeTo("p", ig, "x*"), subscribeTo("s", ig, "DELIVERY")}, model.CodeInvalid, "own [x]"},
-		"own gives way":             {cs{put, raise, drop}, "", builtIn},
-		"replaced":                  {cs{raise, put, subscribeTo("s", ig, "x*"), drop}, model.CodeInUse, "own [x]"},
-		"not replaced in use":       {cs{raise, subscribeTo("s", ig), put}, model.CodeInUse, builtIn},
-		"extended in use":           {cs{raise, subscribeTo("s", ig), patch}, "", "[DELIVERY INBOUND_MESSAGE x]"},
-		"some are hidden":           {cs{hide("SMS"), raise}, "", builtIn},
-		"all are hidden":            {cs{hideAll, raise}, "", "hidden " + builtIn},
-		"own is not hidden":         {cs{hideAll, put, raise}, "", "own [x]"},
-		"nor is a later own":        {cs{hideAll, raise, patch}, "", "own [x]"},
-		"hidden after own":          {cs{hideAll, put, raise, drop}, "", "hidden " + builtIn},
-		"nothing after own before":  {cs{hideAll, put, drop}, "", "[]"},
-		"an earlier lookalike":      {cs{putChannel("Instagram"), raise, hide(ig)}, "", "hidden " + builtIn},
-		"a later lookalike":         {cs{raise, hide(ig), putChannel("Instagram"), put}, model.CodeInvalid, "hidden " + builtIn},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			s, last := prepareCatalogue(t, newStore(t)), len(tc.commands)-1
-			for _, c := range tc.commands[:last] {
-				mustDo(t, s, c)
-			}
-			err := do(t, s, tc.commands[last])
-			restored := newStore(t)
-			if err := restore(restored, snapshotOf(t, s)); err != nil || !reflect.DeepEqual(restored.Catalogue().Channels(), s.Catalogue().Channels()) {
-				t.Errorf("a restored store has another catalogue: %v", err)
-			}
-			if notices, _ := s.Catalogue().Channel(model.ChannelNotices); notices.Declared.Hidden {
-				t.Error("the notices are hidden")
-			}
-			c, _ := s.Catalogue().Channel(ig)
-			got := fmt.Sprint(c.Events)
-			if c.Own {
-				got = "own " + got
-			}
-			if c.Declared.Hidden {
-				got = "hidden " + got
-			}
-			if model.CodeOf(err) != tc.code || got != tc.want {
-				t.Errorf("got %v and %s, want %q and %s", err, got, tc.code, tc.want)
-			}
-		})
-	}
-}
-
-// Older nodes could decode neither step, and a step's permission does not pass to the next.
+// A step's permission does not pass to the next.
 func TestTogether_moved(t *testing.T) {
 	t.Parallel()
 	w, l, _ := newWriter(t)
@@ -529,9 +433,6 @@ func TestTogether_moved(t *testing.T) {
 			t.Errorf("%v and routing %q, want %q and %q", err, a.Routing, code, routing)
 		}
 	}
-	want(model.CodeConflict, "", best)
-	want(model.CodeConflict, "", subscribe("a", true))
-	mustDo(t, s, SetFeatureLevel{head(epoch), model.LevelFour})
 	want(model.CodeInvalid, "", best, subscribe("a", true), subscribe("b", false))
 	want("", model.RoutingBest, best, subscribe("a", true))
 }

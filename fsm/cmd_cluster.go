@@ -9,9 +9,6 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// SupportedFeatureLevel is the highest feature level this version can apply.
-const SupportedFeatureLevel = model.FeatureLevel
-
 // The commands of the cluster itself.
 type (
 	// SetPartitions replaces the partition table when its version is still
@@ -56,8 +53,8 @@ func readPartitions(tx *bbolt.Tx) model.PartitionTable {
 }
 
 func (c SetFeatureLevel) apply(t *txn) (any, error) {
-	if c.Level > SupportedFeatureLevel {
-		panic(fmt.Sprintf("fsm: the cluster uses feature level %d, and this version of belfry supports only %d: run the version of the other nodes", c.Level, SupportedFeatureLevel))
+	if c.Level > model.FeatureLevel {
+		panic(fmt.Sprintf("fsm: the cluster uses feature level %d, and this version of belfry supports only %d: run the version of the other nodes", c.Level, model.FeatureLevel))
 	}
 	if cur := t.level(); c.Level <= cur {
 		return nil, model.Errorf(model.CodeConflict, "the feature level is already %d", cur)

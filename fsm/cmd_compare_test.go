@@ -17,12 +17,12 @@ type guessing struct {
 	now time.Time
 }
 
-func newGuessing(t *testing.T, level uint64, settings int) *guessing {
+func newGuessing(t *testing.T, settings int) *guessing {
 	t.Helper()
 	w, l, _ := newWriter(t)
 	g, h := &guessing{w, t, l, epoch}, head(epoch)
 	w.o.Now = func() time.Time { return g.now }
-	mustDo(t, l.s, SetFeatureLevel{h, level}, CreateKey{h, testKey("default", "dev")}, CreateKey{h, testKey("default", "other")}, CreateKey{h, testKey("default", "ci")},
+	mustDo(t, l.s, CreateKey{h, testKey("default", "dev")}, CreateKey{h, testKey("default", "other")}, CreateKey{h, testKey("default", "ci")},
 		CreateKey{h, testKey("default", "trusted", model.ScopeSecurityReveal)})
 	for i := range settings {
 		d := model.SecurityDraft{Security: testSecurity("default", fmt.Sprint("s", i)), Clear: map[model.SecretField]model.Secret{model.FieldPassword: model.NewSecret("right")}}
@@ -70,7 +70,7 @@ func (g *guessing) recorded(want int) {
 // INV fsm-guesses-bounded.
 func TestWriter_guessesOfSecrets(t *testing.T) {
 	t.Parallel()
-	g := newGuessing(t, model.LevelThree, 2)
+	g := newGuessing(t, 2)
 	g.plan("dev", "", "right")
 	g.plan("ci", "", "right", "right")
 	before := g.log.s.AppliedIndex()
@@ -113,21 +113,6 @@ func TestWriter_guessesOfSecrets(t *testing.T) {
 	g.recorded(MaxMismatches + 1)
 }
 
-func TestWriter_guessesBelowLevelThree(t *testing.T) {
-	t.Parallel()
-	g := newGuessing(t, model.LevelTwo, 1)
-	before := g.log.s.AppliedIndex()
-	for i := range MaxMismatches + 1 {
-		g.plan("dev", "", fmt.Sprint("guess-", i))
-	}
-	if g.log.s.AppliedIndex() != before {
-		t.Error("a command that older nodes do not know was proposed")
-	}
-	if err := do(t, g.log.s, CompareSecrets{head(epoch), "default", nil}); model.CodeOf(err) != model.CodeConflict {
-		t.Error(err)
-	}
-}
-
 // One request can replace any number of secrets, but it uses up what the account has.
 func TestCompareSecrets_account(t *testing.T) {
 	t.Parallel()
@@ -139,7 +124,7 @@ func TestCompareSecrets_account(t *testing.T) {
 		}
 		return c
 	}
-	mustDo(t, s, bootstrap(), SetFeatureLevel{h, model.LevelThree}, CreateAccount{h, testAccount("a")},
+	mustDo(t, s, bootstrap(), CreateAccount{h, testAccount("a")},
 		differing("a", "s", MaxAccountMismatches-1), differing("a", "t", 1), differing("default", "s", 2*MaxAccountMismatches))
 	for _, account := range []string{"a", "default"} {
 		if err := do(t, s, CompareSecrets{h, account, []Comparison{{ID: "new"}}}); model.CodeOf(err) != model.CodeLimit {
@@ -177,7 +162,7 @@ func TestWriter_guessesOfHeaders(t *testing.T) {
 			return model.ProfilePatch{ComputedHeaders: model.Some(headers{"X-Token": value})}
 		},
 	} {
-		g, p := newGuessing(t, model.LevelThree, 0), testProfile("default", "p")
+		g, p := newGuessing(t, 0), testProfile("default", "p")
 		p.Headers, p.ComputedHeaders = headers{"X-Key": "'right'", "X-Shop": "north"}, headers{"X-Token": "'right'"}
 		if _, err := g.CreateProfile(t.Context(), actor, model.ProfileDraft{Profile: p}); err != nil {
 			t.Fatal(err)

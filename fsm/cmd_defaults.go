@@ -80,42 +80,28 @@ func (d Defaults) Get() (model.ProfileDefaults, error) { return d.Writer.o.Store
 // Set replaces them. Existing profiles keep theirs.
 func (d Defaults) Set(ctx context.Context, by model.Actor, to model.ProfileDefaults) error {
 	old, err := d.Get()
-	if err := cmp.Or(err, d.allows(to)); err != nil {
+	if err != nil {
 		return err
 	}
-	return d.Writer.propose(ctx, SetDefaults{Header: d.Writer.edit(ctx, by), Defaults: d.withSchemeForms(old, to)}, nil)
+	return d.Writer.propose(ctx, SetDefaults{Header: d.Writer.edit(ctx, by), Defaults: withSchemeForms(old, to)}, nil)
 }
 
 // withSchemeForms returns to, the defaults that replace old, with SchemeForms set. The value changes
 // only when the signing scheme does.
-func (d Defaults) withSchemeForms(old, to model.ProfileDefaults) model.ProfileDefaults {
+func withSchemeForms(old, to model.ProfileDefaults) model.ProfileDefaults {
 	to.SchemeForms = old.SchemeForms
 	if to.Signing.Scheme != old.Signing.Scheme {
 		row, _ := to.Signing.Row()
-		to.SchemeForms = row.FormStyle != "" && d.Writer.allowsFrom(model.LevelFour, "") == nil
+		to.SchemeForms = row.FormStyle != ""
 	}
 	return to
-}
-
-// allows rejects defaults that some node could not apply.
-func (d Defaults) allows(to model.ProfileDefaults) error {
-	if to.DisableAfterDays != 0 {
-		return d.Writer.allowsFrom(model.LevelFive, "disableAfterDays")
-	}
-	if to.Routing != "" {
-		return d.Writer.allowsFrom(model.LevelFour, "routing")
-	}
-	return d.Writer.allowsFrom(model.LevelThree, "")
 }
 
 // step is Set as one of several changes.
 func (d Defaults) step(s preparedStep, to model.ProfileDefaults) (preparedStep, error) {
 	old, err := d.Get()
-	to = d.withSchemeForms(old, to)
-	if s, err = s.unless(SetDefaults{Defaults: to}, old, to, err); s.Command != nil {
-		err = d.allows(to)
-	}
-	return s, err
+	to = withSchemeForms(old, to)
+	return s.unless(SetDefaults{Defaults: to}, old, to, err)
 }
 
 // foresee gives the outcomes of new profiles the defaults that they will record. The steps are in their order.

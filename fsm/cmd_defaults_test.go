@@ -26,7 +26,7 @@ func TestSetDefaults(t *testing.T) {
 			}
 		}
 	}
-	mustDo(t, s, SetFeatureLevel{h, model.LevelThree}, create("before"), set("one"))
+	mustDo(t, s, create("before"), set("one"))
 	if d := cmp.Diff([]model.AuditChange{{Object: "defaults profiles", Member: "userAgent", After: "one"}}, lastRecord(t, s).Changes); d != "" {
 		t.Errorf("audit (-want +got):\n%s", d)
 	}
@@ -55,34 +55,12 @@ func TestSetDefaults(t *testing.T) {
 	mustDo(t, s, stale)
 }
 
-func TestShape_needsLevelThree(t *testing.T) {
-	t.Parallel()
-	s, h := seeded(t), head(epoch)
-	mustDo(t, s, SetFeatureLevel{h, model.LevelTwo}, CreateProfile{h, newProfile(testProfile("a", "q"), nil)})
-	commands := []Command{SetDefaults{Header: h}}
-	for _, patch := range []model.ProfilePatch{
-		{ContentType: model.Some(model.ContentTypeForm)},
-		{Envelope: model.Some(model.EnvelopeNone)},
-		{UserAgent: model.Some("a")},
-		{HeaderPrefix: model.Some("A-")},
-		{ComputedHeaders: model.Some(map[string]string{"A": "1"})},
-	} {
-		commands = append(commands, UpdateProfile{h, "a", "q", patch}, CreateProfile{h, newProfile(patch.Apply(testProfile("a", "r")), nil)})
-	}
-	for _, c := range commands {
-		if err := do(t, s, c); model.CodeOf(err) != model.CodeConflict {
-			t.Errorf("%+v: %v", c, err)
-		}
-	}
-}
-
 func TestComputedHeaders_apartFromAuthentication(t *testing.T) {
 	t.Parallel()
 	s, h := seeded(t), head(epoch)
 	p := testProfile("a", "q")
 	p.ComputedHeaders = map[string]string{"authorization": "payload.token"}
 	basic := model.Security{Account: "a", ID: "basic", Type: model.CredentialsBasic, Username: "u", Secrets: map[model.SecretField]model.Sealed{model.FieldPassword: {1}}}
-	mustDo(t, s, SetFeatureLevel{h, model.LevelThree})
 	const want = "invalid computedHeaders.authorization: is set by the authentication setting basic: use another name"
 	inline := show(do(t, s, CreateProfile{h, newProfile(p, &basic)}))
 	mustDo(t, s, CreateSecurity{h, basic}, CreateProfile{h, newProfile(p, nil)})

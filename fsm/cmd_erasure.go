@@ -53,12 +53,6 @@ type (
 		Header
 		Erasure model.Erasure `json:"erasure"`
 	}
-	// EraseDeleted creates jobs for accounts that were deleted below that level. It skips
-	// the names that need none.
-	EraseDeleted struct {
-		Header
-		EventNames []string `json:"eventNames"`
-	}
 	// AdvanceErasures records how far all members are, and takes jobs to their next stage.
 	//
 	// INV fsm-erasure-waits-for-all: a job loses its term when every member has erased its events, and
@@ -72,14 +66,12 @@ type (
 )
 
 func (StartErasure) tag() tag    { return tagStartErasure }
-func (EraseDeleted) tag() tag    { return tagEraseDeleted }
 func (AdvanceErasures) tag() tag { return tagAdvanceErasures }
 
 func (c StartErasure) record() (account, action, object string) {
 	return c.Erasure.Account, "erasure.start", c.Erasure.ID
 }
 
-func (EraseDeleted) record() (account, action, object string)    { return "", "", "" }
 func (AdvanceErasures) record() (account, action, object string) { return "", "", "" }
 
 func counter(tx *bbolt.Tx, name string, scope []byte) int {
@@ -211,37 +203,6 @@ func (t *txn) eraseWith(a model.Account) {
 	}
 	t.retains(a.PayloadRetention, nil)
 	t.eraseAccount(a.EventName(), time.Time{})
-}
-
-// unerased reports whether events with that name are of a deleted account that has no job,
-// and before when; zero: all are.
-//
-// INV fsm-erasure-spares-namesake: the job of a deleted account covers no event of a later one with its id.
-func unerased(tx *bbolt.Tx, eventName string) (before time.Time, ok bool) {
-	if tx.Bucket(bCluster).Get(erasedKey(eventName)) != nil {
-		return before, false
-	}
-	a, exists := accounts.get(tx, key(model.AccountOf(eventName)))
-	if !exists || a.EventName() != eventName {
-		return before, true
-	}
-	// Below feature level two, an account got the EventName of its predecessor.
-	return a.CreatedAt, a.Generation == 0 && closedEnd(tx, a.ID) != 0
-}
-
-func (c EraseDeleted) apply(t *txn) (any, error) {
-	if len(c.EventNames) > MaxErasureStep {
-		return nil, model.Errorf(model.CodeLimit, "one command erases at most %d deleted accounts", MaxErasureStep)
-	}
-	for _, name := range c.EventNames {
-		if before, ok := unerased(t.tx, name); ok {
-			t.put(bCluster, kDeleted, be64(t.index)) // the next account with its id gets another name
-			t.eraseAccount(name, before)
-			t.step++
-		}
-	}
-	t.step = 0
-	return nil, nil
 }
 
 func (c AdvanceErasures) apply(t *txn) (any, error) {

@@ -14,10 +14,9 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-func erasing(t *testing.T, level uint64) (Erasures, *Store, *local) {
+func erasing(t *testing.T) (Erasures, *Store, *local) {
 	t.Helper()
 	w, l, _ := newWriter(t)
-	mustDo(t, l.s, SetFeatureLevel{head(epoch), level})
 	return Erasures{w}, l.s, l
 }
 
@@ -44,7 +43,7 @@ func startOf(account, id string) StartErasure {
 func TestErasure_stages(t *testing.T) {
 	t.Parallel()
 	const term = "+385911234567"
-	e, s, l := erasing(t, model.LevelThree)
+	e, s, l := erasing(t)
 	a, _ := s.Account("default")
 	x, err := e.Start(t.Context(), actor, a, "x", model.ErasureDraft{Search: model.NewSecret(term), Before: epoch})
 	if plain, _ := e.Term(x); err != nil || plain.Reveal() != term || bytes.Contains(l.last, []byte(term[1:])) {
@@ -86,7 +85,7 @@ func TestErasure_stages(t *testing.T) {
 
 func TestErasure_overtakes(t *testing.T) {
 	t.Parallel()
-	e, s, _ := erasing(t, model.LevelThree)
+	e, s, _ := erasing(t)
 	mustDo(t, s, CreateAccount{head(epoch), testAccount("a")}, startOf("default", "large"), startOf("a", "small"), startOf("a", "next"))
 	jobs := unfinished(t, e)
 	small := map[string]time.Time{"a": jobs[1].Order}
@@ -95,10 +94,7 @@ func TestErasure_overtakes(t *testing.T) {
 		c.Members = append(c.Members, model.ErasureProgress{Node: "n2", Ahead: &ahead})
 		return c
 	}
-	if err := do(t, s, step(model.ErasuresAhead{Erased: small})); model.CodeOf(err) != model.CodeConflict || e.AllowsAhead() {
-		t.Errorf("below the level: %v", err)
-	}
-	mustDo(t, s, SetFeatureLevel{head(epoch), model.LevelFour}, step(model.ErasuresAhead{Erased: small}), step(model.ErasuresAhead{Cleaned: small}))
+	mustDo(t, s, step(model.ErasuresAhead{Erased: small}), step(model.ErasuresAhead{Cleaned: small}))
 	w, err := e.Work(jobs[0].Order)
 	if err != nil || !w.Erased.IsZero() || !cmp.Equal(w.Ahead, small) || !cmp.Equal(w.Orders, []time.Time{jobs[0].Order, jobs[2].Order}) || len(w.New) != 1 || w.New[0].Erased {
 		t.Errorf("after the small job: %+v, %v", w, err)
@@ -111,7 +107,7 @@ func TestErasure_overtakes(t *testing.T) {
 
 func TestErasure_limits(t *testing.T) {
 	t.Parallel()
-	e, s, _ := erasing(t, model.LevelThree)
+	e, s, _ := erasing(t)
 	s.limits.erasures = erasureLimits{running: 2, cluster: 3, kept: 3}
 	h := head(epoch)
 	mustDo(t, s, CreateAccount{h, testAccount("a")}, CreateAccount{h, testAccount("b")}, startOf("a", "1"), startOf("a", "2"))
@@ -147,7 +143,7 @@ func TestErasure_limits(t *testing.T) {
 
 func TestErasure_othersLeaveAnAccountItsShare(t *testing.T) {
 	t.Parallel()
-	_, s, _ := erasing(t, model.LevelFour)
+	_, s, _ := erasing(t)
 	s.limits.erasures = erasureLimits{running: 3, cluster: 3, kept: 9, assured: 2, terms: 5}
 	list := func(account, id string, terms int) StartErasure {
 		c := startOf(account, id)
@@ -167,17 +163,11 @@ func TestErasure_othersLeaveAnAccountItsShare(t *testing.T) {
 
 func TestErasure_listOfTerms(t *testing.T) {
 	t.Parallel()
-	e, s, l := erasing(t, model.LevelThree)
+	e, s, l := erasing(t)
 	a, _ := s.Account("default")
 	// No list is longer, since JSON spends at most six bytes on a character.
 	longest := strings.Repeat(`"`+strings.Repeat(`\u003c`, 255)+`",`, model.MaxErasureTerms) + `{"searches":[],"values":[]}`
 	d := model.ErasureDraft{Search: model.NewSecret(longest), Terms: model.MaxErasureTerms, Before: epoch}
-	early := startOf("default", "x")
-	early.Erasure.Terms = 1
-	if _, err := e.Start(t.Context(), actor, a, "x", d); model.CodeOf(err) != model.CodeConflict || bytes.Contains(l.last, []byte("terms")) || model.CodeOf(do(t, s, early)) != model.CodeConflict {
-		t.Errorf("below the level: %v", err)
-	}
-	mustDo(t, s, SetFeatureLevel{head(epoch), model.LevelFour})
 	x, err := e.Start(t.Context(), actor, a, "x", d)
 	if plain, _ := e.Term(x); err != nil || plain != d.Search || x.Terms != d.Terms || bytes.Contains(l.last, []byte(longest[:40])) {
 		t.Errorf("%d terms, %v", x.Terms, err)
@@ -191,46 +181,9 @@ func TestErasure_listOfTerms(t *testing.T) {
 	}
 }
 
-// INV fsm-erasure-spares-namesake.
-func TestErasure_ofDeletedAccounts(t *testing.T) {
-	t.Parallel()
-	e, s, _ := erasing(t, 1)
-	h, later := head(epoch), head(epoch.Add(time.Hour))
-	for _, id := range []string{"gone", "again"} {
-		mustDo(t, s, CreateAccount{h, testAccount(id)}, CreateUser{h, testUser(id, "u")}, DeleteAccount{h, id})
-	}
-	mustDo(t, s, CreateAccount{later, testAccount("again")}, CreateAccount{h, testAccount("a")})
-	if err := do(t, s, startOf("a", "x")); model.CodeOf(err) != model.CodeConflict || len(unfinished(t, e)) != 0 {
-		t.Errorf("below the level: %v", err)
-	}
-	mustDo(t, s, SetFeatureLevel{h, model.LevelThree}, TidyAuditLogs{Header: h, Close: []string{"gone", "again"}})
-	for range 2 {
-		if err := e.EraseDeleted(t.Context(), []string{"default", "a", "gone", "again"}); err != nil {
-			t.Fatal(err)
-		}
-	}
-	mustDo(t, s, CreateAccount{h, testAccount("gone")}, startOf("a", "x"), DeleteAccount{h, "a"}, CreateAccount{h, testAccount("a")})
-	got := map[string]time.Time{}
-	for _, x := range unfinished(t, e) {
-		got[x.Account+" "+x.Of] = x.Before
-	}
-	if d := cmp.Diff(map[string]time.Time{"default gone": {}, "default again": later.At, "default a": {}}, got); d != "" || len(unfinished(t, e)) != 3 {
-		t.Errorf("jobs (-want +got):\n%s", d)
-	}
-	for _, id := range []string{"gone", "a"} {
-		a, _ := s.Account(id)
-		if p, _ := e.List(id, 0, 1); a.EventName() == id || p.Total != 0 {
-			t.Errorf("the new %s is called %s and has %d jobs", id, a.EventName(), p.Total)
-		}
-	}
-	if err := do(t, s, startOf("a", "y")); model.CodeOf(err) != model.CodeNotFound {
-		t.Errorf("a job for the predecessor: %v", err)
-	}
-}
-
 func TestPayloadRetention(t *testing.T) {
 	t.Parallel()
-	e, s, l := erasing(t, model.LevelTwo)
+	e, s, _ := erasing(t)
 	set := func(to model.Opt[int64]) error {
 		_, err := e.Writer.UpdateAccount(t.Context(), actor, "a", model.AccountPatch{PayloadRetention: to})
 		return err
@@ -244,10 +197,6 @@ func TestPayloadRetention(t *testing.T) {
 	}
 	mustDo(t, s, CreateAccount{head(epoch), testAccount("a")})
 	check(set(model.Null[int64]()), 0, false)
-	if err := set(model.Some[int64](0)); model.CodeOf(err) != model.CodeConflict || bytes.Contains(l.last, []byte("Retention")) {
-		t.Errorf("below the level: %v, %s", err, l.last)
-	}
-	mustDo(t, s, SetFeatureLevel{head(epoch), model.LevelThree})
 	check(set(model.Some[int64](0)), 0, true)
 	check(set(model.Some[int64](60)), time.Minute, true)
 	check(set(model.Opt[int64]{}), time.Minute, true)

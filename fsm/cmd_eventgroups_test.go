@@ -35,7 +35,7 @@ func (r *reference) setEventGroups(c SetEventGroups) model.Code {
 func TestSetEventGroups_foundersStay(t *testing.T) {
 	t.Parallel()
 	s, h := seeded(t), head(epoch)
-	mustDo(t, s, SetFeatureLevel{h, model.LevelTwo}, SetEventGroups{h, 2, founders("n1")}, SetEventGroups{h, 2, founders("n2")}, SetEventGroups{h, 4, founders("n3")})
+	mustDo(t, s, SetEventGroups{h, 2, founders("n1")}, SetEventGroups{h, 2, founders("n2")}, SetEventGroups{h, 4, founders("n3")})
 	if d := cmp.Diff([][]model.Founder{founders("n1"), founders("n3"), founders("n3")}, eventGroups(t, s).Added); d != "" {
 		t.Error(d)
 	}

@@ -197,7 +197,7 @@ func at(path, name string) string {
 	return path + "." + name
 }
 
-// maxURL is the longest URL of a webhook: the released build refuses what is longer
+// maxURL is the longest URL of a webhook: release 0.1 refuses what is longer
 // than its own limit, and all nodes must say the same.
 func (t *txn) maxURL() int {
 	if t.level() < model.LevelTwo {

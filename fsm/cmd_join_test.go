@@ -13,7 +13,7 @@ func TestJoinTokens_limit(t *testing.T) {
 	t.Parallel()
 	s := newStore(t)
 	h := head(epoch)
-	mustDo(t, s, bootstrap(), SetFeatureLevel{h, model.LevelTwo}, SetAuthority{h, model.Authority{ID: "ca"}})
+	mustDo(t, s, bootstrap(), SetAuthority{h, model.Authority{ID: "ca"}})
 	for i := range MaxJoinTokens {
 		mustDo(t, s, CreateJoinToken{h, fmt.Sprint("j", i), []byte("h")})
 	}

@@ -43,8 +43,8 @@ func (t *txn) keepsAdmin(remain func(model.Key) bool) error {
 	return model.Errorf(model.CodeInUse, "this would leave no enabled key with the scope %s that does not expire: create another one first", model.ScopeAdminAccounts)
 }
 
-// checkScopes knows the scopes of the feature level in force, as released nodes
-// do: all must come to the same answer.
+// checkScopes knows the scopes of the feature level in force, like the release
+// that wrote the log: both must come to the same answer.
 func (t *txn) checkScopes(scopes []model.Scope) error {
 	level := t.level()
 	for i, s := range scopes {

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -91,18 +90,6 @@ func (c CreatePortalLink) apply(t *txn) (any, error) {
 		model.AuditChange{Object: object, Member: "expiresAt", After: memberText("expiresAt", encodeRow(l.ExpiresAt))},
 		model.AuditChange{Object: object, Member: "scopes", After: memberText("scopes", encodeRow(l.Scopes))})
 	return nil, nil
-}
-
-// linkWithin returns errUpgradeFirst for the first field of l that needs a higher feature level.
-func linkWithin(level uint64, l model.PortalLink) error {
-	switch {
-	case level >= model.LevelFour:
-	case l.Embedded:
-		return errUpgradeFirst("embedded")
-	case l.Theme != "":
-		return errUpgradeFirst("theme")
-	}
-	return nil
 }
 
 // INV fsm-portal-link-once: of all uses of a link, only the first in the log succeeds.
@@ -215,19 +202,8 @@ func (s *Store) PortalLink(id string, now time.Time) (l model.PortalLink, err er
 	return l, err
 }
 
-// CreatePortalLink stores a link. CodeConflict: the account is disabled, or a node runs a
-// version that does not know of links, or of the field that the error names.
+// CreatePortalLink stores a link. CodeConflict: the account is disabled.
 func (w *Writer) CreatePortalLink(ctx context.Context, by model.Actor, l model.PortalLink) error {
-	level, err := w.o.Store.FeatureLevel()
-	if err = cmp.Or(err, w.AllowsLevelTwo(), linkWithin(level, l)); err != nil {
-		return err
-	}
-	if err := w.allowsScopes(l.Scopes); err != nil {
-		if e, ok := errors.AsType[*model.Error](err); ok && e.Code == model.CodeConflict {
-			e.Field = "scopes"
-		}
-		return err
-	}
 	l.ExpiresAt = l.ExpiresAt.UTC().Truncate(time.Millisecond)
 	return w.propose(ctx, CreatePortalLink{Header: w.head(by), Link: l}, nil)
 }

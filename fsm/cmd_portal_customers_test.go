@@ -7,11 +7,11 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// withBackend is withLink at level four, with the key "backend" of the account "staff".
+// withBackend is withLink with the key "backend" of the account "staff".
 func withBackend(t *testing.T, scopes ...model.Scope) *Store {
 	t.Helper()
 	s, h := withLink(t, "key:maker"), head(epoch)
-	mustDo(t, s, SetFeatureLevel{h, model.LevelFour}, CreateKey{h, testKey("staff", "backend", scopes...)})
+	mustDo(t, s, CreateKey{h, testKey("staff", "backend", scopes...)})
 	return s
 }
 
@@ -133,20 +133,5 @@ func TestCustomers_linkFollowsKey(t *testing.T) {
 				}
 			}
 		})
-	}
-}
-
-// Below level four no key holds the scope, and none is stored with a trace of it.
-func TestCustomers_levelThree(t *testing.T) {
-	t.Parallel()
-	s, h := withLink(t, "key:maker"), head(epoch)
-	mustDo(t, s, SetFeatureLevel{h, model.LevelThree}, CreateKey{h, testKey("staff", "k", model.ScopeEventsRead)},
-		UpdateKey{h, "staff", "k", model.KeyPatch{Scopes: model.Some([]model.Scope{model.ScopeAdminAccounts})}})
-	k, err := s.Key("k")
-	if _, noted := k.History.Gained[string(model.ScopeAdminCustomers)]; err != nil || noted {
-		t.Errorf("the history is %+v, %v", k.History, err)
-	}
-	if err := do(t, s, CreateKey{h, testKey("staff", "backend", model.ScopeAdminCustomers)}); model.CodeOf(err) != model.CodeInvalid {
-		t.Errorf("a key with admin:customers: %v", err)
 	}
 }

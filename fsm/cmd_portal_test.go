@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"testing"
@@ -21,10 +20,15 @@ func inNameOf(actor string, at time.Time) Header { return Header{At: at, By: mod
 // withLink has the link "l" of the account "shop", made by creator for an hour.
 func withLink(t *testing.T, creator string) *Store {
 	t.Helper()
-	s, h := newStore(t), head(epoch)
+	return withLinkAt(t, model.FeatureLevel, creator)
+}
+
+func withLinkAt(t *testing.T, level uint64, creator string) *Store {
+	t.Helper()
+	s, h := newStoreAt(t, level), head(epoch)
 	u := testUser("staff", "ana")
 	u.Scopes = []model.Scope{model.ScopeAdminAccounts}
-	mustDo(t, s, bootstrap(), SetFeatureLevel{h, model.LevelTwo}, CreateAccount{h, testAccount("shop")}, CreateAccount{h, testAccount("staff")},
+	mustDo(t, s, bootstrap(), CreateAccount{h, testAccount("shop")}, CreateAccount{h, testAccount("staff")},
 		CreateKey{h, testKey("staff", "maker", model.ScopeAdminAccounts)}, CreateUser{h, u},
 		CreatePortalLink{inNameOf(creator, epoch), testLink("shop", "l", epoch.Add(time.Hour))})
 	return s
@@ -112,8 +116,8 @@ func TestPortalLink_staysEnded(t *testing.T) {
 	from := func(ranges ...string) Command {
 		return UpdateKey{h, "shop", "own", model.KeyPatch{CIDRs: model.Some(ranges)}}
 	}
-	three, back := SetFeatureLevel{h, model.LevelThree}, scopes(manage, read, write)
-	s := withLink(t, "key:maker")
+	raise, back := raiseTo(model.FeatureLevel), scopes(manage, read, write)
+	s := withLinkAt(t, model.LevelTwo, "key:maker")
 	mustDo(t, s, CreateKey{h, testKey("shop", "own", manage, read, write)}, CreatePortalLink{inNameOf("key:own", epoch), testLink("shop", "own", epoch.Add(time.Hour))})
 	start := snapshotOf(t, s)
 	operator := func(s ...model.Scope) Command {
@@ -124,13 +128,13 @@ func TestPortalLink_staysEnded(t *testing.T) {
 		then  []Command
 		holds bool
 	}{
-		"its scope":                   {"own", []Command{three, scopes(manage, write), back}, false},
-		"the scope that creates it":   {"own", []Command{three, scopes(read), back}, false},
-		"addresses":                   {"own", []Command{three, from("192.0.2.0/24"), from()}, false},
-		"taken before the upgrade":    {"own", []Command{scopes(read), three, back}, false},
-		"other accounts":              {"l", []Command{three, operator(manage, read), operator(admin)}, false},
-		"a scope that it lacks":       {"own", []Command{three, scopes(manage, read), back}, true},
-		"scopes that include its own": {"own", []Command{three, scopes(admin), back}, true},
+		"its scope":                   {"own", []Command{raise, scopes(manage, write), back}, false},
+		"the scope that creates it":   {"own", []Command{raise, scopes(read), back}, false},
+		"addresses":                   {"own", []Command{raise, from("192.0.2.0/24"), from()}, false},
+		"taken before the upgrade":    {"own", []Command{scopes(read), raise, back}, false},
+		"other accounts":              {"l", []Command{raise, operator(manage, read), operator(admin)}, false},
+		"a scope that it lacks":       {"own", []Command{raise, scopes(manage, read), back}, true},
+		"scopes that include its own": {"own", []Command{raise, scopes(admin), back}, true},
 		"below level three":           {"own", []Command{scopes(read), back}, true},
 	} {
 		if err := restore(s, start); err != nil {
@@ -212,46 +216,13 @@ func (r *reference) readLinks(t *testing.T, s *Store) {
 	}
 }
 
-// Links and keys get the scopes of feature level three only when it is in force.
-func TestPortalLink_scopesOfLevelThree(t *testing.T) {
-	t.Parallel()
-	for _, scope := range []model.Scope{model.ScopeSigningReveal, model.ScopeEventsResend} {
-		s, maker := withLink(t, "key:maker"), inNameOf("key:maker", epoch)
-		l := testLink("shop", "m", epoch.Add(time.Hour))
-		l.Scopes = []model.Scope{scope}
-		commands := []Command{CreatePortalLink{maker, l}, CreateKey{maker, testKey("shop", "narrow", scope)}}
-		for _, c := range commands {
-			if err := do(t, s, c); model.CodeOf(err) != model.CodeInvalid {
-				t.Errorf("%T with %s at level two: %v", c, scope, err)
-			}
-		}
-		w := &Writer{o: WriterOptions{Store: s}}
-		if e, ok := errors.AsType[*model.Error](w.CreatePortalLink(t.Context(), maker.By, l)); !ok || e.Code != model.CodeConflict || e.Field != "scopes" {
-			t.Errorf("the writer does not keep %s from the log at level two: %v", scope, e)
-		}
-		mustDo(t, s, SetFeatureLevel{head(epoch), model.LevelThree})
-		mustDo(t, s, commands...)
-		if old, err := s.PortalLink("l", epoch); err != nil || len(old.Scopes) != 1 {
-			t.Errorf("the link that was stored has the scopes %v, %v", old.Scopes, err)
-		}
-	}
-}
-
-// A released node would stop at a link's look, so none is proposed or stored below level four.
-func TestPortalLink_lookOfLevelFour(t *testing.T) {
+func TestPortalLink_look(t *testing.T) {
 	t.Parallel()
 	for field, look := range map[string]model.PortalLink{"embedded": {Embedded: true}, "theme": {Theme: model.ThemeDark}} {
 		s, maker := withLink(t, "key:maker"), inNameOf("key:maker", epoch)
-		mustDo(t, s, SetFeatureLevel{head(epoch), model.LevelThree})
 		l := testLink("shop", "m", epoch.Add(time.Hour))
 		l.Embedded, l.Theme = look.Embedded, look.Theme
-		w := &Writer{o: WriterOptions{Store: s}}
-		for _, err := range []error{w.CreatePortalLink(t.Context(), maker.By, l), do(t, s, CreatePortalLink{maker, l})} {
-			if e, ok := errors.AsType[*model.Error](err); !ok || e.Code != model.CodeConflict || e.Field != field {
-				t.Errorf("%s at level three: %v", field, err)
-			}
-		}
-		mustDo(t, s, SetFeatureLevel{head(epoch), model.LevelFour}, CreatePortalLink{maker, l})
+		mustDo(t, s, CreatePortalLink{maker, l})
 		if got, err := s.PortalLink("m", epoch); err != nil || got.Embedded != l.Embedded || got.Theme != l.Theme {
 			t.Errorf("%s: stored %+v, %v", field, got, err)
 		}

@@ -23,11 +23,11 @@ func (f *auditFeed) Committed(_ model.View, ch model.ChangeSet) {
 
 func (*auditFeed) Restored(model.View) {}
 
-// staffStore is at level five, and has the administrator oidc:ana.
+// staffStore has the administrator oidc:ana.
 func staffStore(t *testing.T, observers ...Observer) *Store {
 	t.Helper()
 	s := openStore(t, filepath.Join(t.TempDir(), "config.db"), observers...)
-	mustDo(t, s, bootstrap(), SetFeatureLevel{head(epoch), model.LevelFive}, SyncUser{head(epoch), testPerson("ana", model.ScopeAdminAccounts)})
+	mustDo(t, s, bootstrap(), SyncUser{head(epoch), testPerson("ana", model.ScopeAdminAccounts)})
 	return s
 }
 
@@ -95,15 +95,6 @@ func TestSyncUser_refusals(t *testing.T) {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
 		})
-	}
-}
-
-func TestSyncUser_needsLevelFive(t *testing.T) {
-	t.Parallel()
-	s := newStore(t)
-	mustDo(t, s, bootstrap(), SetFeatureLevel{head(epoch), model.LevelFour})
-	if got := model.CodeOf(do(t, s, SyncUser{head(epoch), testPerson("ana", model.ScopeEventsRead)})); got != model.CodeConflict {
-		t.Errorf("got %q", got)
 	}
 }
 

@@ -49,12 +49,8 @@ func (c RenewToken) apply(t *txn) (any, error) {
 // RenewToken notes that node is about to use the refresh token of a setting, or
 // with an empty one that it is done, and stores next, if there is one, in the place
 // of the refresh token. It returns the new UpdatedIndex. CodeConflict: the setting
-// was changed since ifUpdated, or a node runs a version that does not know of this,
-// and nothing is stored.
+// was changed since ifUpdated, and nothing is stored.
 func (w *Writer) RenewToken(ctx context.Context, by model.Actor, account, id string, ifUpdated uint64, node string, next model.Secret) (uint64, error) {
-	if err := w.AllowsLevelTwo(); err != nil {
-		return 0, err
-	}
 	var sealed model.Sealed
 	if !next.IsZero() {
 		var err error
@@ -64,28 +60,4 @@ func (w *Writer) RenewToken(ctx context.Context, by model.Actor, account, id str
 	}
 	m, err := ask[model.Meta](ctx, w, RenewToken{Header: w.head(by), Account: account, ID: id, IfUpdatedIndex: ifUpdated, Node: node, RefreshToken: sealed})
 	return m.UpdatedIndex, err
-}
-
-// allowsTokenRequest refuses settings of a token request that the released build does
-// not have while a node runs it: CodeConflict.
-func (w *Writer) allowsTokenRequest(audience string, parameters map[string]string, method, prefix string) error {
-	var field string
-	switch {
-	case audience != "":
-		field = "audience"
-	case len(parameters) > 0:
-		field = "parameters"
-	case method != "":
-		field = "clientAuthMethod"
-	default:
-		return nil
-	}
-	if err := w.allowsMember(at(prefix, "credentials."+field)); err != nil {
-		return err
-	}
-	level, err := w.o.Store.FeatureLevel()
-	if err != nil {
-		return err
-	}
-	return allowsClientAuth(level, method, prefix)
 }

@@ -42,8 +42,6 @@ func TestRenewToken(t *testing.T) {
 	renew := func(node string, next string) RenewToken {
 		return RenewToken{h, "a", "o", read().UpdatedIndex, node, model.Sealed(next)}
 	}
-	refused(renew("n1", ""), model.CodeConflict) // older nodes
-	mustDo(t, s, SetFeatureLevel{h, model.LevelTwo})
 
 	two := renew("n2", "")
 	mustDo(t, s, renew("n1", ""))
@@ -81,8 +79,6 @@ func TestRenewToken(t *testing.T) {
 	refused(RenewToken{h, "a", "none", 1, "n1", nil}, model.CodeNotFound)
 }
 
-// What the released build does not know of a token request is refused, or left out
-// of the command, until all nodes know it.
 func TestWriter_tokenRequest(t *testing.T) {
 	t.Parallel()
 	w, l, sealer := newWriter(t)
@@ -98,29 +94,12 @@ func TestWriter_tokenRequest(t *testing.T) {
 		"parameters":       func(s *model.Security) { s.Parameters = map[string]string{"organization": "7"} },
 		"clientAuthMethod": func(s *model.Security) { s.ClientAuthMethod = model.ClientSecretBasic },
 	}
-	for field, change := range added {
-		if _, err := w.CreateSecurity(t.Context(), by, draft(field, change)); model.CodeOf(err) != model.CodeConflict || !strings.Contains(err.Error(), field) {
-			t.Errorf("%s: %v", field, err)
-		}
-	}
 	if _, err := w.CreateSecurity(t.Context(), by, draft("o", func(*model.Security) {})); err != nil {
 		t.Fatal(err)
-	}
-	if _, err := w.UpdateSecurity(t.Context(), by, "default", "o", model.SecurityPatch{Audience: model.Some("x")}); model.CodeOf(err) != model.CodeConflict {
-		t.Errorf("another audience: %v", err)
 	}
 	if _, err := w.UpdateSecurity(t.Context(), by, "default", "o", model.SecurityPatch{Audience: model.Null[string](), Parameters: model.Null[map[string]string](), ClientAuthMethod: model.Null[string]()}); err != nil {
 		t.Error(err)
 	}
-	old, err := s.Security("default", "o")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := w.RenewToken(t.Context(), by, "default", "o", old.UpdatedIndex, "n1", model.Secret{}); model.CodeOf(err) != model.CodeConflict {
-		t.Errorf("with older nodes: %v", err)
-	}
-
-	mustDo(t, s, SetFeatureLevel{head(epoch), model.LevelTwo})
 	for field, change := range added {
 		if _, err := w.CreateSecurity(t.Context(), by, draft(field, change)); err != nil {
 			t.Errorf("%s: %v", field, err)

@@ -6,20 +6,13 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// What is done to the events of an account stands in its own audit log, once every
-// node knows the command.
+// What is done to the events of an account stands in its own audit log.
 func TestWriter_auditReplay(t *testing.T) {
 	t.Parallel()
 	w, l, _ := newWriter(t)
 	s := l.s
-	system, by := model.Actor{Name: "system"}, model.Actor{Name: "key:root", From: "192.0.2.1", RequestID: "q"}
+	by := model.Actor{Name: "key:root", From: "192.0.2.1", RequestID: "q"}
 	mustDo(t, s, CreateAccount{head(epoch), testAccount("a")})
-	if err := w.AuditReplay(t.Context(), by, "a", "replay.start", "r"); model.CodeOf(err) != model.CodeConflict || l.last[1] == byte(tagAuditReplay) {
-		t.Errorf("with older nodes: %v; nothing may be proposed", err)
-	}
-	if err := w.SetFeatureLevel(t.Context(), system, model.LevelTwo); err != nil {
-		t.Fatal(err)
-	}
 	if err := w.AuditReplay(t.Context(), by, "a", "replay.start", "r"); err != nil {
 		t.Fatal(err)
 	}

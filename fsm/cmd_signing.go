@@ -135,17 +135,13 @@ func (c AuditSigning) apply(t *txn) (any, error) {
 
 // RotateSigning gives a profile, or with an empty id the account, the next signing
 // secret. The one that it replaces signs too until previousUntil; zero: not at all.
-// CodeConflict: the one before that still signs, or a node runs a version that does
-// not know of this.
+// CodeConflict: the one before that still signs.
 func (w *Writer) RotateSigning(ctx context.Context, by model.Actor, account, profileID string, previousUntil time.Time) (model.Signing, error) {
 	return ask[model.Signing](ctx, w, RotateSigning{w.head(by), account, profileID, previousUntil.UTC().Truncate(time.Millisecond)})
 }
 
 // RotateSigningTo is RotateSigning with the next secret.
 func (w *Writer) RotateSigningTo(ctx context.Context, by model.Actor, account, profileID string, next model.SuppliedSecret, previousUntil time.Time) (_ model.Signing, err error) {
-	if err := w.allowsFrom(model.LevelThree, "secretKey"); err != nil {
-		return model.Signing{}, err
-	}
 	if next, err = w.sealSigning(ctx, account, profileID, next); err != nil {
 		return model.Signing{}, err
 	}
@@ -186,22 +182,10 @@ func (w *Writer) sealSigningPatch(ctx context.Context, account, id string, c mod
 	return c, err
 }
 
-// SigningSealer is a Sealer that can read signing secrets. With any other, a supplied secret
-// counts as a new one even if the profile already signs with it.
-type SigningSealer interface {
-	Sealer
-	// SigningSecrets returns the secrets of a profile or an account in the clear.
-	SigningSecrets(o model.SigningOwner) (model.SigningSecrets, error)
-}
-
 // signsWith reports whether secret is the current one of p, supplied or derived. One that cannot
 // be decrypted is another, so that it can be replaced.
 func signsWith(sealer Sealer, p model.Profile, secret model.Secret) bool {
-	s, ok := sealer.(SigningSealer)
-	if !ok {
-		return false
-	}
-	has, err := s.SigningSecrets(p.SigningOwner())
+	has, err := sealer.SigningSecrets(p.SigningOwner())
 	return err == nil && subtle.ConstantTimeCompare([]byte(has.Secret.Reveal()), []byte(secret.Reveal())) == 1
 }
 
@@ -238,7 +222,7 @@ func (t *txn) leavesHeaders(old, now model.Security) error {
 	return t.finally(func() error {
 		pre, looks := prefix(refSecurity, now.Account, now.ID), 0
 		for k := range scan(t.tx, bRef, pre) {
-			if looks++; looks > maxBoundLooks {
+			if looks++; looks > t.limits.boundLooks {
 				break
 			}
 			p, _ := profiles.get(t.tx, key(now.Account, string(k[len(pre):])))
@@ -254,8 +238,7 @@ func (t *txn) leavesHeaders(old, now model.Security) error {
 }
 
 // AuditSigning records that by saw the signing secret of a profile, or with an empty
-// id that of the account. CodeConflict: a node runs a version that does not know of
-// this.
+// id that of the account.
 func (w *Writer) AuditSigning(ctx context.Context, by model.Actor, account, profileID string) error {
 	return w.propose(ctx, AuditSigning{Header: w.head(by), Account: account, ProfileID: profileID}, nil)
 }

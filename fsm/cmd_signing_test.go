@@ -36,16 +36,7 @@ func TestWriter_signing(t *testing.T) {
 		}
 		return out
 	}
-	if _, err := w.RotateSigning(ctx, by, "a", "p", time.Time{}); model.CodeOf(err) != model.CodeConflict || l.last[1] == byte(tagRotateSigning) {
-		t.Errorf("with older nodes: %v; nothing may be proposed", err)
-	}
-	if err := w.AuditSigning(ctx, by, "a", "p"); model.CodeOf(err) != model.CodeConflict || l.last[1] == byte(tagAuditSigning) {
-		t.Errorf("with older nodes: %v; nothing may be proposed", err)
-	}
 	first := secrets("p") // there is one already
-	if err := w.SetFeatureLevel(ctx, by, model.LevelTwo); err != nil {
-		t.Fatal(err)
-	}
 	for _, profileID := range []string{"p", ""} {
 		before, until := secrets(profileID), epoch.Add(24*time.Hour)
 		got, err := w.RotateSigning(ctx, by, "a", profileID, until)
@@ -73,7 +64,7 @@ func TestWriter_signing(t *testing.T) {
 			}
 		}
 	}
-	if c := mustAudit(t, s, "a", "profile.rotate").Changes; len(c) != 1 || c[0].Member != "signing" || c[0].After != `{"generation":1,"previousUntil":"2026-01-03T03:04:05Z"}` {
+	if c := mustAudit(t, s, "a", "profile.rotate").Changes; len(c) != 1 || c[0].Member != "signing" || c[0].After != `{"generation":1,"rotatedAt":"2026-01-02T03:04:05.001Z","previousRotatedAt":"2026-01-02T03:04:05.001Z","previousUntil":"2026-01-03T03:04:05Z"}` {
 		t.Errorf("the record of the rotation has the changes %+v", c)
 	}
 	rotated := secrets("p")
@@ -113,14 +104,9 @@ func mustAudit(tb testing.TB, s *Store, account, action string) model.AuditRecor
 // later time gives another secret.
 func TestWriter_signingAfterRestore(t *testing.T) {
 	t.Parallel()
-	for level, repeats := range map[uint64]bool{model.LevelTwo: true, model.LevelThree: false} {
-		first, _, sealer := newWriter(t)
-		restored, _, _ := newWriter(t)
-		for _, w := range []*Writer{first, restored} {
-			if err := w.SetFeatureLevel(t.Context(), actor, level); err != nil {
-				t.Fatal(err)
-			}
-		}
+	for level, repeats := range map[uint64]bool{model.LevelTwo: true, model.LevelThree: false, model.FeatureLevel: false} {
+		first, _, sealer := newWriterAt(t, level)
+		restored, _, _ := newWriterAt(t, level)
 		rotate := func(w *Writer, at, until time.Time) model.SigningSecrets {
 			t.Helper()
 			w.o.Now = func() time.Time { return at }
@@ -147,11 +133,11 @@ func TestWriter_signingAfterRestore(t *testing.T) {
 // Nor does a profile that is created again after a restore get the secret of its lost namesake.
 func TestSigning_namesakeAfterRestore(t *testing.T) {
 	t.Parallel()
-	for level, repeats := range map[uint64]bool{model.LevelTwo: true, model.LevelThree: false} {
+	for level, repeats := range map[uint64]bool{model.LevelTwo: true, model.LevelThree: false, model.FeatureLevel: false} {
 		var made [2]model.Signing
 		for i := range made {
-			s := newStore(t)
-			mustDo(t, s, bootstrap(), SetFeatureLevel{head(epoch), level})
+			s := newStoreAt(t, level)
+			mustDo(t, s, bootstrap())
 			mustDo(t, s, CreateProfile{Header: head(epoch.Add(time.Duration(i) * time.Minute)), NewProfile: NewProfile{Profile: testProfile("default", "p")}})
 			p, err := s.Profile("default", "p")
 			if err != nil {
@@ -165,7 +151,7 @@ func TestSigning_namesakeAfterRestore(t *testing.T) {
 	}
 }
 
-// A supplied secret needs feature level three, is proposed only sealed, and replaces the current one
+// A supplied secret is proposed only sealed, and replaces the current one
 // unless it is that one.
 func TestWriter_suppliedSigningSecret(t *testing.T) {
 	t.Parallel()
@@ -189,22 +175,8 @@ func TestWriter_suppliedSigningSecret(t *testing.T) {
 		}
 	}
 	ok(w.CreateAccount(ctx, by, model.Account{ID: "a"}))
-	ok(nil, w.SetFeatureLevel(ctx, by, model.LevelTwo))
-	ok(w.CreateProfile(ctx, by, model.ProfileDraft{Profile: testProfile("a", "old")}))
 	p := testProfile("a", "p")
 	p.SigningSecret = supplied("canary 1")
-	before := l.last
-	_, created := w.CreateProfile(ctx, by, model.ProfileDraft{Profile: p})
-	_, schemed := w.UpdateProfile(ctx, by, "a", "old", model.ProfilePatch{Signature: model.Some(model.SigningScheme{Scheme: "stripe"})})
-	_, patched := w.UpdateProfile(ctx, by, "a", "old", model.ProfilePatch{SigningSecret: model.Some(supplied("canary 1"))})
-	_, rotated := w.RotateSigningTo(ctx, by, "a", "old", supplied("canary 1"), time.Time{})
-	for i, err := range []error{created, schemed, patched, rotated} {
-		if model.CodeOf(err) != model.CodeConflict || !bytes.Equal(l.last, before) {
-			t.Errorf("change %d with older nodes: %v; nothing may be proposed", i, err)
-		}
-	}
-
-	ok(nil, w.SetFeatureLevel(ctx, by, model.LevelThree))
 	ok(w.CreateProfile(ctx, by, model.ProfileDraft{Profile: p}))
 	ok(w.RotateSigningTo(ctx, by, "a", "p", supplied("canary 2"), epoch.Add(time.Hour)))
 	has("canary 2", "canary 1")

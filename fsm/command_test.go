@@ -191,10 +191,10 @@ func TestStore_undecodablePanics(t *testing.T) {
 				t.Errorf("got panic %v", p)
 			}
 		}()
-		good := entry(t, 2, CreateAccount{head(epoch), testAccount("a")})
-		s.ApplyBatch([]*raft.Log{good, {Index: 3, Data: []byte{commandFormat, 200}}})
+		good := entry(t, 3, CreateAccount{head(epoch), testAccount("a")})
+		s.ApplyBatch([]*raft.Log{good, {Index: 4, Data: []byte{commandFormat, 200}}})
 	}()
-	if digest(t, s) != before || s.AppliedIndex() != 1 {
+	if digest(t, s) != before || s.AppliedIndex() != 2 {
 		t.Error("the batch with the bad entry left something behind")
 	}
 }
@@ -242,7 +242,7 @@ func FuzzApply(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if l, ok := c.(SetFeatureLevel); ok && l.Level > SupportedFeatureLevel {
+		if l, ok := c.(SetFeatureLevel); ok && l.Level > model.FeatureLevel {
 			return
 		}
 		s := newStore(t)

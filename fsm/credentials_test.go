@@ -11,7 +11,7 @@ import (
 // that they had before.
 func TestAudit_credentialsSent(t *testing.T) {
 	t.Parallel()
-	s := seeded(t)
+	s := seededAt(t, 0)
 	to := func(id, url, setting string) model.Profile {
 		p := testProfile("default", id)
 		p.URL, p.SecurityID = url, setting
@@ -32,7 +32,7 @@ func TestAudit_credentialsSent(t *testing.T) {
 		setting string
 	}{
 		{"below level two", CreateProfile{head(epoch), NewProfile{Profile: to("p0", "https://old.shop.example/", "basic")}}, "", "", ""},
-		{"the level", SetFeatureLevel{head(epoch), model.LevelTwo}, "", "", ""},
+		{"the level", raiseTo(model.FeatureLevel), "", "", ""},
 		{"a new profile", CreateProfile{head(epoch), NewProfile{Profile: to("p1", "https://Hooks.shop.example:8443/in?to=x", "basic")}}, "", "https://hooks.shop.example:8443", "basic"},
 		{"another path of it", CreateProfile{head(epoch), NewProfile{Profile: to("p2", "https://hooks.shop.example:8443/other", "basic")}}, "", "", ""},
 		{"where another profile sends them", CreateProfile{head(epoch), NewProfile{Profile: to("p3", "https://old.shop.example/in", "basic")}}, "", "", ""},
@@ -76,8 +76,7 @@ func TestAudit_secretHeaderSent(t *testing.T) {
 		value string
 		noted bool
 	}{{model.LevelFive, model.SecretMask, false}, {model.LevelSix, model.SecretMask, true}, {model.LevelSix, "another", false}} {
-		w, l, _ := newWriter(t)
-		mustDo(t, l.s, SetFeatureLevel{head(epoch), tt.level})
+		w, l, _ := newWriterAt(t, tt.level)
 		if _, err := w.CreateProfile(t.Context(), actor, model.ProfileDraft{Profile: withHeaders("p")}); err != nil {
 			t.Fatal(err)
 		}

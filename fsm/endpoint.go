@@ -40,11 +40,10 @@ func (e SeenEndpoint) check(tx *bbolt.Tx) error {
 	return nil
 }
 
-// seenEndpoint returns the endpoint version that the changes require, or zero. Below feature level
-// four it is always zero, and only the versions of the objects that change are checked.
-func (w *Writer) seenEndpoint(changes []model.ObjectChange) SeenEndpoint {
+// seenEndpoint returns the endpoint version that the changes require, or zero.
+func seenEndpoint(changes []model.ObjectChange) SeenEndpoint {
 	i := slices.IndexFunc(changes, func(c model.ObjectChange) bool { return c.Endpoint })
-	if i < 0 || w.allowsFrom(model.LevelFour, "") != nil {
+	if i < 0 {
 		return SeenEndpoint{}
 	}
 	return SeenEndpoint{changes[i].Account, changes[i].ID, changes[i].Seen}

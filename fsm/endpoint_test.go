@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"bytes"
 	"strings"
 	"testing"
 
@@ -9,27 +8,25 @@ import (
 )
 
 // INV fsm-endpoint-seen: whatever overtakes a change of an endpoint, also on objects that the change
-// leaves alone, has it refused. Below level four the condition stays out of the log.
+// leaves alone, has it refused.
 func TestTogether_endpointSeen(t *testing.T) {
 	t.Parallel()
 	h := head(epoch)
 	for name, tc := range map[string]struct {
-		level uint64
 		first Command
 		code  model.Code
 	}{
-		"profile changed":      {model.LevelFour, UpdateProfile{h, "default", "p", model.ProfilePatch{RateLimit: model.Some(5)}}, model.CodeChanged},
-		"subscription added":   {model.LevelFour, CreateSubscription{h, testSub("default", "y", "p"), nil}, model.CodeChanged},
-		"subscription changed": {model.LevelFour, ReplaceSubscription{h, testSub("default", "x", "p")}, model.CodeChanged},
-		"subscription moved":   {model.LevelFour, ReplaceSubscription{h, testSub("default", "x", "q")}, model.CodeChanged},
-		"subscription deleted": {model.LevelFour, DeleteSubscription{h, "default", "SMS", "x"}, model.CodeChanged},
-		"another endpoint":     {model.LevelFour, CreateSubscription{h, testSub("default", "y", "q"), nil}, ""},
-		"below level four":     {model.LevelThree, CreateSubscription{h, testSub("default", "y", "p"), nil}, ""},
+		"profile changed":      {UpdateProfile{h, "default", "p", model.ProfilePatch{RateLimit: model.Some(5)}}, model.CodeChanged},
+		"subscription added":   {CreateSubscription{h, testSub("default", "y", "p"), nil}, model.CodeChanged},
+		"subscription changed": {ReplaceSubscription{h, testSub("default", "x", "p")}, model.CodeChanged},
+		"subscription moved":   {ReplaceSubscription{h, testSub("default", "x", "q")}, model.CodeChanged},
+		"subscription deleted": {DeleteSubscription{h, "default", "SMS", "x"}, model.CodeChanged},
+		"another endpoint":     {CreateSubscription{h, testSub("default", "y", "q"), nil}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			w, l, _ := newWriter(t)
-			mustDo(t, l.s, SetFeatureLevel{h, tc.level}, CreateProfile{h, newProfile(testProfile("default", "q"), nil)},
+			mustDo(t, l.s, CreateProfile{h, newProfile(testProfile("default", "q"), nil)},
 				CreateSubscription{h, testSub("default", "x", ""), new(newProfile(testProfile("default", "p"), nil))})
 			p, _ := l.s.Profile("default", "p")
 			x, _ := l.s.Subscription("default", "SMS", "x")
@@ -41,9 +38,6 @@ func TestTogether_endpointSeen(t *testing.T) {
 			if _, missing := l.s.Subscription("default", "SMS", "new"); model.CodeOf(err) != tc.code || (missing == nil) != (err == nil) {
 				t.Errorf("got %v, want %q; reading the new subscription: %v", err, tc.code, missing)
 			}
-			if bytes.Contains(l.last, []byte(`"endpoint"`)) != (tc.level == model.LevelFour) {
-				t.Errorf("proposed %s", l.last)
-			}
 		})
 	}
 }
@@ -51,15 +45,11 @@ func TestTogether_endpointSeen(t *testing.T) {
 func TestProfile_description(t *testing.T) {
 	t.Parallel()
 	w, l, _ := newWriter(t)
-	mustDo(t, l.s, SetFeatureLevel{head(epoch), model.LevelThree}, CreateProfile{head(epoch), newProfile(testProfile("default", "p"), nil)})
+	mustDo(t, l.s, CreateProfile{head(epoch), newProfile(testProfile("default", "p"), nil)})
 	describe := func(text string) model.Code {
 		_, err := w.UpdateProfile(t.Context(), actor, "default", "p", model.ProfilePatch{Description: model.Some(text)})
 		return model.CodeOf(err)
 	}
-	if set, cleared := describe("Shop"), describe(""); set != model.CodeConflict || cleared != "" || bytes.Contains(l.last, []byte("description")) {
-		t.Errorf("below level four: %q and %q, and proposed %s", set, cleared, l.last)
-	}
-	mustDo(t, l.s, SetFeatureLevel{head(epoch), model.LevelFour})
 	longest := strings.Repeat("ž\n", model.MaxProfileDescription/2)
 	for text, want := range map[string]model.Code{longest: "", longest + "x": model.CodeInvalid, "a\x00b": model.CodeInvalid} {
 		if got := describe(text); got != want {

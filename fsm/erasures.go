@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"go.etcd.io/bbolt"
@@ -31,9 +30,6 @@ func (e Erasures) AllowsDraft(d model.ErasureDraft) error {
 
 // Start creates the job of an account. Its terms are sealed first.
 func (e Erasures) Start(ctx context.Context, by model.Actor, a model.Account, id string, d model.ErasureDraft) (x model.Erasure, err error) {
-	if err := e.AllowsDraft(d); err != nil {
-		return x, err
-	}
 	x = model.Erasure{Account: a.ID, ID: id, Kind: d.Kind(), Of: a.EventName(), EventID: d.EventID, Terms: d.Terms, Before: d.Before.UTC()}
 	if x.Kind == model.ErasureOfSearch {
 		if x.Search, err = e.Writer.o.Sealer.Seal(a.ID, model.EntityErasure, id, model.FieldSearch, d.Search); err != nil {
@@ -141,30 +137,6 @@ func (e Erasures) Progress() ([]model.ErasureProgress, error) {
 // Advance proposes AdvanceErasures. members must be all of the cluster.
 func (e Erasures) Advance(ctx context.Context, members []model.ErasureProgress, outcomes map[int64]model.ErasureOutcome) error {
 	return e.Writer.propose(ctx, AdvanceErasures{e.Writer.head(model.Actor{Name: model.SystemActor}), members, outcomes}, nil)
-}
-
-// AnyDeleted reports whether EraseDeleted is allowed, and the cluster has ever deleted an account.
-func (e Erasures) AnyDeleted() bool {
-	deleted, err := read(e.Writer.o.Store, func(tx *bbolt.Tx) bool {
-		return levelIn(tx) >= model.LevelThree && (tx.Bucket(bCluster).Get(kDeleted) != nil || deletedAccounts.count(tx, deletedOrder) > 0)
-	})
-	return deleted && err == nil
-}
-
-// EraseDeleted starts jobs for those EventNames whose accounts were deleted without one.
-func (e Erasures) EraseDeleted(ctx context.Context, eventNames []string) error {
-	for names := range slices.Chunk(eventNames, MaxErasureStep) {
-		names, err := read(e.Writer.o.Store, func(tx *bbolt.Tx) []string {
-			return slices.DeleteFunc(slices.Clone(names), func(name string) bool { _, due := unerased(tx, name); return !due })
-		})
-		if err == nil && len(names) > 0 {
-			err = e.Writer.propose(ctx, EraseDeleted{e.Writer.head(model.Actor{Name: model.SystemActor}), names}, nil)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // HasErasures reports whether an account has any erasure in its list. It returns true if the read

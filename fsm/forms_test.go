@@ -15,13 +15,9 @@ func signedBy(name string) model.Opt[model.SigningScheme] {
 func TestProfile_formStyle(t *testing.T) {
 	t.Parallel()
 	form := model.Some(model.ContentTypeForm)
-	w, _ := switchWriter(t, model.LevelThree)
-	if p := patched(t, w, model.ProfilePatch{ContentType: form, Signature: signedBy("twilio"), FormStyle: model.Some(scheme.FormBrackets)}); p.FormStyle != "" || p.SchemeForms {
-		t.Errorf("fields of level four are stored: %+v", p)
-	}
-	if err := w.SetFeatureLevel(t.Context(), actor, model.LevelFour); err != nil {
-		t.Fatal(err)
-	}
+	w, l, _ := newWriterAt(t, model.LevelThree)
+	stored := model.ProfilePatch{ContentType: form, Signature: signedBy("twilio")}
+	mustDo(t, l.s, CreateProfile{head(epoch), newProfile(stored.Apply(testProfile("default", "p")), nil)}, raiseTo(model.FeatureLevel))
 	for i, step := range []struct {
 		patch model.ProfilePatch
 		want  string
@@ -32,7 +28,7 @@ func TestProfile_formStyle(t *testing.T) {
 		{model.ProfilePatch{FormStyle: model.Some(scheme.FormRepeated)}, scheme.FormRepeated},
 		{model.ProfilePatch{FormStyle: model.Null[string]()}, scheme.FormBrackets},
 		{model.ProfilePatch{ContentType: model.Null[string]()}, ""},
-		// From here on it has begun to send forms at level four.
+		// From here on it has begun to send forms after the upgrade.
 		{model.ProfilePatch{ContentType: form}, scheme.FormJSON},
 		{model.ProfilePatch{Signature: signedBy("twilio")}, scheme.FormRepeated},
 		{model.ProfilePatch{Transform: model.Some("payload")}, scheme.FormBrackets},
@@ -49,46 +45,19 @@ func TestProfile_formStyle(t *testing.T) {
 	}
 }
 
-func TestProfile_formStyleNeedsLevelFour(t *testing.T) {
-	t.Parallel()
-	w, _ := switchWriter(t, model.LevelThree)
-	patch := model.ProfilePatch{ContentType: model.Some(model.ContentTypeForm), FormStyle: model.Some(scheme.FormJSON)}
-	p := patch.Apply(testProfile("default", "q"))
-	_, errCreate := w.CreateProfile(t.Context(), actor, model.ProfileDraft{Profile: p})
-	_, errUpdate := w.UpdateProfile(t.Context(), actor, "default", "p", patch)
-	s, h, marked := seeded(t), head(epoch), testProfile("a", "q")
-	marked.SchemeForms = true
-	mustDo(t, s, SetFeatureLevel{h, model.LevelThree})
-	for i, err := range []error{errCreate, errUpdate, do(t, s, CreateProfile{h, newProfile(marked, nil)}), do(t, s, SetDefaults{h, model.ProfileDefaults{SchemeForms: true}})} {
-		if model.CodeOf(err) != model.CodeConflict {
-			t.Errorf("%d: %v", i, err)
-		}
-	}
-	p.FormStyle = scheme.FormBrackets
-	if _, err := w.CreateProfile(t.Context(), actor, model.ProfileDraft{Profile: p}); err != nil {
-		t.Errorf("brackets: %v", err)
-	}
-}
-
 // Deliveries without a profile follow the default scheme, unless that was stored below level four.
 func TestDefaults_formStyle(t *testing.T) {
 	t.Parallel()
-	w, _ := switchWriter(t, model.LevelThree)
+	w, l, _ := newWriterAt(t, model.LevelThree)
+	mustDo(t, l.s, SetDefaults{head(epoch), model.ProfileDefaults{Signing: model.SigningScheme{Scheme: "twilio"}}}, raiseTo(model.FeatureLevel))
 	for i, step := range []struct {
-		level               uint64
 		scheme, agent, want string
 	}{
-		{model.LevelThree, "twilio", "a", ""},
-		{model.LevelFour, "twilio", "b", ""},
-		{model.LevelFour, "github", "b", scheme.FormJSON},
-		{model.LevelFour, "github", "c", scheme.FormJSON},
-		{model.LevelFour, "", "", ""},
+		{"twilio", "b", ""},
+		{"github", "b", scheme.FormJSON},
+		{"github", "c", scheme.FormJSON},
+		{"", "", ""},
 	} {
-		if w.allowsFrom(step.level, "") != nil {
-			if err := w.SetFeatureLevel(t.Context(), actor, step.level); err != nil {
-				t.Fatal(err)
-			}
-		}
 		to := model.ProfileDefaults{Signing: model.SigningScheme{Scheme: step.scheme}, UserAgent: step.agent}
 		if err := (Defaults{w}).Set(t.Context(), actor, to); err != nil {
 			t.Fatal(err)

@@ -7,8 +7,8 @@ import (
 )
 
 // An account that is created after another was deleted has a name of its own in
-// the event plane, from feature level two on. Below, its row is what the released
-// build makes of it.
+// the event plane, from feature level two on. Below, its row is what
+// release 0.1 makes of it.
 func TestGeneration(t *testing.T) {
 	t.Parallel()
 	h := head(epoch)
@@ -17,15 +17,15 @@ func TestGeneration(t *testing.T) {
 		before       []Command
 		first, again string // EventName of the account, and of the one that follows it
 	}{
-		{"released build", nil, "a", "a"},
-		{"feature level two", []Command{SetFeatureLevel{h, model.LevelTwo}}, "a", "a@4"},
+		{"release 0.1", nil, "a", "a"},
+		{"the first one", []Command{SetFeatureLevel{h, model.FeatureLevel}}, "a", "a@4"},
 		{"another was deleted before", []Command{
-			SetFeatureLevel{h, model.LevelTwo}, CreateAccount{h, testAccount("b")}, DeleteAccount{h, "b"},
+			SetFeatureLevel{h, model.FeatureLevel}, CreateAccount{h, testAccount("b")}, DeleteAccount{h, "b"},
 		}, "a@4", "a@6"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
-			s := newStore(t)
+			s := newStoreAt(t, 0)
 			mustDo(t, s, tc.before...)
 			for i, want := range []string{tc.first, tc.again} {
 				if i > 0 {

@@ -20,7 +20,14 @@ func head(at time.Time) Header {
 	return Header{At: at, By: model.Actor{Name: "system", From: "127.0.0.1", RequestID: "r"}}
 }
 
+// openStore opens a file. A new one is raised to the current feature level, by the entry at index 1.
 func openStore(tb testing.TB, path string, obs ...Observer) *Store {
+	tb.Helper()
+	return openStoreAt(tb, model.FeatureLevel, path, obs...)
+}
+
+// openStoreAt is openStore for tests of old data. At level 0 a new file stays empty.
+func openStoreAt(tb testing.TB, level uint64, path string, obs ...Observer) *Store {
 	tb.Helper()
 	s, err := Open(Options{Path: path, NoSync: true, Observers: obs})
 	if err != nil {
@@ -31,13 +38,23 @@ func openStore(tb testing.TB, path string, obs ...Observer) *Store {
 			tb.Error(err)
 		}
 	})
+	if level > 0 && s.AppliedIndex() == 0 {
+		mustDo(tb, s, raiseTo(level))
+	}
 	return s
 }
 
 func newStore(tb testing.TB) *Store {
 	tb.Helper()
-	return openStore(tb, filepath.Join(tb.TempDir(), "state.db"))
+	return newStoreAt(tb, model.FeatureLevel)
 }
+
+func newStoreAt(tb testing.TB, level uint64) *Store {
+	tb.Helper()
+	return openStoreAt(tb, level, filepath.Join(tb.TempDir(), "state.db"))
+}
+
+func raiseTo(level uint64) Command { return SetFeatureLevel{head(epoch), level} }
 
 func entry(tb testing.TB, index uint64, c Command) *raft.Log {
 	tb.Helper()

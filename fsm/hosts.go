@@ -55,8 +55,8 @@ func (t *txn) rebinds(old, now model.Security, c UpdateSecurity) error {
 func (t *txn) reached(now model.Security) error {
 	pre, looks := prefix(refSecurity, now.Account, now.ID), 0
 	for k := range scan(t.tx, bRef, pre) {
-		if looks++; looks > maxBoundLooks {
-			return model.Invalid("hosts", "can be restricted only while at most %d profiles use this authentication setting: move some of them to another one first", maxBoundLooks)
+		if looks++; looks > t.limits.boundLooks {
+			return model.Invalid("hosts", "can be restricted only while at most %d profiles use this authentication setting: move some of them to another one first", t.limits.boundLooks)
 		}
 		p, ok := profiles.get(t.tx, key(now.Account, string(k[len(pre):])))
 		if host := model.HostOf(p.URL); ok && p.URL != "" && !model.AllowsHost(now.Hosts, host) {
@@ -82,17 +82,4 @@ func (c UpdateSecurity) bringsSecrets(now model.Security) bool {
 func (t *txn) mayReveal() bool {
 	by, known := t.actorReach()
 	return !known || model.ScopeSecurityReveal.Allows(by.Scopes)
-}
-
-// allowsHosts refuses to bind a setting to hosts while a node of the released
-// build would stop at it: CodeConflict.
-func (w *Writer) allowsHosts(hosts []string, field string) error {
-	if len(hosts) == 0 {
-		return nil
-	}
-	level, err := w.o.Store.FeatureLevel()
-	if err == nil && level < model.LevelTwo {
-		err = &model.Error{Code: model.CodeConflict, Field: field, Message: "need all servers to run this version: the operator has to upgrade the others first"}
-	}
-	return err
 }

@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"bytes"
 	"fmt"
 	"slices"
 	"testing"
@@ -94,7 +93,7 @@ func TestHosts_rules(t *testing.T) {
 			s := seeded(t)
 			boss := testUser("a", "boss")
 			boss.Scopes = []model.Scope{model.ScopeSubscriptionsManage, model.ScopeSecurityReveal}
-			mustDo(t, s, SetFeatureLevel{h, model.LevelTwo}, CreateKey{h, testKey("a", "dev", model.ScopeSubscriptionsManage)}, CreateUser{h, boss}, CreateSecurity{h, c.setting})
+			mustDo(t, s, CreateKey{h, testKey("a", "dev", model.ScopeSubscriptionsManage)}, CreateUser{h, boss}, CreateSecurity{h, c.setting})
 			mustDo(t, s, c.setup...)
 			if got := show(do(t, s, c.c)); got != c.want {
 				t.Errorf("got  %q\nwant %q", got, c.want)
@@ -121,14 +120,15 @@ func TestHosts_stayWithAnotherType(t *testing.T) {
 func TestHosts_profilesLimit(t *testing.T) {
 	t.Parallel()
 	s := seeded(t)
-	mustDo(t, s, SetFeatureLevel{head(epoch), model.LevelTwo}, CreateSecurity{head(epoch), testSecurity("a", "b")})
+	mustDo(t, s, CreateSecurity{head(epoch), testSecurity("a", "b")})
 	narrow := UpdateSecurity{Header: head(epoch), Account: "a", ID: "b", Patch: model.SecurityPatch{Hosts: model.Some([]string{"hooks.example.test"})}}
 	widen := narrow
 	widen.Patch.Hosts = model.Null[[]string]()
-	fill(t, s, maxBoundLooks)
+	s.limits.boundLooks = 20
+	fill(t, s, s.limits.boundLooks)
 	mustDo(t, s, narrow, widen)
 	fill(t, s, 1)
-	const want = "invalid hosts: can be restricted only while at most 10000 profiles use this authentication setting: move some of them to another one first"
+	const want = "invalid hosts: can be restricted only while at most 20 profiles use this authentication setting: move some of them to another one first"
 	if got := show(do(t, s, narrow)); got != want {
 		t.Errorf("got %q", got)
 	}
@@ -151,8 +151,6 @@ func fill(t *testing.T, s *Store, n int) {
 	}
 }
 
-// Hosts reach the log only when every node knows them; what takes none away is
-// left out until then.
 func TestWriter_hosts(t *testing.T) {
 	t.Parallel()
 	w, l, _ := newWriter(t)
@@ -160,22 +158,9 @@ func TestWriter_hosts(t *testing.T) {
 		Security: model.Security{Account: "default", ID: "s", Type: model.CredentialsBasic, Username: "u", Hosts: []string{"hooks.shop.example"}},
 		Clear:    map[model.SecretField]model.Secret{model.FieldPassword: model.NewSecret("p")},
 	}
-	const want = "hosts: need all servers to run this version: the operator has to upgrade the others first"
-	if _, err := w.CreateSecurity(t.Context(), actor, d); model.CodeOf(err) != model.CodeConflict || err.Error() != want {
-		t.Errorf("before the level is raised: %v", err)
-	}
 	free := d
 	free.Hosts = nil
 	if _, err := w.CreateSecurity(t.Context(), actor, free); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := w.UpdateSecurity(t.Context(), actor, "default", "s", model.SecurityPatch{Hosts: model.Some(d.Hosts)}); model.CodeOf(err) != model.CodeConflict {
-		t.Errorf("before the level is raised: %v", err)
-	}
-	if _, err := w.UpdateSecurity(t.Context(), actor, "default", "s", model.SecurityPatch{Hosts: model.Null[[]string]()}); err != nil || bytes.Contains(l.last, []byte(`"hosts"`)) {
-		t.Errorf("%v, and the log has %s", err, l.last)
-	}
-	if err := w.SetFeatureLevel(t.Context(), actor, model.LevelTwo); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := w.UpdateSecurity(t.Context(), actor, "default", "s", model.SecurityPatch{Hosts: model.Some(d.Hosts)}); err != nil {

@@ -40,16 +40,16 @@ func TestMarkRestored(t *testing.T) {
 		t.Errorf("a new cluster is %+v, %v", id, err)
 	}
 	for _, step := range []struct {
-		id          string
-		asked, want bool
-		format      byte
-	}{{"copy", false, false, storeFormat}, {"drill", true, true, drillFormat}, {"copy of the drill", false, true, drillFormat}} {
+		id           string
+		asked, want  bool
+		stream, file byte // formats
+	}{{"copy", false, false, levelFormat, storeFormat}, {"drill", true, true, drillFormat, drillFormat}, {"copy of the drill", false, true, drillFormat, drillFormat}} {
 		must(MarkRestored(s, Identity{step.id, epoch, step.asked}))
 		joined, format, _ := restoredFrom(t, s, time.Time{})
 		for _, s := range []*Store{s, joined} {
 			must(s.view(func(tx *bbolt.Tx) error {
 				id, file := view{tx: tx}.Identity(), readUint(tx.Bucket(bMeta).Get(kFormat))
-				if id.ID != step.id || !id.RestoredAt.Equal(epoch) || id.Drill != step.want || format != step.format || file != uint64(step.format) {
+				if id.ID != step.id || !id.RestoredAt.Equal(epoch) || id.Drill != step.want || format != step.stream || file != uint64(step.file) {
 					t.Errorf("%s: %+v in a stream of format %d and a file of format %d", step.id, id, format, file)
 				}
 				return checkSum(tx)

@@ -36,15 +36,3 @@ func TestStore_KeysCreatedBy(t *testing.T) {
 	mustDo(t, s, DeleteAccount{h, "a"})
 	want("oidc:ana", "", "own")
 }
-
-// Release 0.4 stores no creator, and all nodes must store the same.
-func TestCreateKey_noCreatorBelowLevelFive(t *testing.T) {
-	t.Parallel()
-	s, h := newStore(t), head(epoch)
-	mustDo(t, s, bootstrap(), SetFeatureLevel{h, model.LevelFour}, CreateUser{h, testUser("default", "u")}, CreateKey{headOf("user:u"), testKey("default", "old")})
-	k, err := s.Key("old")
-	p, listErr := s.KeysCreatedBy("u", "", 0, 10)
-	if err != nil || listErr != nil || k.CreatedBy != "" || p.Total != 0 {
-		t.Errorf("creator %q, %d listed (%v, %v)", k.CreatedBy, p.Total, err, listErr)
-	}
-}

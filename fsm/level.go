@@ -6,7 +6,6 @@ import (
 	"go.etcd.io/bbolt"
 
 	"example.com/belfry/fsm/model"
-	"example.com/belfry/fsm/model/scheme"
 )
 
 // levelIn is the feature level that the cluster was raised to.
@@ -30,14 +29,6 @@ func errUpgradeFirst(field string) error {
 	return &model.Error{Code: model.CodeConflict, Field: field, Message: message}
 }
 
-// AllowsLevelTwo keeps from the log what nodes of the released build would stop
-// at: CodeConflict while the cluster has any.
-func (w *Writer) AllowsLevelTwo() error { return w.allowsFrom(model.LevelTwo, "") }
-
-// allowsMember is AllowsLevelTwo for a member of the request that the released build
-// does not know.
-func (w *Writer) allowsMember(field string) error { return w.allowsFrom(model.LevelTwo, field) }
-
 // allowsFrom returns errUpgradeFirst while the cluster is below a feature level.
 func (w *Writer) allowsFrom(needed uint64, field string) error {
 	level, err := w.o.Store.FeatureLevel()
@@ -48,7 +39,7 @@ func (w *Writer) allowsFrom(needed uint64, field string) error {
 }
 
 // allowsProfile rejects a new profile with a field that some node could not apply. It also sets
-// SchemeForms and FormStyle of p as the cluster's feature level requires.
+// SchemeForms of p.
 //
 // INV fsm-stored-forms-stay: a profile that sent forms below level four takes no style from its scheme.
 func (w *Writer) allowsProfile(p *model.Profile, path string) error {
@@ -56,10 +47,7 @@ func (w *Writer) allowsProfile(p *model.Profile, path string) error {
 	if err != nil {
 		return err
 	}
-	p.SchemeForms = level >= model.LevelFour && model.IsForm(p.ContentType)
-	if level < model.LevelFour && p.FormStyle == scheme.FormBrackets { // what it sends anyway
-		p.FormStyle = ""
-	}
+	p.SchemeForms = model.IsForm(p.ContentType)
 	return profileWithin(level, p, path)
 }
 
@@ -79,7 +67,8 @@ func profileWithin(level uint64, p *model.Profile, path string) error {
 	return nil
 }
 
-// allowsProfile is the writer's check in Apply, for the fields that no release knows.
+// allowsProfile is the writer's check in Apply. Release 0.2 checked the fields of level two only in
+// its writer, so they pass at any level.
 func (t *txn) allowsProfile(p *model.Profile, path string) error {
 	return profileWithin(max(t.level(), model.LevelTwo), p, path)
 }
@@ -108,57 +97,4 @@ func (w *Writer) allowsProfilePatch(c *model.ProfilePatch) error {
 
 func empty(v reflect.Value) bool {
 	return v.IsZero() || (v.Kind() == reflect.Slice || v.Kind() == reflect.Map) && v.Len() == 0
-}
-
-// allowsSubscription rejects a subscription with a field that some node could not apply.
-func (w *Writer) allowsSubscription(s *model.Subscription) error {
-	level, err := w.o.Store.FeatureLevel()
-	switch {
-	case err != nil:
-		return err
-	case s.Filter != "" && level < model.LevelTwo:
-		return errUpgradeFirst("filter")
-	}
-	return subscriptionWithin(level, s)
-}
-
-// subscriptionWithin returns errUpgradeFirst for the first field of s that needs a higher feature
-// level. The writer and Apply both call it, so it covers only the fields from level four on.
-func subscriptionWithin(level uint64, s *model.Subscription) error {
-	switch {
-	case level >= model.LevelFour:
-	case s.GroupID != "":
-		return errUpgradeFirst("subscriptionGroupId")
-	case len(s.Keywords) > 0:
-		return errUpgradeFirst("keywords")
-	case s.AllAccounts:
-		return errUpgradeFirst("allAccounts")
-	}
-	return nil
-}
-
-// allowsScopes refuses scopes that nodes of the released build do not know, with
-// the reason: CodeConflict while the cluster has any.
-func (w *Writer) allowsScopes(scopes []model.Scope) error {
-	for _, s := range scopes {
-		if s.Level() == 0 {
-			continue
-		}
-		level, err := w.o.Store.FeatureLevel()
-		if err != nil {
-			return err
-		}
-		if s.Level() > level {
-			return model.Errorf(model.CodeConflict, "the scope %s %s", s, model.NeedsUpgrade)
-		}
-	}
-	return nil
-}
-
-// allowsRetention checks the payload retention of an account; nil is none.
-func allowsRetention(level uint64, seconds *int64) error {
-	if seconds != nil && level < model.LevelThree {
-		return errUpgradeFirst("payloadRetentionSeconds")
-	}
-	return model.CheckPayloadRetention(seconds)
 }

@@ -17,7 +17,6 @@ func TestSubscriptions_byKeywordAndGroup(t *testing.T) {
 		keywords  []string
 	}{{"1", "Inbound", []string{"Stop", "Straße"}}, {"2", "Inbound", []string{"STOPP", " "}}, {"3", `<in>&"`, []string{"stop!"}}}
 	crowdOf(t, s, 1, func(int) model.Subscription { return testSub("a", "plain", "p00000") })
-	mustDo(t, s, SetFeatureLevel{head(epoch), model.LevelFour})
 	for _, row := range rows {
 		x := testSub("a", row.id, "p00000")
 		x.GroupID, x.Keywords = row.group, row.keywords

@@ -48,12 +48,6 @@ func TestWriter_rotation(t *testing.T) {
 	}
 	was, now := wrapped("default")
 	tokens := []model.TokenKey{{Key: model.Sealed("t"), From: epoch}}
-	if err := w.RotateMasterKey(t.Context(), by, 2, was, now, tokens); model.CodeOf(err) != model.CodeConflict || len(l.last) > 0 && l.last[1] == byte(tagRotateMasterKey) {
-		t.Errorf("with older nodes: %v; nothing may be proposed", err)
-	}
-	if err := w.SetFeatureLevel(t.Context(), by, model.LevelTwo); err != nil {
-		t.Fatal(err)
-	}
 	if err := w.RotateMasterKey(t.Context(), by, 2, was, now, tokens); err != nil {
 		t.Fatal(err)
 	}

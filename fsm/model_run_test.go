@@ -19,7 +19,7 @@ func smallLimits() limits {
 	}
 	more := maps.Clone(small)
 	more[model.QuotaProfiles]++
-	return limits{released: small, quotas: more, tokens: 20, audit: 50, portalLinks: 2, erasures: erasureLimits{running: 3, cluster: 3, kept: 5}}
+	return limits{released: small, quotas: more, tokens: 20, audit: 50, portalLinks: 2, boundLooks: maxBoundLooks, erasures: erasureLimits{running: 3, cluster: 3, kept: 5}}
 }
 
 // TestStore_reference runs random streams through the store and the reference:
@@ -27,24 +27,32 @@ func smallLimits() limits {
 // replays, snapshots and batches of any size (INV fsm-apply-once, fsm-atomic-batch,
 // fsm-refusal-writes-nothing, fsm-equal-digest, fsm-admin-key-remains).
 //
-//test:long seed=[2-7]
+//test:long seed=[2-8]
 func TestStore_reference(t *testing.T) {
 	t.Parallel()
-	perSeed := 15_000
-	for seed := range uint64(8) {
+	const now = model.FeatureLevel
+	for seed, c := range []struct {
+		from, to uint64 // the feature level at the start, and the highest that the stream sets
+		commands int
+	}{
+		{now, now, 8_000}, {0, now, 8_000},
+		{now, now, 15_000}, {now, now, 15_000}, {now, now, 15_000},
+		// The logs of releases 0.2 to 0.5.
+		{0, model.LevelTwo, 15_000}, {0, model.LevelThree, 15_000}, {0, model.LevelFour, 15_000}, {0, model.LevelFive, 15_000},
+	} {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			t.Parallel()
-			runReference(t, seed, perSeed)
+			runReference(t, uint64(seed), c.from, c.to, c.commands)
 		})
 	}
 }
 
-func runReference(t *testing.T, seed uint64, total int) {
+func runReference(t *testing.T, seed, from, to uint64, total int) {
 	t.Helper()
-	g := &generator{Rand: rand.New(rand.NewPCG(seed, 7)), now: epoch, topLevel: model.LevelTwo + seed%(model.FeatureLevel-1)}
+	g := &generator{Rand: rand.New(rand.NewPCG(seed, 7)), now: epoch, topLevel: to}
 	dir := t.TempDir()
 	open := func(name string) *Store {
-		s := openStore(t, filepath.Join(dir, name))
+		s := openStoreAt(t, 0, filepath.Join(dir, name))
 		s.limits = smallLimits()
 		return s
 	}
@@ -60,9 +68,12 @@ func runReference(t *testing.T, seed uint64, total int) {
 		want := make([]model.Code, n)
 		for i := range batch {
 			index := uint64(len(log) + 1)
-			if g.chance(100) {
+			switch {
+			case index == 1 && from > 0:
+				batch[i], want[i] = entry(t, index, raiseTo(from)), ref.apply(raiseTo(from))
+			case g.chance(100):
 				batch[i] = &raft.Log{Index: index, Type: raft.LogConfiguration, Data: []byte("not a command")}
-			} else {
+			default:
 				c := g.next()
 				batch[i], want[i] = entry(t, index, c), ref.apply(c)
 			}

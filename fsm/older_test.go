@@ -174,7 +174,6 @@ func TestOlder_certificates(t *testing.T) {
 func BenchmarkOlder(b *testing.B) {
 	s := openStore(b, filepath.Join(b.TempDir(), "state.db"))
 	const n = 100_000
-	mustDo(b, s, SetFeatureLevel{head(epoch), model.LevelTwo}) // for its quotas
 	crowdOf(b, s, n, func(i int) model.Subscription {
 		x := testSub("a", fmt.Sprintf("orders-%06d", i), fmt.Sprintf("p%05d", i/50*50))
 		x.Channel = []string{"SMS", "EMAIL", "RCS", "WHATSAPP"}[i%4]

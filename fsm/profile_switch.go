@@ -52,7 +52,7 @@ func skippedAfter(old, p *model.Profile, now model.Moment) *model.Interval {
 // disabled already, or no longer delivers there, stays as it is.
 //
 // INV fsm-gone-of-current-url: the change names the version of the profile that has this URL, so
-// Apply refuses it if the profile was changed in between. That needs feature level two.
+// Apply refuses it if the profile was changed in between.
 func (w *Writer) DisableGone(ctx context.Context, account, id string, createdIndex uint64, url string) (bool, error) {
 	return w.disableIf(ctx, account, id, model.ReasonGone, func(p *model.Profile) bool {
 		return p.CreatedIndex == createdIndex && p.URL == url && !p.Pulls() && !p.Disabled
@@ -78,9 +78,7 @@ func (w *Writer) disableIf(ctx context.Context, account, id, reason string, matc
 		c := UpdateProfile{Header: w.head(model.Actor{Name: model.SystemActor}), Account: account, ID: id, Patch: model.ProfilePatch{
 			Enabled: model.Some(false), DisabledReason: model.Some(reason),
 		}}
-		if w.AllowsLevelTwo() == nil {
-			c.Seen = p.Version()
-		}
+		c.Seen = p.Version()
 		if err = w.propose(ctx, c, nil); model.CodeOf(err) != model.CodeChanged || try == maxConflictTries {
 			return err == nil, err
 		}

@@ -11,10 +11,7 @@ import (
 // switchWriter has the profile p of the account default, at a feature level.
 func switchWriter(t *testing.T, level uint64) (*Writer, model.Profile) {
 	t.Helper()
-	w, _, _ := newWriter(t)
-	if err := w.SetFeatureLevel(t.Context(), actor, level); err != nil {
-		t.Fatal(err)
-	}
+	w, _, _ := newWriterAt(t, level)
 	if _, err := w.CreateProfile(t.Context(), actor, model.ProfileDraft{Profile: testProfile("default", "p")}); err != nil {
 		t.Fatal(err)
 	}
@@ -48,7 +45,7 @@ func disableGone(t *testing.T, w *Writer, p model.Profile, want bool) model.Prof
 // INV fsm-disabled-stays-kept.
 func TestProfile_disabling(t *testing.T) {
 	t.Parallel()
-	w, p := switchWriter(t, model.LevelThree)
+	w, p := switchWriter(t, model.FeatureLevel)
 	check := func(step string, p model.Profile, intake model.Intake, by string, at time.Time) {
 		t.Helper()
 		if gotBy, gotAt := p.Disabling(); p.Intake() != intake || gotBy != by || !gotAt.Equal(at) {
@@ -69,37 +66,6 @@ func TestProfile_disabling(t *testing.T) {
 	}
 	if p = patched(t, w, model.ProfilePatch{Paused: model.Null[bool]()}); p.Halted() || !p.ResumedAt.Equal(p.UpdatedAt) {
 		t.Errorf("resumed: %+v", p)
-	}
-}
-
-func TestProfile_switchesBelowLevelThree(t *testing.T) {
-	t.Parallel()
-	w, p := switchWriter(t, model.LevelTwo)
-	paused, pause := testProfile("default", "q"), model.ProfilePatch{Paused: model.Some(true)}
-	paused.Paused = true
-	_, errCreate := w.CreateProfile(t.Context(), actor, model.ProfileDraft{Profile: paused})
-	_, errUpdate := w.UpdateProfile(t.Context(), actor, "default", "p", pause)
-	_, errNew := w.Together(t.Context(), actor, []model.ObjectChange{{Entity: model.EntityProfile, Account: "default", ID: "q", Profile: &paused}}, nil, true)
-	_, errOld := w.Together(t.Context(), actor, []model.ObjectChange{{Entity: model.EntityProfile, Account: "default", ID: "p", ProfilePatch: &pause}}, nil, true)
-	for i, err := range []error{errCreate, errUpdate, errNew, errOld} {
-		if model.CodeOf(err) != model.CodeConflict {
-			t.Errorf("pause %d: %v", i, err)
-		}
-	}
-	resume := model.ProfilePatch{Paused: model.Some(false)}
-	if err := w.allowsProfilePatch(&resume); err != nil || resume.Paused.Set {
-		t.Errorf("a member that older nodes do not know is proposed: %+v, %v", resume, err)
-	}
-	gone := disableGone(t, w, p, true)
-	if gone.DisabledBy != "" || !gone.DisabledAt.IsZero() {
-		t.Errorf("members of level three are stored: %+v", gone)
-	}
-	if err := w.SetFeatureLevel(t.Context(), actor, model.LevelThree); err != nil {
-		t.Fatal(err)
-	}
-	p = patched(t, w, model.ProfilePatch{RateLimit: model.Some(5)})
-	if by, at := p.Disabling(); p.Intake() != model.IntakeKeep || by != "system" || !at.Equal(gone.UpdatedAt) {
-		t.Errorf("after the upgrade: %+v", p)
 	}
 }
 
@@ -131,15 +97,13 @@ func TestWriter_DisableGone(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			for _, level := range []uint64{model.LevelTwo, model.LevelThree} {
-				w, p := switchWriter(t, level)
-				namesake := p
-				namesake.CreatedIndex--
-				disableGone(t, w, namesake, false)
-				w.o.Proposer = &overtaken{w.o.Proposer, func() { patched(t, w, c.meanwhile) }}
-				if p = disableGone(t, w, p, c.disables); (p.DisabledReason != "") != c.disables {
-					t.Errorf("level %d: %+v", level, p)
-				}
+			w, p := switchWriter(t, model.FeatureLevel)
+			namesake := p
+			namesake.CreatedIndex--
+			disableGone(t, w, namesake, false)
+			w.o.Proposer = &overtaken{w.o.Proposer, func() { patched(t, w, c.meanwhile) }}
+			if p = disableGone(t, w, p, c.disables); (p.DisabledReason != "") != c.disables {
+				t.Errorf("%+v", p)
 			}
 		})
 	}
@@ -148,7 +112,7 @@ func TestWriter_DisableGone(t *testing.T) {
 // Only a person's disabling skips events: neither a pause nor a 410 does.
 func TestProfile_skipped(t *testing.T) {
 	t.Parallel()
-	w, p := switchWriter(t, model.LevelFive)
+	w, p := switchWriter(t, model.FeatureLevel)
 	enable := func(on bool) model.Moment {
 		p = patched(t, w, model.ProfilePatch{Enabled: model.Some(on)})
 		return model.Moment{At: p.UpdatedAt, Index: p.UpdatedIndex}
@@ -171,7 +135,7 @@ func TestProfile_skipped(t *testing.T) {
 	w, _ = switchWriter(t, model.LevelFour)
 	enable(false)
 	resumed := enable(true)
-	if err := w.SetFeatureLevel(t.Context(), actor, model.LevelFive); err != nil || p.Skipping != nil {
+	if err := w.SetFeatureLevel(t.Context(), actor, model.FeatureLevel); err != nil || p.Skipping != nil {
 		t.Fatalf("at level four: %+v, %v", p.Skipping, err)
 	}
 	check("disabled before the upgrade", model.Interval{To: model.Moment{At: resumed.At}})

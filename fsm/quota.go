@@ -99,7 +99,7 @@ func (t *txn) room(account string, q model.Quota, field string) error {
 		return nil
 	}
 	e := &model.Error{Code: model.CodeQuota, Field: field}
-	if t.level() < model.LevelTwo { // the words of the released build
+	if t.level() < model.LevelTwo { // the words of release 0.1
 		e.Message = fmt.Sprintf("at most %d %s are allowed: delete some first", limit, q.Text())
 		return e
 	}

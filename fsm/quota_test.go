@@ -32,8 +32,6 @@ func TestQuotas(t *testing.T) {
 	set := func(account string, n model.Opt[int]) SetQuotas {
 		return SetQuotas{h, account, model.QuotaPatch{model.QuotaProfiles: n}}
 	}
-	check("a", MaxProfiles, 1, true)
-	mustDo(t, s, SetFeatureLevel{h, model.LevelTwo})
 	check("a", 100_000, 1, true)
 	mustDo(t, s, CreateProfile{h, newProfile(testProfile("a", "q"), nil)}, set("", model.Some(7)))
 	check("", 7, 0, false)
@@ -60,7 +58,7 @@ func TestQuotas_audit(t *testing.T) {
 	t.Parallel()
 	s := seeded(t)
 	h := head(epoch)
-	mustDo(t, s, SetFeatureLevel{h, model.LevelTwo}, SetQuotas{h, "a", model.QuotaPatch{model.QuotaKeys: model.Some(5), model.QuotaUsers: model.Null[int]()}})
+	mustDo(t, s, SetQuotas{h, "a", model.QuotaPatch{model.QuotaKeys: model.Some(5), model.QuotaUsers: model.Null[int]()}})
 	r := lastRecord(t, s)
 	if r.Action != "account.quotas" || r.Object != "a" {
 		t.Errorf("the record is %+v", r)

@@ -10,7 +10,7 @@ import (
 // INV fsm-rate-granted.
 func TestRate_granted(t *testing.T) {
 	t.Parallel()
-	s := newStore(t)
+	s := newStoreAt(t, model.LevelTwo)
 	operator, held, user := inNameOf("key:root", epoch), inNameOf("key:held", epoch), inNameOf("user:ana", epoch)
 	keyOf := func(id string, rate int) model.Key {
 		k := testKey("a", id, model.ScopeAccountsManage)
@@ -23,12 +23,12 @@ func TestRate_granted(t *testing.T) {
 	password := func(by Header) Command {
 		return UpdateUser{by, "a", "ana", model.UserPatch{PasswordHash: model.Some("$argon2id$y")}}
 	}
-	mustDo(t, s, bootstrap(), SetFeatureLevel{operator, model.LevelTwo}, CreateAccount{operator, testAccount("a")}, CreateKey{operator, keyOf("held", 6)},
+	mustDo(t, s, bootstrap(), CreateAccount{operator, testAccount("a")}, CreateKey{operator, keyOf("held", 6)},
 		set(held, 5), UpdateKey{operator, "a", "held", model.KeyPatch{Scopes: model.Some([]model.Scope{model.ScopeAccountsManage, model.ScopeEventsRead})}})
 	if k, err := s.Key("held"); err != nil || strings.Contains(string(encodeRow(k)), "grantedRate") || strings.Contains(string(encodeRow(k)), "history") {
 		t.Errorf("below level three: %s, %v", encodeRow(k), err)
 	}
-	mustDo(t, s, SetFeatureLevel{operator, model.LevelThree})
+	mustDo(t, s, SetFeatureLevel{operator, model.FeatureLevel})
 	ana := testUser("a", "ana")
 	ana.Scopes = []model.Scope{model.ScopeAccountsManage}
 	for i, step := range []struct {

@@ -14,18 +14,8 @@ func storedRouting(r model.Routing) model.Routing {
 	return r
 }
 
-// allowsRouting rejects a routing mode that is invalid or needs a higher feature level.
-func allowsRouting(level uint64, r model.Routing) error {
-	if r != "" && level < model.LevelFour {
-		return errUpgradeFirst("routing")
-	}
-	var v model.Violations
-	r.Validate("routing", &v)
-	return v.Err()
-}
-
 // isolateListener keeps a new subscription of a temporary profile out of the default group, where it
-// would take events from the real receivers. The released "belfry listen" sets no group.
+// would take events from the real receivers. "belfry listen" of release 0.3 sets no group.
 func (t *txn) isolateListener(s *model.Subscription) {
 	if a, _ := accounts.get(t.tx, key(s.Account)); a.Routing == model.RoutingBest && s.GroupID == "" {
 		if p, _ := t.referredProfile(*s); p.Temporary {

@@ -22,8 +22,7 @@ func TestRules(t *testing.T) {
 	withSec := func(p model.Profile, id string) model.Profile { p.SecurityID = id; return p }
 	withCert := func(p model.Profile, id string) model.Profile { p.CertificateID = id; return p }
 	p1, p2 := testProfile("a", "p"), testProfile("a", "p2")
-	two := []Command{SetFeatureLevel{h, model.LevelTwo}}
-	join := []Command{two[0], SetAuthority{h, model.Authority{ID: "ca"}}, CreateJoinToken{h, "j", []byte("h")}}
+	join := []Command{SetAuthority{h, model.Authority{ID: "ca"}}, CreateJoinToken{h, "j", []byte("h")}}
 	old, next, signer := testAccount("a").DataKey, model.Sealed("next"), []model.TokenKey{{Key: model.Sealed("k")}}
 	quota := func(q model.Quota, n int) model.QuotaPatch { return model.QuotaPatch{q: model.Some(n)} }
 	subbed := []Command{CreateSubscription{h, sub("x", "p"), nil}}
@@ -86,9 +85,7 @@ func TestRules(t *testing.T) {
 		{"key: id of another account", nil, CreateKey{h, testKey("a", "root")}, "already_exists id: a key with this id already exists"},
 		{"key: of another account", nil, DeleteKey{h, "a", "root"}, "not_found : there is no key root"},
 		{"key: unknown scope", nil, CreateKey{h, testKey("a", "k", "root:all")}, "invalid scopes[0]: must be a valid scope and must not be repeated"},
-		{"key: scope of level two", nil, CreateKey{h, testKey("a", "k", model.ScopeEventsWrite, model.ScopeAdminEvents)}, "invalid scopes[1]: must be a valid scope and must not be repeated"},
-		{"key: scope of level two, later", two, CreateKey{h, testKey("a", "k", model.ScopeEventsWrite, model.ScopeAdminEvents)}, ""},
-		{"user: scope of level two", []Command{CreateUser{h, testUser("a", "u")}}, UpdateUser{h, "a", "u", model.UserPatch{Scopes: model.Some([]model.Scope{model.ScopeAdminEvents})}}, "invalid scopes[0]: must be a valid scope and must not be repeated"},
+		{"key: admin:events", nil, CreateKey{h, testKey("a", "k", model.ScopeEventsWrite, model.ScopeAdminEvents)}, ""},
 		{"key: bad range", nil, UpdateKey{h, "default", "root", model.KeyPatch{CIDRs: model.Some([]string{"::/0", "x"})}}, "invalid cidrs[1]: must be an address range such as 192.0.2.0/24"},
 		{"last admin key: delete", nil, DeleteKey{h, "default", "root"}, "in_use : " + lockOut},
 		{"last admin key: disable", nil, UpdateKey{h, "default", "root", model.KeyPatch{Disabled: model.Some(true)}}, "in_use : " + lockOut},
@@ -104,28 +101,22 @@ func TestRules(t *testing.T) {
 		{"user: of another account", []Command{CreateUser{h, testUser("default", "u")}}, DeleteUser{h, "a", "u"}, "not_found : there is no user u"},
 		{"user: colon", nil, CreateUser{h, testUser("a", "u:v")}, "invalid username: must not contain a colon, because Basic authentication does not allow it"},
 		{"partitions: version", nil, SetPartitions{h, 3, model.PartitionTable{Version: 4}}, "conflict : the partition table is at version 0, not 3"},
-		{"event groups: older nodes", nil, SetEventGroups{h, 2, founders("n1")}, "conflict : this needs all servers to run this version: the operator has to upgrade the others first"},
-		{"event groups: most", two, SetEventGroups{h, model.MaxEventGroups, founders("n1")}, ""},
-		{"event groups: above", two, SetEventGroups{h, model.MaxEventGroups + 1, founders("n1")}, "invalid count: must be between 1 and 8"},
-		{"event groups: no founders", two, SetEventGroups{h, 2, nil}, "invalid founders: must not be empty"},
-		{"quotas: older nodes", nil, SetQuotas{h, "a", quota(model.QuotaKeys, 1)}, "conflict : this needs all servers to run this version: the operator has to upgrade the others first"},
-		{"quotas: no account", two, SetQuotas{h, "none", quota(model.QuotaKeys, 1)}, "not_found : there is no account none"},
-		{"quotas: highest", two, SetQuotas{h, "a", quota(model.QuotaKeys, model.MaxQuota)}, ""},
-		{"quotas: above", two, SetQuotas{h, "a", quota(model.QuotaKeys, model.MaxQuota+1)}, "invalid keys: must be between 0 and 100000000, or null for the default"},
-		{"quotas: below", two, SetQuotas{h, "", quota(model.QuotaKeys, -1)}, "invalid keys: must be between 0 and 100000000, or null for the default"},
-		{"quotas: of the cluster only", two, SetQuotas{h, "a", quota(model.QuotaAccounts, 1)}, "invalid accounts: is not an account quota"},
-		{"quotas: unknown", two, SetQuotas{h, "", quota("events", 1)}, "invalid events: is not a quota"},
-		{"feature level", []Command{SetFeatureLevel{h, 1}}, SetFeatureLevel{h, 1}, "conflict : the feature level is already 1"},
+		{"event groups: most", nil, SetEventGroups{h, model.MaxEventGroups, founders("n1")}, ""},
+		{"event groups: above", nil, SetEventGroups{h, model.MaxEventGroups + 1, founders("n1")}, "invalid count: must be between 1 and 8"},
+		{"event groups: no founders", nil, SetEventGroups{h, 2, nil}, "invalid founders: must not be empty"},
+		{"quotas: no account", nil, SetQuotas{h, "none", quota(model.QuotaKeys, 1)}, "not_found : there is no account none"},
+		{"quotas: highest", nil, SetQuotas{h, "a", quota(model.QuotaKeys, model.MaxQuota)}, ""},
+		{"quotas: above", nil, SetQuotas{h, "a", quota(model.QuotaKeys, model.MaxQuota+1)}, "invalid keys: must be between 0 and 100000000, or null for the default"},
+		{"quotas: below", nil, SetQuotas{h, "", quota(model.QuotaKeys, -1)}, "invalid keys: must be between 0 and 100000000, or null for the default"},
+		{"quotas: of the cluster only", nil, SetQuotas{h, "a", quota(model.QuotaAccounts, 1)}, "invalid accounts: is not an account quota"},
+		{"quotas: unknown", nil, SetQuotas{h, "", quota("events", 1)}, "invalid events: is not a quota"},
+		{"feature level", nil, raiseTo(model.FeatureLevel), fmt.Sprint("conflict : the feature level is already ", model.FeatureLevel)},
 
-		{"replay: older nodes", nil, AuditReplay{h, "a", "replay.start", "r"}, "conflict : this needs all servers to run this version: the operator has to upgrade the others first"},
-		{"replay: unknown account", two, AuditReplay{h, "none", "replay.start", "r"}, "not_found : there is no account none"},
-		{"replay", two, AuditReplay{h, "a", "replay.start", "r"}, ""},
-		{"renew: older nodes", nil, RenewToken{h, "a", "s", 1, "n1", nil}, "conflict : this needs all servers to run this version: the operator has to upgrade the others first"},
-		{"renew: no refresh token", two, RenewToken{h, "a", "s", 1, "n1", nil}, "conflict : the authentication setting s was changed by another request"},
-		{"authority: older nodes", nil, SetAuthority{h, model.Authority{ID: "ca"}}, "conflict : this needs all servers to run this version: the operator has to upgrade the others first"},
+		{"replay: unknown account", nil, AuditReplay{h, "none", "replay.start", "r"}, "not_found : there is no account none"},
+		{"replay", nil, AuditReplay{h, "a", "replay.start", "r"}, ""},
+		{"renew: no refresh token", nil, RenewToken{h, "a", "s", 1, "n1", nil}, "conflict : the authentication setting s was changed by another request"},
 		{"authority: a second one", join, SetAuthority{h, model.Authority{ID: "x"}}, "conflict : the cluster already has a certificate authority"},
-		{"join token: older nodes", nil, CreateJoinToken{h, "j", nil}, "conflict : this needs all servers to run this version: the operator has to upgrade the others first"},
-		{"join token: no authority", two, CreateJoinToken{h, "j", nil}, "conflict : " + ErrNoTokens.Error()},
+		{"join token: no authority", nil, CreateJoinToken{h, "j", nil}, "conflict : " + ErrNoTokens.Error()},
 		{"join token: twice the id", join, CreateJoinToken{h, "j", nil}, "conflict : join token j already exists"},
 		{"join token: used", join, UseJoinToken{h, "j", []byte("h"), "n2", []byte("k")}, ""},
 		{"join token: another secret", join, UseJoinToken{h, "j", []byte("x"), "n2", []byte("k")}, "not_found : " + errNoJoinToken.Error()},
@@ -134,29 +125,25 @@ func TestRules(t *testing.T) {
 		{"join token: at its end", join, UseJoinToken{head(h.At.Add(model.JoinTokenLifetime)), "j", []byte("h"), "n2", []byte("k")}, "conflict : the join token expired at 2026-01-02T04:04:05Z (the cluster's time is 2026-01-02T04:04:05Z): create another one with \"belfry cluster token\""},
 		{"join token: just before", join, UseJoinToken{head(h.At.Add(model.JoinTokenLifetime - 1)), "j", []byte("h"), "n2", []byte("k")}, ""},
 		{"join token: revoked", append(join, RevokeJoinToken{h, "j"}), UseJoinToken{h, "j", []byte("h"), "n2", []byte("k")}, "not_found : " + errNoJoinToken.Error()},
-		{"join token: none to revoke", two, RevokeJoinToken{h, "j"}, "not_found : there is no join token j"},
-		{"signing: older nodes", nil, RotateSigning{h, "a", "p", time.Time{}}, "conflict : this needs all servers to run this version: the operator has to upgrade the others first"},
-		{"signing: no profile", two, RotateSigning{h, "a", "none", time.Time{}}, "not_found : there is no profile none"},
-		{"signing: no account", two, RotateSigning{h, "none", "", time.Time{}}, "not_found : there is no account none"},
-		{"signing: at once", two, RotateSigning{h, "a", "p", time.Time{}}, ""},
-		{"signing: overlap in the past", two, RotateSigning{h, "a", "p", h.At}, "invalid previousSecretKeyValidUntil: must be in the future, or null to stop signing with the previous secret immediately"},
-		{"signing: longest overlap", two, RotateSigning{h, "a", "p", h.At.Add(model.MaxSigningOverlap)}, ""},
-		{"signing: longer overlap", two, RotateSigning{h, "a", "p", h.At.Add(model.MaxSigningOverlap + 1)}, "invalid previousSecretKeyValidUntil: must be at most 90 days from now"},
-		{"signing: twice", append(two, RotateSigning{h, "a", "", h.At.Add(time.Hour)}), RotateSigning{h, "a", "", h.At.Add(2 * time.Hour)}, "conflict : the secret was rotated recently and the previous one is valid until 2026-01-02T04:04:05Z: wait until then, or set previousSecretKeyValidUntil to null to revoke both immediately"},
-		{"signing: at once after an overlap", append(two, RotateSigning{h, "a", "", h.At.Add(time.Hour)}), RotateSigning{h, "a", "", time.Time{}}, ""},
-		{"signing: seen by older nodes", nil, AuditSigning{h, "a", "p"}, "conflict : this needs all servers to run this version: the operator has to upgrade the others first"},
-		{"signing: no profile to see", two, AuditSigning{h, "a", "none"}, "not_found : there is no profile none"},
-		{"signing: seen", two, AuditSigning{h, "a", ""}, ""},
-		{"rotate: older nodes", nil, RotateMasterKey{h, 2, old, next, signer}, "conflict : this needs all servers to run this version: the operator has to upgrade the others first"},
-		{"rotate", two, RotateMasterKey{h, 2, old, next, signer}, ""},
-		{"rotate: by two at a time", append(two, RotateMasterKey{h, 2, old, next, signer}), RotateMasterKey{h, 2, old, next, signer}, "conflict : the master key was changed by another request: check its status and try again"},
-		{"rotate: without keys of tokens", two, RotateMasterKey{h, 2, old, next, nil}, "internal : a rotation needs a data key and the keys of tokens"},
-		{"rotate: as often as one can", two, RotateMasterKey{h, 2, old, next, make([]model.TokenKey, MaxTokenKeys)}, ""},
-		{"rotate: too often", two, RotateMasterKey{h, 2, old, next, make([]model.TokenKey, MaxTokenKeys+1)}, "limit : the master key was rotated 7 times within a short time, and tokens signed with the earlier keys are still valid: try again in an hour"},
-		{"rewrap: older nodes", nil, RewrapDataKeys{h, 2, []RewrappedKey{{"a", old, next}}}, "conflict : this needs all servers to run this version: the operator has to upgrade the others first"},
-		{"rewrap: at the limit, one account is left", two, RewrapDataKeys{h, 2, append(make([]RewrappedKey, MaxRewrapped-1), RewrappedKey{"a", old, next})}, ""},
-		{"rewrap: too many", two, RewrapDataKeys{h, 2, make([]RewrappedKey, MaxRewrapped+1)}, "limit : one command rewraps at most 250 data keys"},
-		{"rewrap: all have changed", two, RewrapDataKeys{h, 2, []RewrappedKey{{"a", next, old}, {"none", old, next}}}, "conflict : the master key was changed by another request: check its status and try again"},
+		{"join token: none to revoke", nil, RevokeJoinToken{h, "j"}, "not_found : there is no join token j"},
+		{"signing: no profile", nil, RotateSigning{h, "a", "none", time.Time{}}, "not_found : there is no profile none"},
+		{"signing: no account", nil, RotateSigning{h, "none", "", time.Time{}}, "not_found : there is no account none"},
+		{"signing: at once", nil, RotateSigning{h, "a", "p", time.Time{}}, ""},
+		{"signing: overlap in the past", nil, RotateSigning{h, "a", "p", h.At}, "invalid previousSecretKeyValidUntil: must be in the future, or null to stop signing with the previous secret immediately"},
+		{"signing: longest overlap", nil, RotateSigning{h, "a", "p", h.At.Add(model.MaxSigningOverlap)}, ""},
+		{"signing: longer overlap", nil, RotateSigning{h, "a", "p", h.At.Add(model.MaxSigningOverlap + 1)}, "invalid previousSecretKeyValidUntil: must be at most 90 days from now"},
+		{"signing: twice", []Command{RotateSigning{h, "a", "", h.At.Add(time.Hour)}}, RotateSigning{h, "a", "", h.At.Add(2 * time.Hour)}, "conflict : the secret was rotated recently and the previous one is valid until 2026-01-02T04:04:05Z: wait until then, or set previousSecretKeyValidUntil to null to revoke both immediately"},
+		{"signing: at once after an overlap", []Command{RotateSigning{h, "a", "", h.At.Add(time.Hour)}}, RotateSigning{h, "a", "", time.Time{}}, ""},
+		{"signing: no profile to see", nil, AuditSigning{h, "a", "none"}, "not_found : there is no profile none"},
+		{"signing: seen", nil, AuditSigning{h, "a", ""}, ""},
+		{"rotate", nil, RotateMasterKey{h, 2, old, next, signer}, ""},
+		{"rotate: by two at a time", []Command{RotateMasterKey{h, 2, old, next, signer}}, RotateMasterKey{h, 2, old, next, signer}, "conflict : the master key was changed by another request: check its status and try again"},
+		{"rotate: without keys of tokens", nil, RotateMasterKey{h, 2, old, next, nil}, "internal : a rotation needs a data key and the keys of tokens"},
+		{"rotate: as often as one can", nil, RotateMasterKey{h, 2, old, next, make([]model.TokenKey, MaxTokenKeys)}, ""},
+		{"rotate: too often", nil, RotateMasterKey{h, 2, old, next, make([]model.TokenKey, MaxTokenKeys+1)}, "limit : the master key was rotated 7 times within a short time, and tokens signed with the earlier keys are still valid: try again in an hour"},
+		{"rewrap: at the limit, one account is left", nil, RewrapDataKeys{h, 2, append(make([]RewrappedKey, MaxRewrapped-1), RewrappedKey{"a", old, next})}, ""},
+		{"rewrap: too many", nil, RewrapDataKeys{h, 2, make([]RewrappedKey, MaxRewrapped+1)}, "limit : one command rewraps at most 250 data keys"},
+		{"rewrap: all have changed", nil, RewrapDataKeys{h, 2, []RewrappedKey{{"a", next, old}, {"none", old, next}}}, "conflict : the master key was changed by another request: check its status and try again"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -168,7 +155,7 @@ func TestRules(t *testing.T) {
 				t.Errorf("got  %q\nwant %q", got, c.want)
 			}
 			// INV fsm-refusal-writes-nothing: nothing but the applied index moved.
-			const head = len(snapshotMagic) + 1 + 8
+			const head = len(snapshotMagic) + 1 + 8 + 8 // format, level and index
 			after := snapshotOf(t, s)
 			same := len(after) == len(before) && string(after[head:len(after)-32]) == string(before[head:len(before)-32])
 			if same != (err != nil) {
@@ -215,13 +202,12 @@ func TestRules_manyReferrers(t *testing.T) {
 func TestRules_quotas(t *testing.T) {
 	t.Parallel()
 	l := defaultLimits()
-	if got, want := []int{l.tokens, l.audit}, []int{100_000, 100_000}; !slices.Equal(got, want) {
+	if got, want := []int{l.tokens, l.audit, l.boundLooks}, []int{100_000, 100_000, 10_000}; !slices.Equal(got, want) {
 		t.Errorf("bounds: got %v, want %v", got, want)
 	}
 	if want := (model.Quotas{"accounts": 10_000, "subscriptions": 100_000, "profiles": 10_000, "securitySettings": 10_000, "certificates": 1_000, "keys": 1_000, "users": 1_000}); !maps.Equal(l.released, want) {
-		t.Errorf("quotas of the released build: got %v, want %v", l.released, want)
+		t.Errorf("quotas of release 0.1: got %v, want %v", l.released, want)
 	}
-	two := SetFeatureLevel{head(epoch), model.LevelTwo}
 	h := head(epoch)
 	for _, c := range []struct {
 		quota model.Quota
@@ -237,19 +223,19 @@ func TestRules_quotas(t *testing.T) {
 		{model.QuotaUsers, 2, "username", func(id string) Command { return CreateUser{h, testUser("a", id)} }},
 		{model.QuotaAccounts, 4, "id", func(id string) Command { return CreateAccount{h, testAccount(id)} }},
 	} {
-		s := seeded(t)
+		s := seededAt(t, 0)
 		s.limits.released[c.quota] = c.limit
 		mustDo(t, s, c.make("n1"), c.make("n2"))
 		want := fmt.Sprintf("quota %s: at most %d %s are allowed: delete some first", c.field, c.limit, c.quota.Text())
 		if got := show(do(t, s, c.make("n3"))); got != want {
-			t.Errorf("%s of the released build: got %q, want %q", c.quota, got, want)
+			t.Errorf("%s of release 0.1: got %q, want %q", c.quota, got, want)
 		}
 		// From feature level two on there is room, until the quota of the account is set.
 		owner, account := "account", "a"
 		if c.quota == model.QuotaAccounts {
 			owner, account = "cluster", ""
 		}
-		mustDo(t, s, two, c.make("n3"), SetQuotas{h, account, model.QuotaPatch{c.quota: model.Some(c.limit + 2)}}, c.make("n4"))
+		mustDo(t, s, raiseTo(model.FeatureLevel), c.make("n3"), SetQuotas{h, account, model.QuotaPatch{c.quota: model.Some(c.limit + 2)}}, c.make("n4"))
 		want = fmt.Sprintf("quota %s: the %s has %d of %[3]d %s: delete some, or ask an administrator to raise the quota", c.field, owner, c.limit+2, c.quota.Text())
 		if got := show(do(t, s, c.make("n5"))); got != want {
 			t.Errorf("%s: got %q, want %q", c.quota, got, want)

@@ -106,8 +106,8 @@ func createdAt(m *model.Meta) place { return placeAt(m.CreatedIndex, m.CreatedSt
 
 func placeAt(index uint64, step uint16) place { return place(index<<stepBits | uint64(step)) }
 
-// seqKey puts a row of scope at its place. The first step has no number in the key: the
-// released build has no others.
+// seqKey puts a row of scope at its place. The first step has no number in the key:
+// release 0.1 has no others.
 func seqKey(scope []byte, at place) []byte {
 	k := binary.BigEndian.AppendUint64(slices.Clip(scope), uint64(at>>stepBits))
 	if step := uint16(at); step != 0 { //nolint:gosec // the lowest bits

@@ -13,7 +13,7 @@ func TestSeen(t *testing.T) {
 	s := newStore(t)
 	h := head(epoch)
 	mustDo(
-		t, s, Bootstrap{h, testAccount("default"), testKey("default", "root", model.ScopeAdminAccounts)}, SetFeatureLevel{h, model.LevelTwo}, CreateAccount{h, testAccount("a")}, CreateAccount{h, testAccount("b")},
+		t, s, Bootstrap{h, testAccount("default"), testKey("default", "root", model.ScopeAdminAccounts)}, CreateAccount{h, testAccount("a")}, CreateAccount{h, testAccount("b")},
 		CreateSecurity{h, testSecurity("a", "s")}, CreateCertificate{h, testCertificate("a", "c")}, CreateProfile{h, newProfile(testProfile("a", "p"), nil)},
 		CreateSubscription{h, testSub("a", "x", "p"), nil}, CreateKey{h, testKey("a", "k")}, CreateUser{h, testUser("a", "u")},
 	)
@@ -64,7 +64,7 @@ func TestSeen_renewedToken(t *testing.T) {
 		Account: "a", ID: "s", Type: model.CredentialsOAuth, TokenURL: "https://id.example.test/", GrantType: model.GrantRefreshToken,
 		Secrets: map[model.SecretField]model.Sealed{model.FieldRefreshToken: model.Sealed("sealed")},
 	}
-	mustDo(t, s, SetFeatureLevel{h, model.LevelTwo}, CreateAccount{h, testAccount("a")}, CreateSecurity{h, sec})
+	mustDo(t, s, CreateAccount{h, testAccount("a")}, CreateSecurity{h, sec})
 	first := s.AppliedIndex()
 	mustDo(t, s, RenewToken{h, "a", "s", first, "n1", nil}, RenewToken{h, "a", "s", first + 1, "", model.Sealed("next")})
 	got, err := s.Security("a", "s")
@@ -78,7 +78,6 @@ func TestSeen_renewedToken(t *testing.T) {
 	}
 }
 
-// Nodes of the released build do not know of versions, so none is proposed to them.
 func TestWriter_seen(t *testing.T) {
 	t.Parallel()
 	w, l, _ := newWriter(t)
@@ -86,16 +85,9 @@ func TestWriter_seen(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l.last = nil
 	rename := func() error {
 		_, err := w.UpdateAccount(model.WithSeen(t.Context(), a.Version()), actor, "default", model.AccountPatch{Name: model.Some("n")})
 		return err
-	}
-	if got := show(rename()); got != "conflict If-Match: needs all servers to run this version: the operator has to upgrade the others first" || l.last != nil {
-		t.Errorf("below level two: %s, proposed %s", got, l.last)
-	}
-	if err := w.SetFeatureLevel(t.Context(), actor, model.LevelTwo); err != nil {
-		t.Fatal(err)
 	}
 	if err := rename(); err != nil {
 		t.Error(err)

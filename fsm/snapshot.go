@@ -248,8 +248,8 @@ func (d *streamReader) head() (index uint64, err error) {
 		return number, nil
 	case format != levelFormat && format != drillFormat:
 		return 0, fmt.Errorf("the snapshot has format %d, this version of belfry reads %d and %d", format, storeFormat, levelFormat)
-	case number > SupportedFeatureLevel:
-		return 0, fmt.Errorf("it needs feature level %d, and this version of belfry supports only %d: use the version that wrote it, or a later one", number, SupportedFeatureLevel)
+	case number > model.FeatureLevel:
+		return 0, fmt.Errorf("it needs feature level %d, and this version of belfry supports only %d: use the version that wrote it, or a later one", number, model.FeatureLevel)
 	}
 	return readUint(d.bytes(8)), d.err
 }

@@ -11,7 +11,7 @@ import (
 // INV fsm-spent-token-stays-out.
 func TestWriter_spentTokens(t *testing.T) {
 	t.Parallel()
-	w, l, sealer := newWriter(t)
+	w, l, sealer := newWriterAt(t, model.LevelTwo)
 	ok := func(_ any, err error) {
 		t.Helper()
 		if err != nil {
@@ -41,7 +41,6 @@ func TestWriter_spentTokens(t *testing.T) {
 			t.Fatalf("the refresh token is %s, want %s", got, want)
 		}
 	}
-	ok(nil, w.SetFeatureLevel(t.Context(), actor, model.LevelTwo))
 	d := model.SecurityDraft{Security: refreshing("o"), Clear: map[model.SecretField]model.Secret{model.FieldRefreshToken: model.NewSecret("file")}}
 	d.Account = "default"
 	ok(w.CreateSecurity(t.Context(), actor, d))
@@ -52,7 +51,7 @@ func TestWriter_spentTokens(t *testing.T) {
 	put("file")
 	has("file")
 
-	ok(nil, w.SetFeatureLevel(t.Context(), actor, model.LevelThree))
+	mustDo(t, l.s, raiseTo(model.FeatureLevel))
 	for i := range maxSpentTokens + 2 {
 		renew(fmt.Sprint("issued-", i))
 	}
@@ -92,9 +91,6 @@ func TestWriter_spentTokens(t *testing.T) {
 func TestWriter_Together_size(t *testing.T) {
 	t.Parallel()
 	w, _, _ := newWriter(t)
-	if err := w.SetFeatureLevel(t.Context(), actor, model.LevelTwo); err != nil {
-		t.Fatal(err)
-	}
 	var changes []model.ObjectChange
 	var c Together
 	for size := 0; size < maxStepsSize; {

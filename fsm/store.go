@@ -33,6 +33,9 @@ type Observer interface {
 	Restored(v model.View)
 }
 
+// lockTimeout bounds the wait for the lock on the file.
+const lockTimeout = 5 * time.Second
+
 // Options of a Store.
 type Options struct {
 	// Path is the state file. Its directory must exist.
@@ -43,8 +46,6 @@ type Options struct {
 	// NoSync leaves out every fsync. For tests only: a crash loses state that
 	// raft may have truncated from its log.
 	NoSync bool
-	// LockTimeout bounds the wait for the lock on the file; 0: 5 s.
-	LockTimeout time.Duration
 	// Offline says that nobody reads while the state is written, so no address space is reserved.
 	Offline bool
 }
@@ -62,9 +63,6 @@ func (o *Options) validate() error {
 	}
 	if o.Logger == nil {
 		o.Logger = hclog.NewNullLogger()
-	}
-	if o.LockTimeout == 0 {
-		o.LockTimeout = 5 * time.Second
 	}
 	return nil
 }
@@ -151,7 +149,7 @@ const initialMmap = 256 << 20 << (^uint(0) >> 63 * 6)
 
 func openFile(o Options, path string, mmap int) (*bbolt.DB, error) {
 	db, err := bbolt.Open(path, 0o600, &bbolt.Options{
-		Timeout: o.LockTimeout, NoSync: o.NoSync, NoGrowSync: o.NoSync, NoFreelistSync: true, FreelistType: bbolt.FreelistMapType,
+		Timeout: lockTimeout, NoSync: o.NoSync, NoGrowSync: o.NoSync, NoFreelistSync: true, FreelistType: bbolt.FreelistMapType,
 		//mutant:state-waits-for-snapshot
 		InitialMmapSize: mmap,
 	})

@@ -35,7 +35,12 @@ func (r *recorder) Restored(v model.View) { r.restored = append(r.restored, v.In
 // seeded returns a store with the account a, its profile p and setting s.
 func seeded(tb testing.TB) *Store {
 	tb.Helper()
-	s := newStore(tb)
+	return seededAt(tb, model.FeatureLevel)
+}
+
+func seededAt(tb testing.TB, level uint64) *Store {
+	tb.Helper()
+	s := newStoreAt(tb, level)
 	sec := testSecurity("a", "s")
 	mustDo(tb, s, bootstrap(), CreateAccount{head(epoch), testAccount("a")}, CreateCertificate{head(epoch), testCertificate("a", "c")},
 		CreateProfile{head(epoch), newProfile(testProfile("a", "p"), &sec)})
@@ -47,12 +52,12 @@ func TestStore_observers(t *testing.T) {
 	var r recorder
 	path := filepath.Join(t.TempDir(), "state.db")
 	s := openStore(t, path, &r)
-	b := s.ApplyBatch([]*raft.Log{entry(t, 1, bootstrap()), entry(t, 2, CreateAccount{head(epoch), testAccount("a")}), entry(t, 3, CreateAccount{head(epoch), testAccount("a")})})
+	b := s.ApplyBatch([]*raft.Log{entry(t, 2, bootstrap()), entry(t, 3, CreateAccount{head(epoch), testAccount("a")}), entry(t, 4, CreateAccount{head(epoch), testAccount("a")})})
 	if model.CodeOf(answerError(t, b[2])) != model.CodeExists {
 		t.Errorf("got %v", b[2])
 	}
-	want := []model.Change{{Entity: model.EntityAccount, Account: "default", ID: "default"}, {Entity: model.EntityKey, Account: "default", ID: "root"}, {Entity: model.EntityAccount, Account: "a", ID: "a"}}
-	if d := cmp.Diff(want, r.changes); d != "" || !slices.Equal(r.indices, []uint64{3}) {
+	want := []model.Change{{Entity: model.EntityFeature}, {Entity: model.EntityAccount, Account: "default", ID: "default"}, {Entity: model.EntityKey, Account: "default", ID: "root"}, {Entity: model.EntityAccount, Account: "a", ID: "a"}}
+	if d := cmp.Diff(want, r.changes); d != "" || !slices.Equal(r.indices, []uint64{1, 4}) {
 		t.Errorf("one call per batch, at its last index: %v\n%s", r.indices, d)
 	}
 	snap := snapshotOf(t, s)
@@ -63,7 +68,7 @@ func TestStore_observers(t *testing.T) {
 	if err := restore(s, snap); err != nil {
 		t.Fatal(err)
 	}
-	if !slices.Equal(r.restored, []uint64{3, 3}) {
+	if !slices.Equal(r.restored, []uint64{4, 4}) {
 		t.Errorf("Restored: got %v, want one call by Open and one by Restore", r.restored)
 	}
 	if err := s.Close(); err != nil || s.Close() != nil {
@@ -85,7 +90,7 @@ func TestStore_crash(t *testing.T) {
 		t.Run(fmt.Sprint("after=", after), func(t *testing.T) {
 			t.Parallel()
 			path := filepath.Join(t.TempDir(), "state.db")
-			batch := []*raft.Log{entry(t, 1, bootstrap()), entry(t, 2, CreateAccount{head(epoch), testAccount("a")})}
+			batch := []*raft.Log{entry(t, 2, bootstrap()), entry(t, 3, CreateAccount{head(epoch), testAccount("a")})}
 			s := openStore(t, path)
 			crash := func() { panic("crash") }
 			if after {
@@ -105,7 +110,7 @@ func TestStore_crash(t *testing.T) {
 				t.Fatal(err)
 			}
 			s = openStore(t, path)
-			if want := map[bool]uint64{true: 2}[after]; s.AppliedIndex() != want {
+			if want := map[bool]uint64{false: 1, true: 3}[after]; s.AppliedIndex() != want {
 				t.Errorf("applied index after the crash: got %d, want %d", s.AppliedIndex(), want)
 			}
 			s.ApplyBatch(batch)
@@ -118,8 +123,20 @@ func TestStore_crash(t *testing.T) {
 	}
 }
 
+//test:long stride=7
 func TestStore_Restore_badStream(t *testing.T) {
 	t.Parallel()
+	for _, stride := range []int{7, 97} {
+		t.Run(fmt.Sprint("stride=", stride), func(t *testing.T) {
+			t.Parallel()
+			restoreBadStreams(t, stride)
+		})
+	}
+}
+
+// restoreBadStreams damages a snapshot at places that are stride bytes apart.
+func restoreBadStreams(t *testing.T, stride int) {
+	t.Helper()
 	good := snapshotOf(t, seeded(t))
 	s := newStore(t)
 	mustDo(t, s, bootstrap())
@@ -129,14 +146,14 @@ func TestStore_Restore_badStream(t *testing.T) {
 			t.Errorf("%s was restored", name)
 		}
 	}
-	for i := 0; i < len(good); i += 7 {
+	for i := 0; i < len(good); i += stride {
 		bad := bytes.Clone(good)
 		bad[i] ^= 0x10
 		try(fmt.Sprint("a flipped bit at ", i), bad)
 		try(fmt.Sprint("a stream cut at ", i), good[:i])
 	}
 	try("a tail", append(bytes.Clone(good), 0))
-	if digest(t, s) != before || s.AppliedIndex() != 1 {
+	if digest(t, s) != before || s.AppliedIndex() != 2 {
 		t.Error("a bad stream changed the state")
 	}
 	mustDo(t, s, CreateAccount{head(epoch), testAccount("a")})
@@ -261,7 +278,7 @@ func TestStore_lists(t *testing.T) {
 		t.Errorf("another account: got %d, %v", p.Total, err)
 	}
 	audit, err := s.ListAudit("a", 0, 2)
-	want := model.AuditRecord{Index: s.AppliedIndex(), At: epoch, Account: "a", Actor: "system", ActorFrom: "127.0.0.1", RequestID: "r", Action: "subscription.delete", Object: "SMS/x44"}
+	want := model.AuditRecord{Index: 49, At: epoch, Account: "a", Actor: "system", ActorFrom: "127.0.0.1", RequestID: "r", Action: "subscription.delete", Object: "SMS/x44"}
 	if len(audit.Items) > 0 {
 		want.Changes = audit.Items[0].Changes // TestAudit_differences looks at them
 	}

@@ -22,7 +22,7 @@ func steps(cs ...Command) Together {
 	return c
 }
 
-// newTogether is a store at level two with the account a, which has the setting s, the
+// newTogether is a store with the account a, which has the setting s, the
 // certificate c, the profile p that uses both, and the subscription x.
 func newTogether(t *testing.T) *Store {
 	t.Helper()
@@ -30,7 +30,7 @@ func newTogether(t *testing.T) *Store {
 	p := testProfile("a", "p")
 	p.SecurityID, p.CertificateID = "s", "c"
 	mustDo(
-		t, s, bootstrap(), SetFeatureLevel{h, model.LevelTwo}, CreateAccount{h, testAccount("a")}, CreateSecurity{h, testSecurity("a", "s")}, CreateCertificate{h, testCertificate("a", "c")},
+		t, s, bootstrap(), CreateAccount{h, testAccount("a")}, CreateSecurity{h, testSecurity("a", "s")}, CreateCertificate{h, testCertificate("a", "c")},
 		CreateProfile{h, newProfile(p, nil)}, CreateSubscription{h, testSub("a", "x", "p"), nil},
 	)
 	return s
@@ -155,16 +155,10 @@ func shown(err error) string {
 	return string(e.Code) + " " + strings.Join(parts, "; ")
 }
 
-// TestTogether_levelAndLimit: nodes of the released build never see the command, and it
-// has a limit of steps.
-func TestTogether_levelAndLimit(t *testing.T) {
+func TestTogether_limit(t *testing.T) {
 	t.Parallel()
 	s := newStore(t)
 	mustDo(t, s, bootstrap())
-	if err := do(t, s, steps()); model.CodeOf(err) != model.CodeConflict {
-		t.Errorf("below level two: %v", err)
-	}
-	mustDo(t, s, SetFeatureLevel{head(epoch), model.LevelTwo})
 	many := slices.Repeat([]Command{DeleteProfile{Account: "default", ID: "none"}}, MaxSteps+1)
 	if err := do(t, s, steps(many[1:]...)); model.CodeOf(err) != model.CodeNotFound {
 		t.Errorf("at the limit: %v", err)
@@ -257,7 +251,7 @@ func TestTogether_asOneByOne(t *testing.T) {
 	for range rounds {
 		var cs []Command
 		for want := 1 + g.IntN(5); len(cs) < want; {
-			c := g.next()
+			c := atEpoch(g.next()) // steps have the time of their Together
 			if c.header().By.Name == "system" && stepTags[c.tag()] && (all.try(steps(append(slices.Clip(cs), c)...)) == nil || g.chance(30)) {
 				cs = append(cs, c)
 			}
@@ -286,12 +280,20 @@ func TestTogether_asOneByOne(t *testing.T) {
 	}
 }
 
+func atEpoch(c Command) Command {
+	v := reflect.New(reflect.TypeOf(c)).Elem()
+	v.Set(reflect.ValueOf(c))
+	v.FieldByName("At").Set(reflect.ValueOf(epoch))
+	return v.Interface().(Command)
+}
+
 // contents are the objects of a store without what tells when they were made.
 func contents(t *testing.T, s *Store) (out []any) {
 	t.Helper()
 	err := s.WideView(func(v model.WideView) error {
 		for x := range v.Subscriptions("") {
 			x.Meta = model.Meta{}
+			x.Rerouted.Index = 0
 			out = append(out, x)
 		}
 		for x := range v.Profiles("") {
@@ -327,12 +329,6 @@ func TestWriter_Together(t *testing.T) {
 		{At: "profiles[0]", Entity: model.EntityProfile, Account: "default", ID: "p", Profile: &p},
 		{At: "securitySettings[0]", Entity: model.EntitySecurity, Account: "default", ID: "s", Security: hmac},
 	}
-	if _, err := w.Together(t.Context(), actor, chain, nil, false); model.CodeOf(err) != model.CodeConflict {
-		t.Errorf("below level two: %v", err)
-	}
-	if err := w.SetFeatureLevel(t.Context(), actor, model.LevelTwo); err != nil {
-		t.Fatal(err)
-	}
 	l.last = nil
 	for _, dry := range []bool{true, false} {
 		out, err := w.Together(t.Context(), actor, chain, nil, dry)
@@ -348,14 +344,14 @@ func TestWriter_Together(t *testing.T) {
 		t.Errorf("stored: %v", err)
 	}
 
-	l.last = nil
+	// Only the comparison of the secret goes through the log.
 	change := func(p model.SecurityPatch, at string) []model.ObjectChange {
 		return []model.ObjectChange{{At: at, Entity: model.EntitySecurity, Account: "default", ID: "s", Seen: s.Version(), SecurityPatch: &p}}
 	}
 	same := change(model.SecurityPatch{Algorithm: model.Some(model.HMACSHA256), Encoding: model.Null[string](), Clear: secret("one"), PreviousUntilMs: model.Some(epoch.UnixMilli())}, "x")
 	same = append(same, model.ObjectChange{Entity: model.EntityProfile, Account: "default", ID: "p", Seen: 1, ProfilePatch: &model.ProfilePatch{URL: model.Some(p.URL), WindowSize: model.Null[int]()}},
 		model.ObjectChange{Entity: model.EntitySubscription, Account: "default", Channel: "SMS", ID: "x", Seen: 1, Subscription: &x})
-	if out, err := w.Together(t.Context(), actor, same, nil, false); err != nil || len(out) != 0 || l.last != nil {
+	if out, err := w.Together(t.Context(), actor, same, nil, false); err != nil || len(out) != 0 || l.last[1] != byte(tagCompareSecrets) {
 		t.Errorf("what is so already: %v, %+v, proposed %s", err, out, l.last)
 	}
 

@@ -31,16 +31,16 @@ func TestTokens_ended(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			for _, level := range []uint64{1, model.LevelTwo} {
-				s := seeded(t)
-				mustDo(t, s, SetFeatureLevel{h, level}, CreateKey{h, k}, tt.c)
+			for _, level := range []uint64{1, model.LevelTwo, model.FeatureLevel} {
+				s := seededAt(t, level)
+				mustDo(t, s, CreateKey{h, k}, tt.c)
 				k, err1 := s.Key("k")
 				a, err2 := s.Account("a")
 				if err1 != nil || err2 != nil {
 					t.Fatal(err1, err2)
 				}
 				want := func(ended bool) uint64 {
-					if ended && level == model.LevelTwo {
+					if ended && level >= model.LevelTwo {
 						return s.AppliedIndex()
 					}
 					return 0

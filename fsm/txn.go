@@ -11,18 +11,6 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// The quotas of the released build, which hold below feature level two; after it
-// they are settings, see model.DefaultQuotas.
-const (
-	MaxSubscriptions = 100_000
-	MaxProfiles      = 10_000
-	MaxSecurity      = 10_000
-	MaxCertificates  = 1_000
-	MaxKeys          = 1_000
-	MaxUsers         = 1_000
-	MaxAccounts      = 10_000
-)
-
 // Limits that are not settings.
 const (
 	MaxRevokedTokens = 100_000 // of the cluster
@@ -66,17 +54,15 @@ type limits struct {
 	tokens, audit int
 	portalLinks   int
 	renewed       int
+	boundLooks    int
 	catalogue     catalogueLimits
 	erasures      erasureLimits
 }
 
 func defaultLimits() limits {
 	return limits{
-		released: model.Quotas{
-			model.QuotaAccounts: MaxAccounts, model.QuotaSubscriptions: MaxSubscriptions, model.QuotaProfiles: MaxProfiles, model.QuotaSecurity: MaxSecurity,
-			model.QuotaCertificates: MaxCertificates, model.QuotaKeys: MaxKeys, model.QuotaUsers: MaxUsers,
-		},
-		quotas: model.DefaultQuotas(), tokens: MaxRevokedTokens, audit: MaxAuditRecords, portalLinks: MaxPortalLinks, renewed: MaxRenewed,
+		released: firstQuotas(),
+		quotas:   model.DefaultQuotas(), tokens: MaxRevokedTokens, audit: MaxAuditRecords, portalLinks: MaxPortalLinks, renewed: MaxRenewed, boundLooks: maxBoundLooks,
 		catalogue: catalogueLimits{model.MaxOwnChannels, model.MaxChannelEvents, model.MaxCatalogueEvents, model.MaxChannelSize, model.MaxCatalogueSize},
 		erasures:  erasureLimits{model.MaxRunningErasures, model.MaxClusterErasures, model.MaxKeptErasures, model.AssuredErasures, model.MaxRunningTerms},
 	}
@@ -218,7 +204,7 @@ func notFound(what, id string) error {
 }
 
 // recordNumber counts the records of an account: the index of the command would
-// tell it how much others change. The released build gives that, so an account
+// tell it how much others change. Release 0.1 gives that, so an account
 // that has such records counts on from the index of its first command afterwards.
 func (t *txn) recordNumber(log []byte) uint64 {
 	if t.level() < model.LevelTwo {

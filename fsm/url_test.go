@@ -7,10 +7,10 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// Below level two every node refuses what the released build refuses.
+// Below level two Apply rejects what release 0.1 rejected.
 func TestCreateProfile_longURL(t *testing.T) {
 	t.Parallel()
-	s := newStore(t)
+	s := newStoreAt(t, 0)
 	mustDo(t, s, CreateAccount{head(epoch), model.Account{ID: "a", DataKey: model.Sealed("wrapped")}})
 	p := testProfile("a", "p")
 	long := func(n int) string { return "https://a.example/" + strings.Repeat("x", n-len("https://a.example/")) }
@@ -23,7 +23,7 @@ func TestCreateProfile_longURL(t *testing.T) {
 	}
 	create("a", model.MaxURLReleased, true)
 	create("b", model.MaxURLReleased+1, false)
-	mustDo(t, s, SetFeatureLevel{head(epoch), model.LevelTwo})
+	mustDo(t, s, SetFeatureLevel{head(epoch), model.FeatureLevel})
 	create("b", model.MaxURLLength, true)
 	create("c", model.MaxURLLength+1, false)
 }

@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"maps"
@@ -25,17 +24,19 @@ type Sealer interface {
 	NewDataKey(account string) (model.Sealed, error)
 	Seal(account string, kind model.Entity, id string, field model.SecretField, plain model.Secret) (model.Sealed, error)
 	Open(account string, kind model.Entity, id string, field model.SecretField, sealed model.Sealed) (model.Secret, error)
+	// SigningSecrets returns the secrets of a profile or an account in the clear.
+	SigningSecrets(o model.SigningOwner) (model.SigningSecrets, error)
 }
 
 const (
-	// DefaultWriteTimeout bounds a write whose context has no deadline.
-	DefaultWriteTimeout = 10 * time.Second
+	// writeTimeout bounds a write whose context has no deadline.
+	writeTimeout = 10 * time.Second
 	// maxConflictTries is how often a change that depends on what is stored is
 	// tried when others change the same object.
 	maxConflictTries = 4
 )
 
-// WriterOptions of a Writer. All but Timeout are required.
+// WriterOptions of a Writer. All are required.
 type WriterOptions struct {
 	Proposer Proposer
 	Sealer   Sealer
@@ -44,9 +45,6 @@ type WriterOptions struct {
 	// CatchUp returns when Store has all that was acknowledged anywhere before
 	// the call. CodeUnavailable: it cannot have.
 	CatchUp func(ctx context.Context) error
-	// Timeout bounds a write whose context has no deadline; 0:
-	// DefaultWriteTimeout.
-	Timeout time.Duration
 }
 
 // Writer turns requests into commands: it stamps time and actor, seals
@@ -63,14 +61,10 @@ func NewWriter(o WriterOptions) *Writer {
 	if o.Proposer == nil || o.Sealer == nil || o.Store == nil || o.Now == nil || o.CatchUp == nil {
 		panic("fsm: WriterOptions need a Proposer, a Sealer, a Store, Now and CatchUp")
 	}
-	if o.Timeout == 0 {
-		o.Timeout = DefaultWriteTimeout
-	}
 	return &Writer{o: o, asked: newLastAsked()}
 }
 
 func (w *Writer) head(by model.Actor) Header {
-	by.AdminEvents = by.AdminEvents && w.allowsFrom(model.LevelFour, "") == nil // older nodes do not know it
 	return Header{At: w.o.Now().UTC().Truncate(time.Millisecond), By: by}
 }
 
@@ -84,11 +78,6 @@ func (w *Writer) edit(ctx context.Context, by model.Actor) Header {
 func (w *Writer) propose(ctx context.Context, c Command, out any) error {
 	if level := commands[c.tag()].level; level > 0 {
 		if err := w.allowsFrom(level, ""); err != nil {
-			return err
-		}
-	}
-	if c.header().Seen != 0 {
-		if err := w.allowsMember("If-Match"); err != nil {
 			return err
 		}
 	}
@@ -114,7 +103,7 @@ func (w *Writer) bound(ctx context.Context) (context.Context, context.CancelFunc
 	if _, ok := ctx.Deadline(); ok {
 		return ctx, func() {}
 	}
-	return context.WithTimeout(ctx, w.o.Timeout)
+	return context.WithTimeout(ctx, writeTimeout)
 }
 
 // find looks up what a change needs before it is proposed. What is not there
@@ -157,12 +146,6 @@ func (w *Writer) sealSecurity(ctx context.Context, d model.SecurityDraft, path s
 	if err := w.owner(ctx, s.Account); err != nil {
 		return s, err
 	}
-	if err := w.allowsHosts(s.Hosts, at(path, "hosts")); err != nil {
-		return s, err
-	}
-	if err := w.allowsTokenRequest(s.Audience, s.Parameters, s.ClientAuthMethod, path); err != nil {
-		return s, err
-	}
 	s.Secrets = make(map[model.SecretField]model.Sealed, len(d.Clear))
 	for _, f := range slices.Sorted(maps.Keys(d.Clear)) {
 		plain := d.Clear[f]
@@ -202,9 +185,6 @@ func (w *Writer) newProfile(ctx context.Context, d model.ProfileDraft, path stri
 
 // CreateSubscription creates a subscription and what it brings with it.
 func (w *Writer) CreateSubscription(ctx context.Context, by model.Actor, d model.SubscriptionDraft) (model.Refs, error) {
-	if err := w.allowsSubscription(&d.Subscription); err != nil {
-		return model.Refs{}, err
-	}
 	c := CreateSubscription{Header: w.head(by), Subscription: d.Subscription}
 	if d.Profile != nil {
 		np, err := w.newProfile(ctx, *d.Profile, "profile")
@@ -218,9 +198,6 @@ func (w *Writer) CreateSubscription(ctx context.Context, by model.Actor, d model
 
 // ReplaceSubscription replaces all but the identity of a subscription.
 func (w *Writer) ReplaceSubscription(ctx context.Context, by model.Actor, s model.Subscription) (model.Refs, error) {
-	if err := w.allowsSubscription(&s); err != nil {
-		return model.Refs{}, err
-	}
 	return ask[model.Refs](ctx, w, ReplaceSubscription{Header: w.edit(ctx, by), Subscription: s})
 }
 
@@ -270,15 +247,6 @@ func (w *Writer) CreateSecurity(ctx context.Context, by model.Actor, d model.Sec
 func (w *Writer) UpdateSecurity(ctx context.Context, by model.Actor, account, id string, p model.SecurityPatch) (model.Refs, error) {
 	if err := w.owner(ctx, account); err != nil {
 		return model.Refs{}, err
-	}
-	if err := w.allowsHosts(p.Hosts.Value, "hosts"); err != nil {
-		return model.Refs{}, err
-	}
-	if err := w.allowsTokenRequest(p.Audience.Value, p.Parameters.Value, p.ClientAuthMethod.Value, ""); err != nil {
-		return model.Refs{}, err
-	}
-	if len(p.Hosts.Value) == 0 && w.AllowsLevelTwo() != nil { // there are none to take away
-		p.Hosts, p.Audience, p.Parameters, p.ClientAuthMethod = model.Opt[[]string]{}, model.Opt[string]{}, model.Opt[map[string]string]{}, model.Opt[string]{}
 	}
 	if old, err := w.o.Store.Security(account, id); err == nil { // else the command is refused
 		if p.Clear, err = w.unspent(old, p.Clear); err != nil {
@@ -404,13 +372,7 @@ func (w *Writer) DeleteCertificate(ctx context.Context, by model.Actor, account,
 
 // CreateAccount creates an account with a data key of its own.
 func (w *Writer) CreateAccount(ctx context.Context, by model.Actor, a model.Account) (model.Account, error) {
-	level, err := w.o.Store.FeatureLevel()
-	if level < model.LevelFour { // there is no default to overrule yet
-		a.Routing = storedRouting(a.Routing)
-	}
-	if err = cmp.Or(err, allowsRetention(level, a.PayloadRetention), allowsRouting(level, a.Routing)); err != nil {
-		return a, err
-	}
+	var err error
 	if a.DataKey, err = w.o.Sealer.NewDataKey(a.ID); err != nil {
 		return a, sealError(err)
 	}
@@ -419,16 +381,6 @@ func (w *Writer) CreateAccount(ctx context.Context, by model.Actor, a model.Acco
 
 // UpdateAccount changes an account.
 func (w *Writer) UpdateAccount(ctx context.Context, by model.Actor, id string, p model.AccountPatch) (model.Account, error) {
-	level, err := w.o.Store.FeatureLevel()
-	if err = cmp.Or(err, allowsRetention(level, p.PayloadRetention.Pointer()), allowsRouting(level, storedRouting(p.Routing.Value))); err != nil {
-		return model.Account{}, err
-	}
-	if level < model.LevelThree { // it only clears what cannot be set yet
-		p.PayloadRetention = model.Opt[int64]{}
-	}
-	if level < model.LevelFour {
-		p.Routing = model.Opt[model.Routing]{}
-	}
 	return ask[model.Account](ctx, w, UpdateAccount{Header: w.edit(ctx, by), ID: id, Patch: p})
 }
 
@@ -440,29 +392,11 @@ func (w *Writer) DeleteAccount(ctx context.Context, by model.Actor, id string) e
 
 // CreateKey creates an API key.
 func (w *Writer) CreateKey(ctx context.Context, by model.Actor, k model.Key) (model.Key, error) {
-	if err := w.allowsScopes(k.Scopes); err != nil {
-		return k, err
-	}
-	if k.RequestRate != 0 {
-		if err := w.allowsMember("requestRate"); err != nil {
-			return k, err
-		}
-	}
 	return ask[model.Key](ctx, w, CreateKey{Header: w.head(by), Key: k})
 }
 
 // UpdateKey changes an API key.
 func (w *Writer) UpdateKey(ctx context.Context, by model.Actor, account, id string, p model.KeyPatch) (model.Key, error) {
-	if err := w.allowsScopes(p.Scopes.Value); err != nil {
-		return model.Key{}, err
-	}
-	if p.RequestRate.Set {
-		if err := w.allowsMember("requestRate"); model.CodeOf(err) == model.CodeConflict && p.RequestRate.Value == 0 {
-			p.RequestRate = model.Opt[int]{} // it only clears what cannot be set yet
-		} else if err != nil {
-			return model.Key{}, err
-		}
-	}
 	return ask[model.Key](ctx, w, UpdateKey{Header: w.edit(ctx, by), Account: account, ID: id, Patch: p})
 }
 
@@ -473,17 +407,11 @@ func (w *Writer) DeleteKey(ctx context.Context, by model.Actor, account, id stri
 
 // CreateUser creates a user.
 func (w *Writer) CreateUser(ctx context.Context, by model.Actor, u model.User) (model.User, error) {
-	if err := w.allowsScopes(u.Scopes); err != nil {
-		return u, err
-	}
 	return ask[model.User](ctx, w, CreateUser{Header: w.head(by), User: u})
 }
 
 // UpdateUser changes a user.
 func (w *Writer) UpdateUser(ctx context.Context, by model.Actor, account, username string, p model.UserPatch) (model.User, error) {
-	if err := w.allowsScopes(p.Scopes.Value); err != nil {
-		return model.User{}, err
-	}
 	return ask[model.User](ctx, w, UpdateUser{Header: w.edit(ctx, by), Account: account, Username: username, Patch: p})
 }
 
@@ -509,8 +437,7 @@ func (w *Writer) Bootstrap(ctx context.Context, by model.Actor, acct model.Accou
 }
 
 // SetQuotas changes the quotas of an account, or with an empty one those of the
-// cluster, and gives them as they are then. CodeConflict: a node runs a version
-// that does not know of this.
+// cluster, and gives them as they are then.
 func (w *Writer) SetQuotas(ctx context.Context, by model.Actor, account string, p model.QuotaPatch) ([]model.QuotaUse, error) {
 	return ask[[]model.QuotaUse](ctx, w, SetQuotas{Header: w.head(by), Account: account, Patch: p})
 }
@@ -524,15 +451,15 @@ func (w *Writer) SetPartitions(ctx context.Context, prevVersion uint64, t model.
 // SetFeatureLevel raises the cluster's feature level. Every node must run a
 // version that supports it: older ones stop.
 func (w *Writer) SetFeatureLevel(ctx context.Context, by model.Actor, level uint64) error {
-	if level > SupportedFeatureLevel {
-		return model.Invalid("level", "must be at most %d", SupportedFeatureLevel)
+	if level > model.FeatureLevel {
+		return model.Invalid("level", "must be at most %d", model.FeatureLevel)
 	}
 	return w.propose(ctx, SetFeatureLevel{Header: w.head(by), Level: level}, nil)
 }
 
 // RotateMasterKey has the cluster use another master key; dataKey is that of the
 // operator's account, wrapped with it, and replaces was. CodeConflict: something
-// else has replaced it, or a node runs a version that does not know of this.
+// else has replaced it.
 func (w *Writer) RotateMasterKey(ctx context.Context, by model.Actor, master uint32, was, dataKey model.Sealed, tokens []model.TokenKey) error {
 	return w.propose(ctx, RotateMasterKey{Header: w.head(by), Master: master, Was: was, DataKey: dataKey, TokenKeys: tokens}, nil)
 }
@@ -545,8 +472,7 @@ func (w *Writer) RewrapDataKeys(ctx context.Context, by model.Actor, master uint
 }
 
 // AuditReplay records that by had dead letters of an account sent again, or ended
-// that: what was done is action, to the replay or delivery of the id. CodeConflict:
-// a node runs a version that does not know of this.
+// that: what was done is action, to the replay or delivery of the id.
 func (w *Writer) AuditReplay(ctx context.Context, by model.Actor, account, action, id string) error {
 	return w.propose(ctx, AuditReplay{Header: w.head(by), Account: account, Action: action, ID: id}, nil)
 }

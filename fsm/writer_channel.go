@@ -57,18 +57,15 @@ func (c Channels) command(h Header, change model.ChannelChange) (ChangeChannel, 
 	var v model.Violations
 	catalogue.CheckChange(change, &v)
 	if !old.Replaceable() {
-		change.BuiltIn = model.Opt[bool]{} // older nodes do not know it
+		change.BuiltIn = model.Opt[bool]{} // only a replaceable name can mean two channels
 	}
 	return ChangeChannel{Header: h, Change: change, Own: !exists || old.Own || old.TakenOverBy(change)}, old, v.Err()
 }
 
 // step makes the step of a change among others.
 func (c Channels) step(s preparedStep, h Header, x model.ObjectChange) (preparedStep, error) {
-	if err := c.Writer.allowsFrom(model.LevelThree, ""); err != nil {
-		return s, err
-	}
 	if x.HideBuiltIn != nil {
-		return s.unless(HideBuiltIn{Hide: *x.HideBuiltIn}, c.Writer.o.Store.Catalogue().HidesBuiltIn(), *x.HideBuiltIn, c.Writer.allowsFrom(model.LevelFour, ""))
+		return s.unless(HideBuiltIn{Hide: *x.HideBuiltIn}, c.Writer.o.Store.Catalogue().HidesBuiltIn(), *x.HideBuiltIn, nil)
 	}
 	if x.ChannelChange == nil {
 		old, exists := c.Writer.o.Store.Catalogue().Channel(x.ID)

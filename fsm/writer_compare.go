@@ -113,11 +113,11 @@ func (w *Writer) compareProfile(c model.ObjectChange) (given fingerprint, differ
 	return sha256.Sum256(fmt.Appendf(nil, "%q", asked)), differs, nil
 }
 
-// limitsComparisons is false for actors that may see the secrets anyway, and below feature level three.
+// limitsComparisons is false for actors that may see the secrets anyway.
 func (s *Store) limitsComparisons(by model.Actor) (bool, error) {
 	return read(s, func(tx *bbolt.Tx) bool {
 		t := txn{tx: tx, head: Header{By: by}}
-		limited := t.level() >= model.LevelThree && !t.mayReveal()
+		limited := !t.mayReveal()
 		if id, ok := strings.CutPrefix(by.Name, actorPortal); ok && limited {
 			l, _ := portalLink(tx, id)
 			return !model.ScopeSecurityReveal.Allows(l.Scopes)

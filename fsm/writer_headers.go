@@ -7,25 +7,9 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// sealsHeaders reports whether secret headers are sealed. A node that is behind must not take
-// them into the log in the clear, so it is brought up to date before it says no.
-func (w *Writer) sealsHeaders(ctx context.Context) (bool, error) {
-	if level, err := w.o.Store.FeatureLevel(); err != nil || level >= model.LevelThree {
-		return err == nil, err
-	}
-	ctx, cancel := w.bound(ctx)
-	defer cancel()
-	if err := w.o.CatchUp(ctx); err != nil {
-		return false, err
-	}
-	level, err := w.o.Store.FeatureLevel()
-	return level >= model.LevelThree, err
-}
-
 // sealProfile seals the signing secret and the secret headers of a new profile; path is where it is in the request.
 //
-// INV fsm-secret-headers-sealed: from feature level three on no value of a secret header is proposed
-// in the clear.
+// INV fsm-secret-headers-sealed: no value of a secret header is proposed in the clear.
 func (w *Writer) sealProfile(ctx context.Context, p model.Profile, path string) (_ model.Profile, err error) {
 	if p.SigningSecret, err = w.sealSigning(ctx, p.Account, p.ID, p.SigningSecret); err != nil {
 		return p, err
@@ -33,9 +17,6 @@ func (w *Writer) sealProfile(ctx context.Context, p model.Profile, path string) 
 	p.SealedHeaders = nil
 	if len(p.UnsealedHeaders()) == 0 {
 		return p, nil
-	}
-	if seals, err := w.sealsHeaders(ctx); !seals {
-		return p, err
 	}
 	if err := w.owner(ctx, p.Account); err != nil {
 		return p, err
@@ -53,9 +34,6 @@ func (w *Writer) sealProfilePatch(ctx context.Context, account, id string, c mod
 	p := model.Profile{Account: account, ID: id, Headers: c.Headers.Value}
 	if len(p.UnsealedHeaders()) == 0 {
 		return c, nil
-	}
-	if seals, err := w.sealsHeaders(ctx); !seals {
-		return c, err
 	}
 	old, err := find(ctx, w, func() (model.Profile, error) { return w.o.Store.Profile(account, id) })
 	if err != nil {

@@ -9,9 +9,6 @@ import (
 // SetAuthority seals the private key (PKCS#8) of the cluster's authority and stores
 // both. CodeConflict: the cluster has one.
 func (w *Writer) SetAuthority(ctx context.Context, by model.Actor, a model.Authority, key model.Secret) error {
-	if err := w.AllowsLevelTwo(); err != nil {
-		return err
-	}
 	var err error
 	if a.Key, err = w.o.Sealer.Seal(model.DefaultAccount, model.EntityAuthority, a.ID, model.FieldPrivateKey, key); err != nil {
 		return sealError(err)

@@ -11,55 +11,7 @@ import (
 	"example.com/belfry/fsm/seal"
 )
 
-// configReader and configWriter repeat what package api asks for, because fsm
-// may not import it.
-type configReader interface {
-	Subscription(account, channel, id string) (model.Subscription, error)
-	ListSubscriptions(account, channel string, f model.SubscriptionFilter, page, size int) (model.Page[model.Subscription], error)
-	Profile(account, id string) (model.Profile, error)
-	ListProfiles(account string, f model.ProfileFilter, page, size int) (model.Page[model.Profile], error)
-	Security(account, id string) (model.Security, error)
-	ListSecurity(account string, f model.SecurityFilter, page, size int) (model.Page[model.Security], error)
-	Certificate(account, id string) (model.Certificate, error)
-	ListCertificates(account string, f model.CertificateFilter, page, size int) (model.Page[model.Certificate], error)
-	Account(id string) (model.Account, error)
-	ListAccounts(page, size int) (model.Page[model.Account], error)
-	Key(id string) (model.Key, error)
-	ListKeys(account string, page, size int) (model.Page[model.Key], error)
-	User(username string) (model.User, error)
-	ListUsers(account string, page, size int) (model.Page[model.User], error)
-	TokenRevoked(id string) bool
-	ListAudit(account string, page, size int) (model.Page[model.AuditRecord], error)
-}
-
-type configWriter interface {
-	CreateSubscription(ctx context.Context, by model.Actor, d model.SubscriptionDraft) (model.Refs, error)
-	ReplaceSubscription(ctx context.Context, by model.Actor, s model.Subscription) (model.Refs, error)
-	DeleteSubscription(ctx context.Context, by model.Actor, account, channel, id string) (model.Refs, error)
-	CreateProfile(ctx context.Context, by model.Actor, d model.ProfileDraft) (model.Refs, error)
-	UpdateProfile(ctx context.Context, by model.Actor, account, id string, p model.ProfilePatch) (model.Refs, error)
-	DeleteProfile(ctx context.Context, by model.Actor, account, id string) (model.Refs, error)
-	CreateSecurity(ctx context.Context, by model.Actor, d model.SecurityDraft) (model.Refs, error)
-	UpdateSecurity(ctx context.Context, by model.Actor, account, id string, p model.SecurityPatch) (model.Refs, error)
-	DeleteSecurity(ctx context.Context, by model.Actor, account, id string) (model.Refs, error)
-	CreateCertificate(ctx context.Context, by model.Actor, c model.Certificate, key model.Secret) (model.Certificate, error)
-	DeleteCertificate(ctx context.Context, by model.Actor, account, id string) error
-	CreateAccount(ctx context.Context, by model.Actor, a model.Account) (model.Account, error)
-	UpdateAccount(ctx context.Context, by model.Actor, id string, p model.AccountPatch) (model.Account, error)
-	DeleteAccount(ctx context.Context, by model.Actor, id string) error
-	CreateKey(ctx context.Context, by model.Actor, k model.Key) (model.Key, error)
-	UpdateKey(ctx context.Context, by model.Actor, account, id string, p model.KeyPatch) (model.Key, error)
-	DeleteKey(ctx context.Context, by model.Actor, account, id string) error
-	CreateUser(ctx context.Context, by model.Actor, u model.User) (model.User, error)
-	UpdateUser(ctx context.Context, by model.Actor, account, username string, p model.UserPatch) (model.User, error)
-	DeleteUser(ctx context.Context, by model.Actor, account, username string) error
-	RevokeToken(ctx context.Context, by model.Actor, account string, t model.RevokedToken) error
-	AuditReveal(ctx context.Context, by model.Actor, account, authID string) error
-}
-
 var (
-	_ configReader            = (*Store)(nil)
-	_ configWriter            = (*Writer)(nil)
 	_ Sealer                  = (*seal.Sealer)(nil)
 	_ iter.Seq[model.Account] = view{}.Accounts()
 )
@@ -108,7 +60,12 @@ func (l *local) Propose(ctx context.Context, cmd []byte) (uint64, []byte, error)
 
 func newWriter(tb testing.TB) (*Writer, *local, *seal.Sealer) {
 	tb.Helper()
-	s := newStore(tb)
+	return newWriterAt(tb, model.FeatureLevel)
+}
+
+func newWriterAt(tb testing.TB, level uint64) (*Writer, *local, *seal.Sealer) {
+	tb.Helper()
+	s := newStoreAt(tb, level)
 	ring, err := seal.NewRing()
 	if err != nil {
 		tb.Fatal(err)
@@ -295,7 +252,7 @@ func TestWriter_accountsAndCertificates(t *testing.T) {
 	if err := w.SetPartitions(t.Context(), 0, table); model.CodeOf(err) != model.CodeConflict {
 		t.Errorf("an old version: got %v", err)
 	}
-	if err := w.SetFeatureLevel(t.Context(), actor, SupportedFeatureLevel+1); model.CodeOf(err) != model.CodeInvalid {
+	if err := w.SetFeatureLevel(t.Context(), actor, model.FeatureLevel+1); model.CodeOf(err) != model.CodeInvalid {
 		t.Errorf("a level from the future: got %v", err)
 	}
 	if err := w.AuditReveal(t.Context(), actor, "a", "none"); model.CodeOf(err) != model.CodeNotFound {
@@ -303,50 +260,5 @@ func TestWriter_accountsAndCertificates(t *testing.T) {
 	}
 	if got, err := l.s.ListAudit("a", 0, 1); err != nil || got.Items[0].Action != "certificate.create" || got.Items[0].Actor != "key:root" {
 		t.Errorf("got %+v, %v", got.Items, err)
-	}
-}
-
-// A scope that nodes of the released build do not know stays out of the log while
-// the cluster may have any.
-func TestWriter_scopesOfLevelTwo(t *testing.T) {
-	t.Parallel()
-	w, l, _ := newWriter(t)
-	l.last = nil
-	events := []model.Scope{model.ScopeAdminEvents}
-	makers := map[string]func() error{
-		"create key": func() error {
-			_, err := w.CreateKey(t.Context(), actor, testKey("default", "k", events...))
-			return err
-		},
-		"update key": func() error {
-			_, err := w.UpdateKey(t.Context(), actor, "default", "root", model.KeyPatch{Scopes: model.Some([]model.Scope{model.ScopeAdminAccounts, model.ScopeAdminEvents})})
-			return err
-		},
-		"create user": func() error {
-			u := testUser("default", "u")
-			u.Scopes = events
-			_, err := w.CreateUser(t.Context(), actor, u)
-			return err
-		},
-		"update user": func() error {
-			_, err := w.UpdateUser(t.Context(), actor, "default", "ana", model.UserPatch{Scopes: model.Some(events)})
-			return err
-		},
-	}
-	for name, f := range makers {
-		if err := f(); model.CodeOf(err) != model.CodeConflict || l.last != nil {
-			t.Errorf("%s below level two: %v; proposed: %s", name, err, l.last)
-		}
-	}
-	if err := w.SetFeatureLevel(t.Context(), actor, model.LevelTwo); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := w.CreateUser(t.Context(), actor, testUser("default", "ana")); err != nil {
-		t.Fatal(err)
-	}
-	for _, name := range []string{"create key", "update key", "create user", "update user"} {
-		if err := makers[name](); err != nil {
-			t.Errorf("%s at level two: %v", name, err)
-		}
 	}
 }

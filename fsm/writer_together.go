@@ -19,9 +19,6 @@ const maxStepsSize = MaxCommandSize - 4<<10
 // left out, and the outcomes are of the others. agree, if it is not nil, sees them first,
 // and its error is returned before anything is done. With dry the changes are only tried.
 func (w *Writer) Together(ctx context.Context, by model.Actor, changes []model.ObjectChange, agree func([]model.ObjectOutcome) error, dry bool) ([]model.ObjectOutcome, error) {
-	if err := w.AllowsLevelTwo(); err != nil {
-		return nil, err
-	}
 	if err := w.mayCompare(ctx, by, changes); err != nil {
 		return nil, err
 	}
@@ -44,7 +41,7 @@ func (w *Writer) Together(ctx context.Context, by model.Actor, changes []model.O
 		return nil, err
 	}
 	c := Together{Header: w.head(by)}
-	c.Endpoint = w.seenEndpoint(changes)
+	c.Endpoint = seenEndpoint(changes)
 	var out []model.ObjectOutcome
 	for _, s := range steps {
 		c.Steps = append(c.Steps, Step{s.Command})
@@ -126,11 +123,6 @@ func named(err error, steps []preparedStep) error {
 func (w *Writer) prepare(ctx context.Context, c model.ObjectChange) (preparedStep, error) {
 	s := preparedStep{at: c.At, outcome: model.ObjectOutcome{Entity: c.Entity, Account: c.Account, Channel: c.Channel, ID: c.ID}}
 	h, o := Header{Seen: c.Seen, AllowArchived: c.AllowArchived}, &s.outcome
-	if c.AllowArchived || c.Routing != "" {
-		if err := w.allowsFrom(model.LevelFour, ""); err != nil {
-			return s, err
-		}
-	}
 	var err error
 	switch {
 	case c.Endpoint: // see seenEndpoint
@@ -164,12 +156,11 @@ func (w *Writer) prepare(ctx context.Context, c model.ObjectChange) (preparedSte
 		s.Command, o.After = CreateProfile{NewProfile: NewProfile{Profile: x}}, *c.Profile
 	case c.Subscription != nil && c.Seen == 0:
 		s.Command, o.After = CreateSubscription{Header: h, Subscription: *c.Subscription}, *c.Subscription
-		return s, w.allowsSubscription(c.Subscription)
 	case c.Subscription != nil:
 		old, err := w.o.Store.Subscription(c.Account, c.Channel, c.ID)
 		now := *c.Subscription
 		now.Meta = old.Meta
-		return s.unless(ReplaceSubscription{Header: h, Subscription: *c.Subscription}, old, now, cmp.Or(err, w.allowsSubscription(&now)))
+		return s.unless(ReplaceSubscription{Header: h, Subscription: *c.Subscription}, old, now, err)
 	case c.ProfilePatch != nil:
 		patch, err := w.sealProfilePatch(ctx, c.Account, c.ID, *c.ProfilePatch)
 		if err != nil {

@@ -11,6 +11,9 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
+// Releases 0.1 and 0.2 stored the secret headers of profiles in plain text, and release 0.1 also copied
+// them into audit records. This file seals and masks them.
+
 // Limits of one SealHeaders, and of the look that finds its rows.
 const (
 	maxSealedRows  = 250
@@ -81,8 +84,8 @@ func maskedRecord(row []byte) (r model.AuditRecord, had bool) {
 	return r, !slices.Equal(stored, r.Changes)
 }
 
-// SealStoredHeaders seals the secret headers that profiles have in the clear. Feature level three
-// must be in force. It returns in how many profiles it did, and how many are left: they were changed
+// SealStoredHeaders seals the secret headers that profiles have in the clear.
+// It returns in how many profiles it did, and how many are left: they were changed
 // meanwhile, or the data key of their account cannot be decrypted.
 func (w *Writer) SealStoredHeaders(ctx context.Context) (sealed, left int, err error) {
 	var todo []model.Profile
@@ -130,7 +133,7 @@ func (w *Writer) sealedProfile(p model.Profile) (x SealedProfile, err error) {
 }
 
 // MaskStoredHeaders masks the values of secret headers in audit records from below feature level
-// two. Level three must be in force.
+// two.
 func (w *Writer) MaskStoredHeaders(ctx context.Context) error {
 	var todo [][]byte
 	return w.inBatches(ctx, bAudit, func(k, row []byte) bool {
