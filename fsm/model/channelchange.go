@@ -96,7 +96,7 @@ func (c Channel) TakenOverBy(change ChannelChange) bool {
 }
 
 // Extension returns the ChannelChange.BuiltIn for a change that must not replace a built-in channel.
-// It is unset where it makes no difference, because release 0.3 rejects the field.
+// It is unset where it makes no difference.
 func (c Channel) Extension() Opt[bool] {
 	if c.Replaceable() {
 		return Some(true)

@@ -8,14 +8,17 @@ import (
 	"unicode/utf8"
 )
 
+// maxQuotedName is how many bytes of a header's name an error repeats.
+const maxQuotedName = 64
+
 // headerUse says why a header cannot be configured.
 type headerUse uint8
 
 const (
 	// setHere: HTTP or belfry sets it. Every build refuses it, Apply too.
 	setHere headerUse = iota + 1
-	// neverSent: it is for proxies and connections. The released build stored it,
-	// so Apply goes on taking it: all builds of a cluster have to decide alike.
+	// neverSent: it is for proxies and connections. Release 0.1 stored it,
+	// so Apply goes on taking it: a log must give the same state in every build.
 	neverSent
 	// setByDelivery: belfry sets it in place of a profile's; a security setting may
 	// have it. Stored like neverSent.
@@ -157,7 +160,7 @@ func (v *Violations) headers(at string, names []string, value func(string) (stri
 	for _, name := range names {
 		// The path repeats the name only when it is well-formed.
 		if msg := checkHeaderName(name); msg != "" {
-			v.Add(at, "%s: %q", msg, clip(name))
+			v.Add(at, "%s: %q", msg, Shorten(name, maxQuotedName))
 			continue
 		}
 		folded := strings.ToLower(name)

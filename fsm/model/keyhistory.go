@@ -66,8 +66,8 @@ func (h *KeyHistory) customersGained() (index uint64, noted bool) {
 }
 
 // noteCustomers updates the index that customersGained returns after a change of scopes. It writes
-// nothing until the key has had admin:customers by name: nodes below feature level four must store the
-// same bytes.
+// nothing until the key has had admin:customers by name: the logs of releases before 0.4 must give the
+// same bytes as they did there.
 func (h *KeyHistory) noteCustomers(before, after []Scope, index uint64) {
 	since, noted := h.customersGained()
 	if !noted && !slices.Contains(before, ScopeAdminCustomers) && !slices.Contains(after, ScopeAdminCustomers) {

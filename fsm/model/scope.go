@@ -34,8 +34,8 @@ func AllScopes() []Scope {
 	}
 }
 
-// Level is the feature level from which on credentials can hold s: a released
-// node refuses a scope that it does not know.
+// Level is the feature level from which on credentials can hold s: below it, Apply
+// rejects the scope as unknown.
 func (s Scope) Level() uint64 {
 	switch s { //nolint:exhaustive // the others are as old as the format
 	case ScopeEventsTest, ScopeEventsConfirm, ScopeAdminEvents:

@@ -30,17 +30,10 @@ const (
 	MaxRetryAge      = 31 * 24 * 60 * 60
 )
 
-// ValidateSubscription records what is wrong with the shape of s, by the names
-// of the wire. Prefix is the JSON path of the object in the request, "" at the
-// top. Whether the profile exists and whether the channel knows the events is
-// not shape and is not checked here.
-func ValidateSubscription(s Subscription, prefix string, v *Violations) {
-	ch, _ := ChannelByName(s.Channel)
-	ValidateSubscriptionOn(ch, 0, s, prefix, v)
-}
-
-// ValidateSubscriptionOn is ValidateSubscription on a channel of any catalogue, with so many
-// declared event types. The zero Channel is an unknown one.
+// ValidateSubscriptionOn records what is wrong with the shape of s on a channel with so many
+// declared event types, by the names of the wire. The zero Channel is an unknown one. Prefix is the
+// JSON path of the object in the request, "" at the top. Whether the profile exists and whether the
+// channel knows the events is not shape and is not checked here.
 func ValidateSubscriptionOn(ch Channel, declared int, s Subscription, prefix string, v *Violations) {
 	p := path(prefix)
 	v.check(p.of("subscriptionId"), CheckID(s.ID))
@@ -415,15 +408,6 @@ func checkRegex(s string) string {
 		return "must be a regular expression in RE2 syntax"
 	}
 	return ""
-}
-
-// clip keeps what a message repeats of a request short.
-func clip(s string) string {
-	const most = 64
-	if len(s) > most {
-		return s[:most]
-	}
-	return s
 }
 
 func (v *Violations) check(field, msg string) {

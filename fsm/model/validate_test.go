@@ -63,7 +63,8 @@ func TestValidateSubscription(t *testing.T) {
 	} {
 		s := Subscription{Channel: "SMS", ID: "x"}
 		c.edit(&s)
-		if got := fields(func(v *Violations) { ValidateSubscription(s, "p", v) }); got != c.want {
+		ch, _ := ChannelByName(s.Channel)
+		if got := fields(func(v *Violations) { ValidateSubscriptionOn(ch, 0, s, "p", v) }); got != c.want {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
 		}
 	}

@@ -78,10 +78,22 @@ func drawn(rng *rand.Rand, n int) (subs []model.Subscription) {
 }
 
 // INV routing-index-changes-nothing.
+//
+//test:long seeds=120
 func TestSet_asPairwise(t *testing.T) {
 	t.Parallel()
+	for _, seeds := range []uint64{16, 120} {
+		t.Run(fmt.Sprint("seeds=", seeds), func(t *testing.T) {
+			t.Parallel()
+			compareWithPairwise(t, seeds)
+		})
+	}
+}
+
+func compareWithPairwise(t *testing.T, seeds uint64) {
+	t.Helper()
 	events, shadowed := []string{"CLICK", InboundMessage, "invoice.paid"}, 0
-	for seed := range uint64(120) {
+	for seed := range seeds {
 		subs, mode := drawn(rand.New(rand.NewPCG(seed, 0)), maxUnsplit+int(seed%60)), []model.Routing{model.RoutingAll, model.RoutingBest}[seed%2]
 		want := pairwise(subs, mode)
 		if got := slices.Collect(Overlaps(subs, mode)); !slices.Equal(got, want) {
