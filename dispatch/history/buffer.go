@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
 )
 
 // itemOverhead is what an item takes in memory in addition to its payload and
@@ -48,9 +49,9 @@ func (l *Log) Record(ev *event.Event, e Entry) {
 	a := &it.attempt
 	if e.Attempt != nil {
 		*a, it.entry.Attempt = *e.Attempt, a
-		a.Error, a.Response = shortText(a.Error, MaxErrorLength), shortText(a.Response, event.MaxResponse)
+		a.Error, a.Response = validText(a.Error, MaxErrorLength), validText(a.Response, event.MaxResponse)
 	}
-	it.entry.Reason, it.entry.URL = shortText(e.Reason, MaxErrorLength), withoutUser(e.URL)
+	it.entry.Reason, it.entry.URL = validText(e.Reason, MaxErrorLength), withoutUser(e.URL)
 	l.buffer.add(it, l.opts.Now())
 }
 
@@ -216,18 +217,12 @@ func (b *buffer) losses() (all []Loss) {
 	return all
 }
 
-// shortText cuts s to limit bytes of valid UTF-8.
-func shortText(s string, limit int) string {
+// validText returns s as valid UTF-8 of at most limit bytes.
+func validText(s string, limit int) string {
 	if !utf8.ValidString(s) {
 		s = strings.ToValidUTF8(s, "\uFFFD")
 	}
-	if len(s) <= limit {
-		return s
-	}
-	for !utf8.RuneStart(s[limit]) {
-		limit--
-	}
-	return strings.Clone(s[:limit])
+	return model.Shorten(s, limit)
 }
 
 // withoutUser removes user info from a URL: it may hold a password.

@@ -1,8 +1,17 @@
-// Package history stores the history of events, attempts and delivery results in a
-// folder of limited size: this node's records, and copies from other nodes.
+// Package history stores the history of events, attempts and delivery results in a folder of limited size: this
+// node's records, and copies from other nodes. Losing it loses history, never a delivery.
 //
-// [Open] returns a [Log]. [Log.Record] writes to it; [Log.Lookup], [Log.Scan] and [Log.Find]
-// read it. Losing it loses history, never a delivery. See DESIGN.md.
+// This package is the log. [Open] returns a [Log], and [OpenUnmatched] one for events without deliveries.
+// [Log.Record] writes to it; [Log.Lookup], [Log.Scan] and [Log.Find] read it. The rest of the history is in the
+// folders below:
+//
+//   - query searches the logs of all nodes, and runs the replays that need them.
+//   - copies keeps every record on a second node.
+//   - repair recreates the last records of a node that was killed.
+//   - archive copies finished records to a folder or a bucket.
+//   - erasure runs the jobs that erase events.
+//
+// See DESIGN.md.
 package history
 
 import (
@@ -32,8 +41,9 @@ const FolderSuffix = ".segments"
 const (
 	DefaultMaxAge   = 72 * time.Hour
 	DefaultMaxBytes = 1 << 30
-	DefaultInterval = 200 * time.Millisecond
-	DefaultSync     = 5 * time.Second
+	// writeInterval is between two writes, and syncInterval between two fsyncs.
+	writeInterval = 200 * time.Millisecond
+	syncInterval  = 5 * time.Second
 	// MaxBuffered is how many records wait in memory for the next write. More
 	// are dropped and counted: the history is best effort.
 	MaxBuffered = 16_384
@@ -53,8 +63,6 @@ type Options struct {
 	Path     string
 	MaxAge   time.Duration    // 0: DefaultMaxAge; a record may stay longer by an hour
 	MaxBytes int64            // 0: DefaultMaxBytes; of the files
-	Interval time.Duration    // between two writes; 0: DefaultInterval
-	Sync     time.Duration    // between two fsyncs; 0: DefaultSync
 	Now      func() time.Time // nil: time.Now
 	// Agreed reports whether Now has been compared with other clocks. Nothing is deleted for its age until then, nor
 	// in the first minute. If it is nil, Now is trusted from the start.
@@ -90,13 +98,11 @@ func (o *Options) validate() error {
 	if o.Path == "" {
 		return errors.New("history: Options.Path is required")
 	}
-	if o.MaxAge < 0 || o.MaxBytes < 0 || o.Interval < 0 || o.Sync < 0 {
+	if o.MaxAge < 0 || o.MaxBytes < 0 {
 		return errors.New("history: Options must not be negative")
 	}
 	o.MaxAge = cmp.Or(o.MaxAge, DefaultMaxAge)
 	o.MaxBytes = cmp.Or(o.MaxBytes, DefaultMaxBytes)
-	o.Interval = cmp.Or(o.Interval, DefaultInterval)
-	o.Sync = cmp.Or(o.Sync, DefaultSync)
 	if o.Now == nil {
 		o.Now = time.Now
 	}
@@ -147,7 +153,7 @@ func (o *Options) span() time.Duration { return min(o.MaxAge/segmentsPerAge, max
 // segmentBytes is how large a segment may grow.
 func (o *Options) segmentBytes() int64 { return min(o.MaxBytes/segmentsPerBytes, maxSegmentBytes) }
 
-// Log is the attempt log of a node. All methods may be called from any
+// Log is one history log of a node. All methods may be called from any
 // goroutine. Close it after Run has returned.
 type Log struct {
 	opts   Options
@@ -237,7 +243,7 @@ func (l *Log) Run(ctx context.Context) error {
 	var tidying sync.WaitGroup
 	defer tidying.Wait()
 	tidying.Go(func() { l.upkeep.keepTidy(ctx) })
-	tick := time.NewTicker(l.opts.Interval)
+	tick := time.NewTicker(writeInterval)
 	defer tick.Stop()
 	for {
 		select {

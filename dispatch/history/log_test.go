@@ -113,8 +113,8 @@ func TestLog_Lookup(t *testing.T) {
 	l = open(t, Options{Path: path, Now: c.Now})
 	got, ok := lookup(t, l, "acme", "e1")
 	a1, a2 := *sampleEntry(1).Attempt, *sampleEntry(2).Attempt
-	a2.Error = strings.Repeat("x", MaxErrorLength)
-	a2.Response, a2.Timing = strings.Repeat("x", event.MaxResponse-2), nil
+	a2.Error = strings.Repeat("x", MaxErrorLength-len("…")) + "…"
+	a2.Response, a2.Timing = strings.Repeat("x", event.MaxResponse-len("…"))+"…", nil
 	want := event.Record{Event: *ev, AcceptedAt: accepted, Deliveries: []event.Delivery{
 		{
 			DeliveryID: "d1", ProfileID: "p", SubscriptionIDs: []string{"s1", "s2"}, URL: "https://example.org/h",
@@ -225,7 +225,7 @@ func TestLog_runWrites(t *testing.T) {
 		done := make(chan error, 1)
 		go func() { done <- l.Run(ctx) }()
 		l.Record(sampleEvent("e"), sampleEntry(1))
-		time.Sleep(DefaultInterval + time.Millisecond)
+		time.Sleep(writeInterval + time.Millisecond)
 		synctest.Wait()
 		l.buffer.mu.Lock()
 		waiting := len(l.buffer.pending)

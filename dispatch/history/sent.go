@@ -10,7 +10,7 @@ import (
 	"example.com/belfry/dispatch/event"
 )
 
-// Sent is the body of a request as the log keeps it, from feature level 3 on. The log has
+// Sent is the body of a request as the log keeps it. The log has
 // the payloads anyway, so it holds only what stands between them. A body in XML, or of a
 // transform, contains none and is kept whole.
 type Sent []byte

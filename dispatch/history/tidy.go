@@ -27,7 +27,7 @@ type upkeep struct {
 
 // keepTidy runs until ctx ends.
 func (u *upkeep) keepTidy(ctx context.Context) {
-	tick, sync := time.NewTicker(tidyInterval), time.NewTicker(u.l.opts.Sync)
+	tick, sync := time.NewTicker(tidyInterval), time.NewTicker(syncInterval)
 	defer tick.Stop()
 	defer sync.Stop()
 	var failure string // the last, which is not logged again

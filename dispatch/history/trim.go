@@ -63,9 +63,6 @@ func Shrink(path string, bytes int64) error {
 	return errors.Join(err, l.Close())
 }
 
-// GiveBack reports true: the room of a removed segment is the file system's at once.
-func (l *Log) GiveBack() (all bool, err error) { return true, nil }
-
 // Window returns how long attempts are kept: promised is Options.MaxAge, and
 // now is shorter while there was no room for everything within that time.
 func (l *Log) Window() (promised, now time.Duration) {

@@ -6,6 +6,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
+// This file reads a state file of release 0.3.
+
 // In the file that release 0.3 wrote, n2 has one segment and knows that n1 has its copy.
 func TestSavedState_released(t *testing.T) {
 	t.Parallel()

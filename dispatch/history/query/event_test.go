@@ -100,10 +100,11 @@ func TestMergeRecord(t *testing.T) {
 func TestService_Event_gathersFromAllNodes(t *testing.T) {
 	t.Parallel()
 	done := event.Delivery{DeliveryID: "d1", Status: event.StatusDelivered, Attempts: []event.Attempt{attempt(1, "n2", 5)}}
+	done.Attempts[0].Outcome = "ok"
 	elsewhere := event.Record{Event: event.Event{ID: "e1", Channel: "SMS", Name: "DELIVERY", Payload: []byte(`{}`)}, Deliveries: []event.Delivery{done}}
-	s := New(Options{
+	s := newService(t, Options{
 		Deliveries: dispatcher{}, Peers: func() []string { return []string{"n4", "n3", "n2"} }, Now: func() time.Time { return ref(9).AcceptedAt },
-		Caller: peers{"n2": New(Options{Deliveries: dispatcher{record: elsewhere}}), "n3": New(Options{Deliveries: dispatcher{}})},
+		Caller: peers{"n2": newService(t, Options{Deliveries: dispatcher{record: elsewhere}}), "n3": newService(t, Options{Deliveries: dispatcher{}})},
 	})
 	got, err := s.Event(t.Context(), "a", "e1")
 	if err != nil {

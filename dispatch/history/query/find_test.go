@@ -25,7 +25,7 @@ func TestService_longBacklog(t *testing.T) {
 		}}})
 	}
 	now, perTurn := time.Now(), PendingSearch-1
-	s := New(Options{
+	s := newService(t, Options{
 		Outbox: gs.Set, Peers: func() []string { return nil }, Now: func() time.Time { now = now.Add(perTurn); return now },
 		Deliveries: dispatcher{record: event.Record{Event: event.Event{ID: "e1", Channel: "SMS"}}},
 	})
@@ -73,7 +73,7 @@ func TestService_outboxBehind(t *testing.T) {
 	for _, failure := range []error{nil, errors.New("no leader")} {
 		gs := dispatchtest.NewGroups(t, &dispatchtest.Group{Stores: []*outbox.Store{dispatchtest.OpenOutbox(t)}})
 		node := &dispatcher{}
-		s := New(Options{Outbox: gs.Set, Peers: func() []string { return nil }, Deliveries: node, CatchUp: func(context.Context, int) error {
+		s := newService(t, Options{Outbox: gs.Set, Peers: func() []string { return nil }, Deliveries: node, CatchUp: func(context.Context, int) error {
 			if failure == nil {
 				node.record = event.Record{Event: event.Event{ID: "e1", Channel: "SMS"}}
 			}
@@ -129,7 +129,7 @@ func TestService_Find_deliveredMeanwhile(t *testing.T) {
 	deliver := func() {
 		gs.Must(0, &outbox.Settle{At: ref(2).AcceptedAt, Settlements: []outbox.Settlement{{DeliveryID: "d", Epoch: 1, Attempt: 1, Status: event.StatusDelivered}}})
 	}
-	s := New(Options{Outbox: gs.Set, Peers: func() []string { return nil }, Deliveries: dispatcher{record: event.Record{Event: e}}, Attempted: searchedLog{deliver}})
+	s := newService(t, Options{Outbox: gs.Set, Peers: func() []string { return nil }, Deliveries: dispatcher{record: event.Record{Event: e}}, Attempted: searchedLog{deliver}})
 	if found, err := s.Find(t.Context(), "a", "m-1", 5); err != nil || len(found.Records) != 1 || gs.Store(0).Pending() != 0 {
 		t.Errorf("%+v, %v, with %d pending", found, err, gs.Store(0).Pending())
 	}

@@ -3,8 +3,11 @@ package query
 import (
 	"context"
 	"errors"
+	"testing"
 
+	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/outbox"
 )
 
 // peers routes calls to the services of other nodes. One that is missing does
@@ -36,4 +39,16 @@ func (d dispatcher) Lookup(account, eventID string) (event.Record, bool) {
 
 func (d dispatcher) Destinations(_ context.Context, account string, profileIDs []string) ([]event.DestinationState, error) {
 	return d.destinations(account, profileIDs)
+}
+
+// newService is New for a node whose outbox and history are empty, unless o has them.
+func newService(tb testing.TB, o Options) *Service {
+	tb.Helper()
+	if o.Outbox == nil {
+		o.Outbox = outbox.NewSet(dispatchtest.OpenOutbox(tb), nil)
+	}
+	if o.Attempts == nil {
+		o.Attempts = &nodeLog{}
+	}
+	return New(o)
 }

@@ -23,9 +23,6 @@ func (s *Service) hide(rec *event.Record) error {
 //
 // INV query-erased-not-shown: such an event is shown as erased, and its dead letters are not shown.
 func (s *Service) hidden(e *event.Event, acceptedAt time.Time) (bool, error) {
-	if s.o.Outbox == nil {
-		return false, nil
-	}
 	return s.o.Outbox.Hidden(e, acceptedAt)
 }
 

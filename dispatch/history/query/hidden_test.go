@@ -27,7 +27,7 @@ func TestService_runningErasure(t *testing.T) {
 	}
 	gs.Must(0, &outbox.Claim{Partition: held.Partition, Epoch: 1, Owner: "n1"})
 	gs.Must(0, &outbox.Settle{At: ref(2).AcceptedAt, Settlements: []outbox.Settlement{{DeliveryID: "d", Partition: held.Partition, Epoch: 1, Attempt: 1, Status: event.StatusDead}}})
-	s := New(Options{Outbox: gs.Set, Peers: func() []string { return nil }, Deliveries: wanted{dispatcher{record: event.Record{Event: e}}}})
+	s := newService(t, Options{Outbox: gs.Set, Peers: func() []string { return nil }, Deliveries: wanted{dispatcher{record: event.Record{Event: e}}}})
 	for _, hidden := range []bool{false, true} {
 		gs.Set.Hide(func(*event.Event, time.Time) (bool, error) { return hidden, nil })
 		if rec, err := s.Event(t.Context(), "a", "e1"); err != nil || rec.Erased != hidden || (rec.Payload == nil) != hidden {

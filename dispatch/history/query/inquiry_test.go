@@ -84,10 +84,10 @@ func newTrio(t *testing.T) *trio {
 	t.Helper()
 	c := &trio{peers: peers{}}
 	for i, id := range []string{"n2", "n3"} {
-		c.peers[id] = New(Options{NodeID: id, Deliveries: &c.logs[i+1], Attempts: &c.logs[i+1]})
+		c.peers[id] = newService(t, Options{NodeID: id, Deliveries: &c.logs[i+1], Attempts: &c.logs[i+1]})
 	}
 	c.groups = dispatchtest.NewGroups(t, &dispatchtest.Group{Stores: []*outbox.Store{dispatchtest.OpenOutbox(t)}})
-	c.Service = New(Options{
+	c.Service = newService(t, Options{
 		NodeID: "n1", Caller: c, Peers: func() []string { return []string{"n2", "n3"} }, Whole: func(away []string) bool { return len(away) < 2 },
 		Deliveries: &c.logs[0], Attempts: &c.logs[0], Unmatched: &c.unmatched, Outbox: c.groups.Set, Index: index.New(),
 		Account: func(string) (model.Account, error) {
@@ -423,7 +423,7 @@ func TestService_holderRecovering(t *testing.T) {
 	c := newTrio(t)
 	c.logs[1].record = tried(event.StatusDelivered)
 	recovering := func(context.Context) error { return model.Errorf(model.CodeUnavailable, "it has just started") }
-	c.peers["n3"] = New(Options{NodeID: "n3", Deliveries: &c.logs[2], Attempts: &c.logs[2], Recovered: recovering})
+	c.peers["n3"] = newService(t, Options{NodeID: "n3", Deliveries: &c.logs[2], Attempts: &c.logs[2], Recovered: recovering})
 	var away []string
 	c.o.Recall = func(_ context.Context, silent []string) time.Time { away = silent; return time.Time{} }
 	if rec, err := c.Event(t.Context(), "a", "e1"); err != nil || rec.Incomplete || !slices.Equal(away, []string{"n3"}) {

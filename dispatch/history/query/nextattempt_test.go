@@ -31,7 +31,7 @@ func TestService_Event_nextAttempt(t *testing.T) {
 			destinations: func(string, []string) ([]event.DestinationState, error) { return nil, nil },
 			record: event.Record{
 				Event:      event.Event{Account: "a", ID: "e1", Channel: "SMS"},
-				Deliveries: []event.Delivery{{DeliveryID: "d1", ProfileID: "p", Status: event.StatusRetrying, NextAttemptAt: &due, WaitReason: tt.waits}},
+				Deliveries: []event.Delivery{{DeliveryID: "d1", ProfileID: "p", Status: event.StatusRetrying, Held: true, NextAttemptAt: &due, WaitReason: tt.waits}},
 			},
 		}
 		if tt.ownURL {
@@ -41,7 +41,7 @@ func TestService_Event_nextAttempt(t *testing.T) {
 		owner := dispatcher{destinations: func(_ string, ids []string) ([]event.DestinationState, error) {
 			return []event.DestinationState{{ProfileID: ids[0], Blocked: tt.blocked}}, nil
 		}}
-		s := New(Options{NodeID: "n1", Deliveries: own, Caller: peers{"n2": New(Options{Deliveries: owner})}, Peers: func() []string { return []string{"n2"} }})
+		s := newService(t, Options{NodeID: "n1", Deliveries: own, Caller: peers{"n2": newService(t, Options{Deliveries: owner})}, Peers: func() []string { return []string{"n2"} }})
 		rec, err := s.Event(t.Context(), "a", "e1")
 		if err != nil {
 			t.Fatal(err)

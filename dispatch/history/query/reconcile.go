@@ -49,7 +49,7 @@ func (q *inquiry) reconciled(ctx context.Context, account string, ids []string, 
 			return nil
 		})
 	}
-	if err := gather(ids); err != nil || q.s.o.Outbox == nil {
+	if err := gather(ids); err != nil {
 		return byID, err
 	}
 	var unsure []string

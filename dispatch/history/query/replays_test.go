@@ -15,7 +15,7 @@ func TestReplays_severalGroups(t *testing.T) {
 	t.Parallel()
 	gs := dispatchtest.NewGroups(t, &dispatchtest.Group{Stores: []*outbox.Store{dispatchtest.OpenOutbox(t)}})
 	gs.Grow(2)
-	s, ctx := New(Options{Outbox: gs.Set, Attempts: &nodeLog{}, Peers: func() []string { return nil }}), t.Context()
+	s, ctx := newService(t, Options{Outbox: gs.Set, Peers: func() []string { return nil }}), t.Context()
 	start := func(id string) error {
 		_, err := s.StartReplay(ctx, event.ReplayJob{ID: id, Account: "acme", Rate: 1})
 		return err

@@ -83,9 +83,6 @@ func (q *inquiry) eventOf(ctx context.Context, all *event.Record, deliveryID str
 
 // positionsOf returns the list positions of the events with the id in x: all of them, or more than x.Limit.
 func (q *inquiry) positionsOf(ctx context.Context, x scanQuery) (refs []event.Ref, _ error) {
-	if q.s.o.Outbox == nil {
-		return nil, nil
-	}
 	held, err := q.s.o.Outbox.Event(x.Account, x.Filter.EventID)
 	if err != nil {
 		return nil, err

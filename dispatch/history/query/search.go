@@ -169,7 +169,7 @@ func (q *inquiry) searchID(ctx context.Context, x scanQuery) (page event.Page, e
 // serveScan answers methodScan.
 func (s *Service) serveScan(_ context.Context, q scanQuery) (event.Scan, error) {
 	var logs []Attempts
-	if s.o.Attempts != nil && q.Filter.Status != event.OnlyUnmatched {
+	if q.Filter.Status != event.OnlyUnmatched {
 		logs = append(logs, s.o.Attempts)
 	}
 	if s.o.Unmatched != nil && q.Filter.TakesUnmatched() {

@@ -114,9 +114,9 @@ func TestService_Search_byID(t *testing.T) {
 		Event: event.Event{ID: "e1", Channel: "SMS", Name: "DELIVERY"}, AcceptedAt: at,
 		Deliveries: []event.Delivery{{DeliveryID: "d1", ProfileID: "p", Status: event.StatusDelivered}},
 	}
-	s := New(Options{
+	s := newService(t, Options{
 		Deliveries: dispatcher{}, Peers: func() []string { return []string{"n2", "n3", "n4"} },
-		Caller: peers{"n2": New(Options{Deliveries: dispatcher{record: known}}), "n3": New(Options{Deliveries: dispatcher{}})},
+		Caller: peers{"n2": newService(t, Options{Deliveries: dispatcher{record: known}}), "n3": newService(t, Options{Deliveries: dispatcher{}})},
 	})
 	for _, tc := range []struct {
 		name  string

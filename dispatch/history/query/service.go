@@ -1,6 +1,7 @@
-// Package query answers cluster-wide queries about events, deliveries, statistics and webhooks,
-// and runs the replay jobs that need the history. A [Service] asks this node and its peers,
-// merges their responses, and lists the nodes that did not respond.
+// Package query searches the history of all nodes: it answers cluster-wide queries about events,
+// deliveries, the live tail, statistics and webhooks, and runs the replay jobs that need the history.
+// A [Service] asks this node and its peers, merges their responses, and lists the nodes that did
+// not respond.
 //
 // It opens no connections itself: peers are called through a [Caller]. See DESIGN.md.
 package query
