@@ -174,18 +174,9 @@ func exportChannel(s model.ChannelSpec, builtIn bool) exportedChannel {
 	return exportedChannel{ChannelSpec: s}
 }
 
-// hidesBuiltIn reports whether the file has the line that hides the built-in channels. Below feature
-// level four that is not stored, and all of them being hidden says it.
-func (o Objects) hidesBuiltIn() bool {
-	if len(o.Channels) == 0 || o.Catalogue.Level() >= model.LevelFour {
-		return len(o.Channels) > 0 && o.Catalogue.HidesBuiltIn()
-	}
-	return !slices.ContainsFunc(o.Channels, func(c client.Channel) bool { return c.BuiltIn && !c.Hidden && c.Name != model.ChannelNotices })
-}
-
 // platform writes the channels and the defaults.
 func (o Objects) platform(w *writer, top *yaml.Node) error {
-	allHidden := o.hidesBuiltIn()
+	allHidden := len(o.Channels) > 0 && o.Catalogue.HidesBuiltIn()
 	var specs []exportedChannel
 	for _, c := range o.Channels {
 		unlisted := allHidden && c.Name != model.ChannelNotices // whether it is hidden if the file leaves it out

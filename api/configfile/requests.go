@@ -199,16 +199,3 @@ func (d channelDiff) details() (parts []Part) {
 	}
 	return parts
 }
-
-// DropKeptSigning removes the field signing from the profiles in which it only keeps the secret, and
-// reports whether there were any. Nodes of older releases do not know the field, and keep it anyway.
-func (p Part) DropKeptSigning() (dropped bool) {
-	profiles, _ := p.Body[Profiles].([]any)
-	for _, x := range profiles {
-		if profile, _ := x.(map[string]any); reflect.DeepEqual(profile["signing"], map[string]any{"secret": model.SecretMask}) {
-			delete(profile, "signing")
-			dropped = true
-		}
-	}
-	return dropped
-}

@@ -63,18 +63,3 @@ func (o Objects) subscription(s client.ChannelSubscription) (any, string) {
 		AllowArchived bool `json:"allowArchived,omitempty"`
 	}{s, c.Declared.Archived || slices.ContainsFunc(s.Events, func(e client.EventName) bool { return c.Archived(e.Event) })}, s.SubscriptionID
 }
-
-// DropImplied removes routing: ALL and allowArchived, and reports whether there were any. Nodes of
-// older releases know neither. They route that way anyway, and let subscriptions keep archived types.
-func (p Part) DropImplied() (dropped bool) {
-	if dropped = p.Body[Routing] == string(model.RoutingAll); dropped {
-		delete(p.Body, Routing)
-	}
-	subs, _ := p.Body[Subscriptions].([]any)
-	for _, x := range subs {
-		s, _ := x.(map[string]any)
-		dropped = dropped || s[memberAllowArchived] != nil
-		delete(s, memberAllowArchived)
-	}
-	return dropped
-}

@@ -122,7 +122,7 @@ func (c *catalogues) copyChannel(ctx context.Context, ch model.Channel) error {
 	}
 	change := model.ChannelChange{Name: ch.Name}
 	var different, added []string
-	if exists && has.Replaceable() { // its name was free in earlier releases
+	if exists && has.Replaceable() { // its name was free before release 0.4
 		change.BuiltIn = model.Some(!ch.Own)
 		if ch.Own {
 			has, exists = model.Channel{}, false
@@ -161,8 +161,6 @@ func (c *catalogues) copyChannel(ctx context.Context, ch model.Channel) error {
 // target cannot accept the change.
 func (c *catalogues) declare(ctx context.Context, change model.ChannelChange) (reason string, _ error) {
 	switch {
-	case c.target == nil:
-		return "upgrade all nodes of the target first", nil
 	case !model.ScopeAdminAccounts.Allows(c.to.me.Scopes):
 		return "that requires the " + string(model.ScopeAdminAccounts) + " scope; " + exportAdvice, nil
 	case c.report.DryRun:

@@ -27,9 +27,6 @@ type validator struct {
 func (r *validator) begin(ctx context.Context) (err error) {
 	r.planned = map[*kind]map[string]map[string]any{certificates: {}, security: {}, profiles: {}}
 	r.quotas, err = r.to.c.Quotas(ctx, r.to.me.AccountID, client.Read{})
-	if isUnknownPath(err) {
-		return nil // an older version without the quotas route
-	}
 	return err
 }
 

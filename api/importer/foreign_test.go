@@ -15,6 +15,7 @@ import (
 func belfryServer(tb testing.TB, key string) *contractServer {
 	tb.Helper()
 	s := newContractServer(tb, key)
+	s.session = `{"accountId":"acme","routing":"ALL"}`
 	for _, c := range model.Channels() {
 		s.channels(c.Name)
 	}
@@ -116,8 +117,6 @@ func TestImport_dryRun(t *testing.T) {
 	var last string
 	to.before = func(w http.ResponseWriter, r *http.Request) bool {
 		switch r.URL.String() {
-		case "/auth/1/session":
-			_, _ = io.WriteString(w, `{"accountId":"acme"}`)
 		case "/accounts/1/accounts/acme/quotas":
 			_, _ = io.WriteString(w, `{"subscriptions":{"limit":5,"used":4}}`)
 		case "/accounts/1/configuration?dryRun=true":

@@ -98,7 +98,7 @@ func (m *importer) run(ctx context.Context) error {
 		return err
 	}
 	m.validator.channels = m.catalogues.planned
-	m.signer = signer{from: m.from, to: m.to, canStore: m.catalogues.target != nil, warnings: map[string][]string{}}
+	m.signer = signer{from: m.from, to: m.to, warnings: map[string][]string{}}
 	for _, s := range lists[security] {
 		m.hmac[security.idOf(s)] = s["type"] == string(model.CredentialsHMAC)
 	}
@@ -150,6 +150,8 @@ func (m *importer) detectServers(ctx context.Context) error {
 			m.from.limiter = rate.NewLimiter(rate.Inf, 1)
 		}
 		m.validator.unavailable = "only belfry can validate changes without applying them"
+	case m.to.me.Routing == "": // it would drop groups and keywords, and send every event to all that match
+		return errors.New("the target runs release 0.3 or older: upgrade it first")
 	case m.dryRun:
 		return m.validator.begin(ctx)
 	}
@@ -222,7 +224,7 @@ func (m *importer) importObject(ctx context.Context, l *list, it Object, source 
 	var otherSecret bool
 	switch k {
 	case subscriptions:
-		unsupported = m.unsupportedReason(wanted, unknown)
+		unsupported = m.unsupportedReason(unknown)
 	case profiles:
 		if otherSecret, err = m.copySigning(ctx, it.ID, wanted, current); err != nil {
 			return fmt.Errorf("cannot read its signing secret: %w", err)
@@ -339,7 +341,7 @@ func (m *importer) write(ctx context.Context, l *list, it Object, done string, w
 	}
 	it.State = done
 	whole := k.whole(wanted, current)
-	archived := k == subscriptions && m.to.me.Routing != "" && m.catalogues.needsAllowArchived(parseSubscription(l.channel, whole))
+	archived := k == subscriptions && m.catalogues.needsAllowArchived(parseSubscription(l.channel, whole))
 	if archived {
 		whole["channel"], whole["allowArchived"] = l.channel, true
 	}

@@ -34,6 +34,8 @@ type contractServer struct {
 	lists map[string][]map[string]any
 	// before may answer a request in place of the server.
 	before func(w http.ResponseWriter, r *http.Request) bool
+	// session is the answer of belfry about the key. Other servers have none.
+	session string
 	// changes are the requests that were no GET.
 	changes []string
 }
@@ -86,6 +88,10 @@ func (s *contractServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case r.Header.Get("Authorization") != "App "+s.key:
 		refuse(w, http.StatusUnauthorized, "UNAUTHORIZED", "Invalid login details")
 	case s.before(w, r):
+	case s.session != "" && r.URL.Path == "/auth/1/session":
+		_, _ = io.WriteString(w, s.session)
+	case s.session != "" && r.URL.Path == "/accounts/1/accounts/acme/quotas":
+		_, _ = io.WriteString(w, "{}")
 	case !ok:
 		refuse(w, http.StatusBadRequest, "BAD_REQUEST", "Bad request")
 	case r.Method == http.MethodGet:

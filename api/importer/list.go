@@ -66,7 +66,7 @@ func (m *importer) copyList(ctx context.Context, l *list, chosen func(exists boo
 	return nil
 }
 
-// finishList reports the objects that only the target has. It also reads the written objects back, because
+// finishList reports the objects that only the target has. It also reads written subscriptions back, because
 // servers accept fields and events that they do not know, and then drop them.
 func (m *importer) finishList(ctx context.Context, l *list) error {
 	if l.source == nil {
@@ -86,7 +86,7 @@ func (m *importer) finishList(ctx context.Context, l *list) error {
 		}
 		m.report.add(l.kind, it)
 	}
-	if m.dryRun || len(l.written) == 0 || l.kind != subscriptions && (m.report.Foreign || m.to.me.Routing != "") {
+	if m.dryRun || len(l.written) == 0 || l.kind != subscriptions {
 		return nil
 	}
 	stored, err := m.to.all(ctx, l.path+l.channel, l.id)
@@ -98,8 +98,7 @@ func (m *importer) finishList(ctx context.Context, l *list) error {
 		}
 		has, _ := l.flatten(it)
 		for _, name := range l.differences(l.written[id], has) {
-			t, _, _ := l.find(name)
-			if l.written[id][name] != nil && (name == fieldEvents || has[name] == nil && (l.kind == subscriptions || t&belfryOnly != 0)) {
+			if l.written[id][name] != nil && (name == fieldEvents || has[name] == nil) {
 				dropped[id] = append(dropped[id], name)
 			}
 		}

@@ -69,7 +69,7 @@ func (ch *checkedChannel) idsInOrder(o routing.Overlap) (first, second string) {
 
 func (r *router) begin(from, to *server, toForeign bool) {
 	r.to, r.fromForeign, r.toForeign = to, from.me.AccountID == "", toForeign
-	r.source, r.target = cmp.Or(from.me.Routing, model.RoutingAll), cmp.Or(to.me.Routing, model.RoutingAll)
+	r.source, r.target = cmp.Or(from.me.Routing, model.RoutingAll), to.me.Routing // a source of release 0.3 has no routing
 	if r.fromForeign {
 		r.source = model.RoutingBest
 	}
@@ -77,8 +77,6 @@ func (r *router) begin(from, to *server, toForeign bool) {
 	case toForeign:
 		r.target, r.fixedReason = model.RoutingBest, "the target sends an event to one subscription per group: give overlapping subscriptions different values of subscriptionGroupId on the source"
 	case r.source == r.target:
-	case to.me.Routing == "":
-		r.fixedReason = "the target does not support routing BEST yet: upgrade all its nodes first"
 	case !model.ScopeAdminAccounts.Allows(to.me.Scopes):
 		r.fixedReason = fmt.Sprintf("changing the routing requires the %s scope: ask an operator to run \"belfry update account %s --routing %s\"", model.ScopeAdminAccounts, to.me.AccountID, r.source)
 	}
@@ -112,7 +110,7 @@ func (r *router) plan(channels []mergedChannel) {
 // the events of a local subscription. It returns "" if there is none.
 func (r *router) localConflict(channels []mergedChannel) string {
 	for _, c := range channels {
-		if r.to.me.Routing == "" || !routing.HasDefaultGroup(c.channel) || len(c.imported) == len(c.subs) {
+		if r.toForeign || !routing.HasDefaultGroup(c.channel) || len(c.imported) == len(c.subs) {
 			continue
 		}
 		if o := c.withUngrouped().firstLocalOverlap(r.source == model.RoutingBest); o != nil {

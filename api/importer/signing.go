@@ -7,7 +7,6 @@ import (
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/fsm/model"
-	"example.com/belfry/fsm/model/scheme"
 )
 
 const (
@@ -19,8 +18,6 @@ const (
 // signer copies the signing secrets of profiles from belfry to belfry.
 type signer struct {
 	from, to *server
-	// canStore reports whether the target supports setting a profile's signing secret.
-	canStore bool
 	// warnings maps the format of a warning to the IDs of the profiles that it applies to. The IDs replace
 	// its %s.
 	warnings map[string][]string
@@ -46,11 +43,7 @@ func (r *server) signingSecret(ctx context.Context, profile string) (s client.Si
 // secret that cannot be copied causes a warning.
 func (s *signer) copySecret(ctx context.Context, id string, wanted map[string]any, exists bool) (differs bool, _ error) {
 	warn := func(text string) { s.warnings[text] = append(s.warnings[text], id) }
-	switch {
-	case !s.canStore:
-		warn("the signing secrets of profiles %s will differ: upgrade all nodes of the target, then import with --overwrite")
-		return false, nil
-	case !s.from.revealsSigning():
+	if !s.from.revealsSigning() {
 		warn("the signing secrets of profiles %s were not copied, so signatures will differ: import with --overwrite and a source key that has signing:reveal")
 		return false, nil
 	}
@@ -93,19 +86,14 @@ func (s *signer) finish(ctx context.Context, report *Report) {
 		"if you post such events, pass the source's secretKey to POST /accounts/1/accounts/%s/signing-secret/rotate", s.to.me.AccountID)
 }
 
-// keepFormStyle adjusts formStyle in wanted so that a profile encodes forms the same way on a target of
-// another release. Release 0.3 always uses brackets and lacks the field, while on a later release a new
-// profile would take the style of its signing scheme.
-func (m *importer) keepFormStyle(wanted map[string]any) {
+// keepFormStyle adds formStyle to wanted if the source shows none. A source of release 0.3 always uses
+// brackets and lacks the field, while a new profile would take the style of its signing scheme.
+func keepFormStyle(wanted map[string]any) {
 	var p model.Profile
 	p.ContentType, _ = wanted["webhook.contentType"].(string)
 	p.Signature.Scheme, _ = wanted[fieldScheme].(string)
-	stored, supported := p.Effective().FormStyle, m.to.me.Routing != ""
-	switch style := wanted[fieldFormStyle]; {
-	case supported && style == nil && stored != "":
+	if stored := p.Effective().FormStyle; wanted[fieldFormStyle] == nil && stored != "" {
 		wanted[fieldFormStyle] = stored
-	case !supported && style == scheme.FormBrackets:
-		delete(wanted, fieldFormStyle)
 	}
 }
 
@@ -129,7 +117,7 @@ func (m *importer) copySigning(ctx context.Context, id string, wanted, current m
 		current[fieldScheme] = builtIn.Signing.Scheme // the source may spell it out
 	}
 	pin("headerPrefix", builtIn.HeaderPrefix, isNew && d.HeaderPrefix != "")
-	m.keepFormStyle(wanted)
+	keepFormStyle(wanted)
 	if m.secrets[profiles][id][fieldSecret] != nil {
 		return false, nil
 	}

@@ -141,7 +141,7 @@ func parseSubscription(channel string, object map[string]any) model.Subscription
 
 // unsupportedReason says why a subscription would match other events on the target than on the source, or
 // returns "". unknown names its fields that belfry does not know.
-func (m *importer) unsupportedReason(wanted map[string]any, unknown []string) string {
+func (m *importer) unsupportedReason(unknown []string) string {
 	unknown = slices.DeleteFunc(slices.Clone(unknown), func(name string) bool {
 		inner, ok := strings.CutPrefix(name, "profile.") // a copy of what the profile says
 		_, _, known := profiles.find(inner)
@@ -149,11 +149,6 @@ func (m *importer) unsupportedReason(wanted map[string]any, unknown []string) st
 	})
 	if len(unknown) > 0 && !m.acceptUnknown {
 		return "belfry does not know " + strings.Join(unknown, ", ") + ", so more events might match: pass --accept-unknown to import the subscription anyway"
-	}
-	for _, name := range []string{fieldGroup, fieldKeywords, fieldAllAccounts} {
-		if wanted[name] != nil && !m.report.Foreign && m.to.me.Routing == "" {
-			return "the target does not support " + name + " yet: upgrade all its nodes first"
-		}
 	}
 	return ""
 }

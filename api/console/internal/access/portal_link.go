@@ -58,7 +58,7 @@ func createPortalLink(v *web.Visit) (*web.Answer, error) {
 		want.Scopes = append(want.Scopes, model.Scope(s))
 	}
 	if slices.Equal(slices.Sorted(slices.Values(want.Scopes)), slices.Sorted(slices.Values(model.DefaultPortalScopesOf(v.Caller.Scopes)))) {
-		want.Scopes = nil // the API picks the default scopes that all nodes understand
+		want.Scopes = nil // the API picks the default scopes
 	}
 	l, err := v.API.CreatePortalLink(v.Ctx(), view.Account, want)
 	if err != nil {

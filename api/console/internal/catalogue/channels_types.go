@@ -186,7 +186,7 @@ func archiveType(v *web.Visit) (*web.Answer, error) {
 		return nil, err
 	}
 	t.Archived = !v.Form().Has("archived", "false")
-	if err := v.IfUnchanged(tag, func(ctx context.Context) error { return putType(ctx, v, t) }); err != nil {
+	if err := putType(client.IfMatch(v.Ctx(), tag), v, t); err != nil {
 		return nil, err
 	}
 	if t.Archived {

@@ -173,9 +173,6 @@ type Editor struct {
 	Selected eventtree.Selection
 	// Fixed are the subscriptions of all other channels.
 	Fixed []client.ChannelSubscription
-	// Grouped gives new subscriptions the endpoint's Group, so that endpoints never compete, whatever
-	// routing the account has or gets.
-	Grouped bool
 }
 
 // Edit returns the editor of e, which may be zero, for the channels that are offered.
@@ -257,12 +254,11 @@ func (ed Editor) Plan(want eventtree.Selection, title func(string) string) (Plan
 	return plan, v.Err()
 }
 
-// newOn returns a new subscription of a channel.
+// newOn returns a new subscription of a channel. It has the endpoint's Group, so that endpoints never
+// compete, whatever routing the account has or gets.
 func (ed Editor) newOn(channel string) client.ChannelSubscription {
 	s := client.ChannelSubscription{Channel: channel, Subscription: client.Subscription{SubscriptionID: ed.newID()}}
-	if ed.Grouped {
-		s.SubscriptionGroupID = Group(ed.Profile.ProfileID, channel)
-	}
+	s.SubscriptionGroupID = Group(ed.Profile.ProfileID, channel)
 	return s
 }
 

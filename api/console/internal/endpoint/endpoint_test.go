@@ -128,7 +128,6 @@ func TestNewID(t *testing.T) {
 func TestEditor_ownGroups(t *testing.T) {
 	t.Parallel()
 	ed := stored(t, "").Edit(offered())
-	ed.Grouped = true
 	plan, err := ed.Plan(eventtree.Parse([]string{"SHOP *", "SMS *"}, ed.Channels), strings.ToLower)
 	if err != nil || len(plan.Put) != 2 {
 		t.Fatalf("%+v, %v", plan, err)

@@ -334,7 +334,7 @@ func headerPrefix(v *web.Visit, p *client.Profile) string {
 	if p != nil {
 		return p.HeaderPrefix
 	}
-	defaults, _ := v.API.Catalogue().Defaults(v.Ctx(), client.Read{}) // an older node has none
+	defaults, _ := v.API.Catalogue().Defaults(v.Ctx(), client.Read{}) // without them, the built-in prefix is shown
 	return defaults.HeaderPrefix
 }
 

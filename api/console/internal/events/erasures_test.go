@@ -93,7 +93,6 @@ func TestErasures_termCounts(t *testing.T) {
 		{client.ErasurePreview{TermCounts: counts}, "1 term matched no event.</strong> Values, line 2.", "cus_Z99"},
 		{client.ErasurePreview{TermCounts: counts}, "Numbers and addresses, line 1</th><td>2<", "ann@"},
 		{client.ErasurePreview{TermCounts: counts, UnreachableNodes: []string{"n3"}}, "0 or more", "matched no"},
-		{client.ErasurePreview{Events: 2}, "until all nodes are upgraded", "matched no"},
 	} {
 		c := consoletest.New(t, fakeapi.New().Set("POST"+erasuresRoute, tc.preview))
 		page := consoletest.Post(t, c, "/new-erasure", url.Values{"search": {"ann@example.com"}, "value": {"\ncus_Z99yU2"}}).Body.String()

@@ -18,7 +18,7 @@ import (
 var Now = time.Date(2026, 11, 26, 12, 0, 0, 0, time.UTC)
 
 // API is a fake of the public API. It responds to each route with the value given to [API.Set].
-// Sign-in, readiness and the status line have defaults; any other route returns 404.
+// Sign-in, readiness, the status line and the platform's defaults are answered unless set; any other route returns 404.
 type API struct {
 	mu sync.Mutex
 	// Answers maps "METHOD /path" to its response. See [API.Set].
@@ -44,7 +44,7 @@ const (
 
 // New returns a fake whose caller is the user ana of the account acme, with all scopes.
 func New() *API {
-	return &API{Answers: map[string]any{}, Caller: client.Caller{AccountID: "acme", Username: "ana", Scopes: model.AllScopes(), TokenExpiresAt: Now.Add(time.Hour)}}
+	return &API{Answers: map[string]any{}, Caller: client.Caller{AccountID: "acme", Username: "ana", Routing: model.RoutingAll, Scopes: model.AllScopes(), TokenExpiresAt: Now.Add(time.Hour)}}
 }
 
 // Set sets the response to a route, given as "METHOD /path", and returns f. A *model.Error is sent as
@@ -94,6 +94,8 @@ func (f *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		v = map[string]any{"token": Token}
 	case down != nil:
 		v = down
+	case route == "GET /catalogue/1/defaults":
+		v = client.ProfileDefaults{}
 	case calm[route] != nil:
 		v = calm[route]
 	case cut && needsLeader(r) && r.URL.Query().Get("consistency") != "stale":

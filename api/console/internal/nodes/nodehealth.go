@@ -85,7 +85,7 @@ func (c *clusterView) addHealth(v *web.Visit) {
 
 // historyTile returns the tile that shows whether a node can be replaced without losing history.
 func historyTile(h client.HistoryHealth) web.Tile {
-	t := web.Tile{Label: "History copies", Value: "none", Note: "upgrade all nodes to enable them", Tone: "warn"}
+	t := web.Tile{Label: "History copies", Value: "none", Note: "they need at least two nodes", Tone: "warn"}
 	switch h.State {
 	case client.HistoryCopied:
 		t.Value, t.Note, t.Tone = "complete", "any one node can be replaced", "ok"

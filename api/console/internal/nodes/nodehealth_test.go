@@ -14,7 +14,7 @@ func TestHistoryTile(t *testing.T) {
 		"ok complete: any one node can be replaced":    {State: client.HistoryCopied},
 		"warn 2.0 KiB left: do not replace a node yet": {State: client.HistoryCopying, UncopiedBytes: 2048},
 		"warn waiting: no report from n2, n3":          {State: client.HistoryWaiting, WaitingFor: []string{"n2", "n3"}},
-		"warn none: upgrade all nodes to enable them":  {State: client.HistoryNoCopies},
+		"warn none: they need at least two nodes":      {State: client.HistoryNoCopies},
 	} {
 		if got := historyTile(h); got.Tone+" "+got.Value+": "+got.Note != want {
 			t.Errorf("got %+v, want %s", got, want)

@@ -54,7 +54,6 @@ func openEndpointForm(v *web.Visit, f *web.Form, e endpoint.Endpoint) (*endpoint
 		return nil, err
 	}
 	view := &endpointForm{Form: f, Action: web.At("/new-endpoint"), editor: e.Edit(web.OfferedChannels(cat))}
-	view.editor.Grouped = v.Caller.Routing != ""
 	view.selected = eventtree.Parse(f.Fields[endpoint.FieldEvents], view.editor.Channels)
 	if !view.searches() {
 		f.Forget("find") // a script has searched

@@ -44,14 +44,9 @@ func defaultsOf(f *web.Form) client.ProfileDefaults {
 	}
 }
 
-// profileDefaults returns the platform's defaults for new profiles. They are empty if the API
-// answers "not found".
+// profileDefaults returns the platform's defaults for new profiles.
 func profileDefaults(v *web.Visit) (client.ProfileDefaults, error) {
-	d, err := v.API.Catalogue().Defaults(v.Ctx(), client.Read{Stale: true})
-	if model.CodeOf(err) == model.CodeNotFound {
-		err = nil
-	}
-	return d, err
+	return v.API.Catalogue().Defaults(v.Ctx(), client.Read{Stale: true})
 }
 
 func newDefaultsView(f *web.Form) defaultsView {

@@ -82,7 +82,7 @@ func TestDefaults_edit(t *testing.T) {
 	}
 }
 
-// A new profile gets what its form has shown: the platform's defaults, or nothing that an older node would refuse.
+// A new profile gets what its form has shown: the platform's defaults, or only what was entered.
 func TestDefaults_newProfile(t *testing.T) {
 	t.Parallel()
 	const route, plain = "POST /subscriptions/1/profiles", `"profileId": "n", "webhook": {"notifyUrl": "https://x.example", "contentType": "application/json"}`

@@ -59,10 +59,9 @@ func ofEndpoint(v *web.Visit) bool {
 	return v.Request.URL.Path == web.At(newPollingPath) || strings.HasPrefix(v.Request.URL.Path, web.At("/endpoints/"))
 }
 
-// groupsByEndpoint reports whether the visit's subscriptions get the group of their endpoint. A cluster
-// that has no groups yet reports no routing.
+// groupsByEndpoint reports whether the visit's subscriptions get the group of their endpoint.
 func groupsByEndpoint(v *web.Visit) bool {
-	return v.Caller.Routing != "" && (v.InPortal() || ofEndpoint(v))
+	return v.InPortal() || ofEndpoint(v)
 }
 
 // grouped returns s in the group of its endpoint, unless it names another. stored is nil for a new

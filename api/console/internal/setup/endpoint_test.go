@@ -124,7 +124,6 @@ func TestEndpoint_group(t *testing.T) {
 	}{
 		{"new", conditions, create, best, nil, "", "orders-hook"},
 		{"new, before the routing changes", conditions, create, model.RoutingAll, nil, "", "orders-hook"},
-		{"new, before the upgrade", conditions, create, "", nil, "", ""},
 		{"typed", conditions, create, best, url.Values{"subscriptionGroupId": {"app"}}, "", "app"},
 		{"an operator's", "/new-subscription?channel=SMS&useProfile=crm", create, best, nil, "", ""},
 		{"stored without one", ordersConditions, replace, best, url.Values{"users": {"ana"}}, "", ""},

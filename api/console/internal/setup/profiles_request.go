@@ -17,7 +17,7 @@ const (
 )
 
 // Schemes returns the signing schemes. While the form has no scheme, the standard one has the empty
-// value, because nodes of an earlier version refuse a profile that names any scheme.
+// value, so that saving the form does not set one.
 func (p profileFields) Schemes() []web.Option {
 	var out []web.Option
 	for _, row := range scheme.All() {

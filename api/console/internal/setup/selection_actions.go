@@ -2,7 +2,6 @@ package setup
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"strings"
 
@@ -147,10 +146,8 @@ func moveSubscription(v *web.Visit, f *web.Form, key string) error {
 	}
 	stored := s
 	s.SubscriptionID, s.Profile = "", client.Profile{ProfileID: f.Text("useProfile")}
-	return v.IfUnchanged(tag, func(ctx context.Context) error {
-		_, err := v.API.ReplaceSubscription(ctx, channel, id, grouped(v, channel, s, &stored))
-		return err
-	})
+	_, err = v.API.ReplaceSubscription(client.IfMatch(v.Ctx(), tag), channel, id, grouped(v, channel, s, &stored))
+	return err
 }
 
 func dropSubscription(v *web.Visit, f *web.Form, key string) error {

@@ -47,24 +47,6 @@ func TestEdit_changedMeanwhile(t *testing.T) {
 	}
 }
 
-// While nodes of an earlier version are in the cluster, forms save without a version.
-func TestEdit_earlierNodes(t *testing.T) {
-	t.Parallel()
-	const route = "/subscriptions/1/profiles/orders-hook"
-	api, _ := fakeapi.WithShop()
-	api.Set("GET "+route, fakeapi.Tagged{Tag: `"one"`, V: client.Profile{ProfileID: "orders-hook", Webhook: &client.Webhook{NotifyURL: "https://one.example/"}}})
-	api.Set("PUT "+route, func(r *http.Request) any {
-		if r.Header.Get("If-Match") != "" {
-			return &model.Error{Code: model.CodeConflict, Field: "If-Match", Message: "needs all nodes to run this version of belfry"}
-		}
-		return client.Profile{ProfileID: "orders-hook"}
-	})
-	c := consoletest.New(t, api)
-	if res := consoletest.Post(t, c, "/profiles/orders-hook/edit", consoletest.FormValues(t, consoletest.Get(t, c, "/profiles/orders-hook/edit").Body.String(), "")); res.Code != http.StatusSeeOther {
-		t.Errorf("got %d", res.Code)
-	}
-}
-
 // The pages of objects show them as files have them.
 func TestYAML_shown(t *testing.T) {
 	t.Parallel()

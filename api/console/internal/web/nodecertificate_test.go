@@ -20,11 +20,11 @@ func TestOverview_nodeCertificate(t *testing.T) {
 		n1, n2 []client.CertificateHealth
 		want   NodeCertificate
 	}{
-		"all fine":        {[]client.CertificateHealth{fine}, []client.CertificateHealth{cert("api", 50, false, "")}, NodeCertificate{"n2", "API certificate", "expires in 50 d 0 h", "ok"}},
-		"one ends soon":   {[]client.CertificateHealth{fine, soon}, []client.CertificateHealth{fine}, NodeCertificate{"n1", "Peer CA", "expires in 90 d 0 h", "warn"}},
-		"one is refused":  {[]client.CertificateHealth{fine, soon}, []client.CertificateHealth{refused, soon}, NodeCertificate{"n2", "API certificate", "it lacks a name", "bad"}},
-		"an unknown use":  {[]client.CertificateHealth{cert("else", 1, true, "")}, nil, NodeCertificate{"n1", "else", "expires in 1 d 0 h", "warn"}},
-		"earlier version": {nil, nil, NodeCertificate{}},
+		"all fine":       {[]client.CertificateHealth{fine}, []client.CertificateHealth{cert("api", 50, false, "")}, NodeCertificate{"n2", "API certificate", "expires in 50 d 0 h", "ok"}},
+		"one ends soon":  {[]client.CertificateHealth{fine, soon}, []client.CertificateHealth{fine}, NodeCertificate{"n1", "Peer CA", "expires in 90 d 0 h", "warn"}},
+		"one is refused": {[]client.CertificateHealth{fine, soon}, []client.CertificateHealth{refused, soon}, NodeCertificate{"n2", "API certificate", "it lacks a name", "bad"}},
+		"an unknown use": {[]client.CertificateHealth{cert("else", 1, true, "")}, nil, NodeCertificate{"n1", "else", "expires in 1 d 0 h", "warn"}},
+		"without TLS":    {nil, nil, NodeCertificate{}},
 	} {
 		first := FirstNodeCertificate(now, client.ClusterHealth{Nodes: []client.NodeHealth{{NodeID: "n1", Certificates: c.n1}, {NodeID: "n2", Certificates: c.n2}}})
 		got := NodeCertificate{}

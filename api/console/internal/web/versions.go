@@ -2,8 +2,6 @@ package web
 
 import (
 	"context"
-	"errors"
-	"slices"
 	"strings"
 
 	"example.com/belfry/api/client"
@@ -28,7 +26,7 @@ func (v *Visit) Save(f *Form, change func(ctx context.Context) error, fill func(
 	if f.Unchanged && v.Outage == "" { // without a quorum, the form may have been compared with stale data
 		return nil
 	}
-	err := v.IfUnchanged(f.Value(FieldVersion), change)
+	err := change(client.IfMatch(v.Ctx(), f.Value(FieldVersion)))
 	if model.CodeOf(err) != model.CodeChanged {
 		return err
 	}
@@ -48,16 +46,6 @@ func (v *Visit) SaveIfValid(f *Form, change func(ctx context.Context) error, fil
 		return ErrNotSent
 	}
 	return v.Save(f, change, fill)
-}
-
-// IfUnchanged calls change with tag as its If-Match condition. If the API rejects that header because
-// older nodes are in the cluster, it calls change again without it.
-func (v *Visit) IfUnchanged(tag string, change func(ctx context.Context) error) error {
-	err := change(client.IfMatch(v.Ctx(), tag))
-	if e, ok := errors.AsType[*model.Error](err); ok && slices.ContainsFunc(e.Violations(), func(x model.FieldError) bool { return MemberPath(x.Field) == "If-Match" }) {
-		return change(v.Ctx()) // while nodes of an earlier version are in the cluster
-	}
-	return err
 }
 
 // Overtaken records a conflict: the values of now that differ from the input, and the version that the

@@ -61,7 +61,7 @@ func EscapeLines(b []byte) []byte {
 var htmlEscapes = strings.NewReplacer(`\\`, `\\`, `\u0026`, "&", `\u003c`, "<", `\u003e`, ">")
 
 // ReadableJSON is [EscapeLines] for JSON, and also undoes HTML escapes so that links can be copied. It
-// works on the text because the JSON of older nodes arrives escaped.
+// works on the text because raw JSON can arrive escaped.
 func ReadableJSON(b []byte) []byte { return EscapeLines([]byte(htmlEscapes.Replace(string(b)))) }
 
 func steers(r rune) bool {

@@ -207,10 +207,7 @@ func (x *eraser) termCountsText(p client.ErasurePreview) string {
 // warnUnmatchedTerms prints a warning for each term for which a dry run has found no event.
 func (x *eraser) warnUnmatchedTerms(p client.ErasurePreview) {
 	if p.Events > 0 && len(p.TermCounts) != len(x.origins) {
-		if len(x.origins) > 1 {
-			x.o.Warn("cannot tell whether every term matches until all nodes are upgraded")
-		}
-		return
+		return // only searches and values are counted by term
 	}
 	for i, origin := range x.origins {
 		switch {
@@ -254,8 +251,8 @@ func (x *eraser) preview(ctx context.Context) error {
 	return nil
 }
 
-// inAccount returns a phrase such as "in account acme" for the account of a response. Older nodes do not
-// return the account, so it falls back on the selected one.
+// inAccount returns a phrase such as "in account acme" for the account of a response. Without a response,
+// it falls back on the selected account.
 func (x *eraser) inAccount(account string) string {
 	if account = cmp.Or(account, x.r.Account); account == "" {
 		return "in the API key's account"

@@ -92,7 +92,6 @@ func TestErase_termCounts(t *testing.T) {
 		{"", counts, cli.ExitOK, 1, table + miss + "Erase 3 events"},
 		{"--yes", counts, cli.ExitOK, 1, miss},
 		{"--yes --detach", `"events":0`, cli.ExitOK, 3, miss},
-		{"--yes", `"events":3`, cli.ExitOK, 0, "until all nodes are upgraded"},
 		{"--yes", "broken", cli.ExitOK, 0, "the dry run failed"},
 		{"--dry-run", counts + `,"unreachableNodes":["n3"]`, cli.ExitIncomplete, 0, "1 event or more\nbelfry: warning: cannot tell whether " + file + " line 3 matches"},
 	} {

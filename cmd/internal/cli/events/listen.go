@@ -131,15 +131,10 @@ func (l *listener) subscribe(ctx context.Context) ([]client.ChannelSubscription,
 	if err != nil {
 		return nil, err
 	}
-	caller, err := l.api.Session(ctx)
-	if err != nil {
-		return nil, err
-	}
 	subscriptions, err := l.wanted(all)
 	for i := range subscriptions {
-		if caller.Routing != "" { // listening takes no events from the real receivers, whatever routing the account gets
-			subscriptions[i].SubscriptionGroupID = l.profileID
-		}
+		// Listening takes no events from the real receivers, whatever routing the account gets.
+		subscriptions[i].SubscriptionGroupID = l.profileID
 	}
 	p := client.Profile{ProfileID: l.profileID, Delivery: model.DeliveryPull, Temporary: true}
 	if signing := (client.ProfileSigning{Scheme: l.signing.Scheme, Header: l.signing.Header, Secret: l.secret.Reveal()}); signing != (client.ProfileSigning{}) {

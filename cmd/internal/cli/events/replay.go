@@ -182,7 +182,7 @@ func (x *runner) showOutcome(job *event.ReplayJob) error {
 		return errors.New(strings.TrimSuffix(fmt.Sprintf("the replay was cancelled after %d of %d %s: %s", job.Replayed, job.Total, replayed(&job.Filter), cmdutil.Escape(job.Reason)), ": "))
 	case job.Incomplete && job.Gaps == nil:
 		return fmt.Errorf("%d deliveries are pending again, but a node was unreachable and its deliveries may be missing: run the command again when it is back", job.Replayed)
-	case job.Filter.Walks() && !job.Filter.Matching() && slices.ContainsFunc(missing.Gaps, func(g event.Gap) bool { return !g.Skips() }): // with the exit code of release 0.2
+	case job.Filter.Walks() && !job.Filter.Matching() && slices.ContainsFunc(missing.Gaps, func(g event.Gap) bool { return !g.Skips() }): // documented with exit code 1
 		return fmt.Errorf("%d deliveries are pending again, but the result may be incomplete: %s", job.Replayed, incompleteReason(&job.Filter, job.Skipped, missing))
 	}
 	return cmp.Or(x.showReplay(job), incompleteError(&job.Filter, job.Skipped, job.Coverage()))

@@ -122,7 +122,7 @@ func (q *Query) accountsWithTraffic(ctx context.Context) (intro string, accounts
 	}
 	t := st.Total
 	intro = fmt.Sprintf("all accounts have %d delivered in 24h, %d pending", t.Delivered, t.Backlog)
-	if t.DeadLetters > 0 { // older nodes do not count them
+	if t.DeadLetters > 0 {
 		intro += fmt.Sprintf(", %d dead", t.DeadLetters)
 	}
 	return intro + ", with events in", accounts

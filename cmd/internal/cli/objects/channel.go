@@ -32,7 +32,7 @@ func getChannelCommand(x *objects) *cobra.Command {
 		}
 		channels, err := x.client.Catalogue().Channels(cmd.Context(), client.Read{})
 		if err != nil {
-			return upgradeRemedy(err)
+			return err
 		}
 		l := x.r.NewList(x.o, "channels", "CHANNEL", "EVENTS", "STATUS", "DESCRIPTION")
 		for _, builtIn := range []bool{false, true} { // the platform's own first
@@ -69,8 +69,8 @@ func (x *objects) showChannel(ctx context.Context, name string, events []string)
 	return errors.Join(err, l.End())
 }
 
-// isBuiltInChannel reports whether a channel is built in. It asks the node only if the name was free in
-// earlier releases, so that the platform may have declared a channel with it.
+// isBuiltInChannel reports whether a channel is built in. It asks the node only if the name was free before
+// release 0.4, so that the platform may have declared a channel with it.
 func (x *objects) isBuiltInChannel(ctx context.Context, name string) bool {
 	if !model.AddedAtLevelFour(name, "") {
 		return !model.MayBeOwn(name)
@@ -267,7 +267,7 @@ func createChannelCommand(x *objects) *cobra.Command {
 }
 
 func (f *channelFlags) save(ctx context.Context, name string, u client.ChannelUpdate) error {
-	return withoutReferences(f.files, upgradeRemedy(f.client.Catalogue().UpdateInParts(ctx, name, u)))
+	return withoutReferences(f.files, f.client.Catalogue().UpdateInParts(ctx, name, u))
 }
 
 func updateChannelCommand(x *objects) *cobra.Command {
@@ -301,7 +301,7 @@ func updateChannelCommand(x *objects) *cobra.Command {
 				names = append(names, c.Name)
 			}
 		}
-		atOnce := *builtIn && change.Hidden.Set && all.Level() >= model.LevelFour // also the channels of later releases
+		atOnce := *builtIn && change.Hidden.Set // also the channels of later releases
 		if atOnce {
 			if _, err := x.client.Catalogue().HideBuiltIn(ctx, change.Hidden.Value); err != nil {
 				return err

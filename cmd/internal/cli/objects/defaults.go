@@ -16,7 +16,7 @@ func getDefaultsCommand(x *objects) *cobra.Command {
 	return &cobra.Command{Use: "defaults", Short: "Show the defaults of new profiles", Args: cmdutil.NoArgs, RunE: x.opened(func(cmd *cobra.Command, _ []string) error {
 		var raw json.RawMessage
 		if err := x.client.Do(cmd.Context(), http.MethodGet, x.k.path, nil, &raw); err != nil {
-			return upgradeRemedy(err)
+			return err
 		}
 		if x.r.Output == cmdutil.OutputTable && bytes.Equal(bytes.TrimSpace(raw), []byte("{}")) {
 			return x.o.Note("no defaults are set")
@@ -43,7 +43,7 @@ func updateDefaultsCommand(x *objects) *cobra.Command {
 		}
 		stored, tag := map[string]any{}, ""
 		if err := x.client.Do(client.KeepETag(cmd.Context(), &tag), http.MethodGet, x.k.path, nil, &stored); err != nil {
-			return upgradeRemedy(err)
+			return err
 		}
 		if change["headerPrefix"] == "" {
 			change["headerPrefix"] = nil

@@ -16,7 +16,7 @@ func noteSwitch(ctx context.Context, o *cmdutil.Options, r *cmdutil.Remote, c *c
 		return
 	}
 	m, err := c.Missed(ctx, profileID)
-	if err != nil || m.DeadLetters == 0 { // the key may not read events, or the node is older
+	if err != nil || m.DeadLetters == 0 { // the key may not read events
 		return
 	}
 	command := "belfry recover-events " + cmdutil.ShellQuote(profileID) + " --from " + m.Filter.From.UTC().Format(time.RFC3339Nano)

@@ -1,7 +1,6 @@
 package objects
 
 import (
-	"cmp"
 	"context"
 	"io/fs"
 	"slices"
@@ -45,13 +44,13 @@ func ExportCommand(o *cmdutil.Options) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		objects.Routing = cmp.Or(me.Routing, model.RoutingAll)
-		if me.Routing != "" && r.Account != "" && r.Account != me.AccountID {
+		objects.Routing = me.Routing
+		if r.Account != "" && r.Account != me.AccountID {
 			a, err := c.Account(cmd.Context(), r.Account, client.Read{})
 			if err != nil {
 				return err
 			}
-			objects.Routing = cmp.Or(a.Routing, model.RoutingAll)
+			objects.Routing = a.Routing
 		}
 		// A customer cannot apply a file whose catalogue has changed since, so theirs has none.
 		if !cmd.Flags().Changed("catalogue") && r.Account == "" {
@@ -109,11 +108,11 @@ func exported(ctx context.Context, c *client.Client) (out configfile.Objects, er
 }
 
 // exportPlatform makes the profiles independent of the defaults, and with catalogue adds the
-// channels and the defaults. A node of an older release has neither.
+// channels and the defaults.
 func exportPlatform(ctx context.Context, c *client.Client, to *configfile.Objects, catalogue bool) error {
 	defaults, err := c.Catalogue().Defaults(ctx, client.Read{})
-	if model.CodeOf(err) == model.CodeNotFound {
-		return nil
+	if err != nil {
+		return err
 	}
 	if defaults != (client.ProfileDefaults{Routing: defaults.Routing, DisableAfterDays: defaults.DisableAfterDays}) {
 		// Else a profile that is older than the defaults would take them on another cluster.
@@ -121,9 +120,7 @@ func exportPlatform(ctx context.Context, c *client.Client, to *configfile.Object
 			to.Profiles[i] = p.Explicit()
 		}
 	}
-	if err == nil {
-		to.Catalogue, err = c.Catalogue().Load(ctx, client.Read{})
-	}
+	to.Catalogue, err = c.Catalogue().Load(ctx, client.Read{})
 	if err != nil || !catalogue {
 		return err
 	}

@@ -42,9 +42,6 @@ func newPlan(ctx context.Context, c *client.Client, set *configfile.Set, prune b
 		return nil, err
 	}
 	p.changes, err = c.CompareConfiguration(client.KeepETag(ctx, &p.tag), p.parts[0].Body)
-	for rejectsField(err, "signing") && p.parts[0].DropKeptSigning() || rejectsField(err, configfile.Routing, "allowArchived") && p.parts[0].DropImplied() {
-		p.changes, err = c.CompareConfiguration(client.KeepETag(ctx, &p.tag), p.parts[0].Body)
-	}
 	if err != nil {
 		return nil, inFiles(p.parts[0], err)
 	}
@@ -103,9 +100,6 @@ func inFiles(part configfile.Part, err error) error {
 	if e, ok := errors.AsType[*model.Error](err); ok {
 		for i, f := range e.Fields {
 			e.Fields[i].Field = part.Pointer(f.Field)
-			if slices.Contains([]string{"/channels", "/defaults", "/hideBuiltInChannels", "/routing", "/defaults/routing"}, f.Field) && f.Message == "is not a known field" {
-				e.Fields[i].Message = "is not supported by this node: upgrade all nodes first"
-			}
 		}
 	}
 	return err

@@ -109,7 +109,7 @@ func readBackup(ctx context.Context, o *cmdutil.Options, setting, location strin
 		return err
 	})
 	if err == nil && strings.HasPrefix(found.Where, "s3://") && filepath.Ext(found.Where) == "" {
-		// Backups of older versions have no pointer file, so a server may hide them without a trace.
+		// A prefix without a pointer file can be hidden by a file of its name, without a trace.
 		fmt.Fprintf(o.Stderr, "warning: %s was read as one file, not as a prefix: check the backup's time. If --backup-to has this URL, the file may hide newer backups: move it to another key and try again\n", found.Where)
 	}
 	return found, c, err

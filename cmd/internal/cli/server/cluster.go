@@ -154,7 +154,7 @@ func copiesState(h client.HistoryHealth) string {
 		return "waiting for " + cmdutil.Escape(strings.Join(h.WaitingFor, ", "))
 	case client.HistoryNoCopies:
 	}
-	return "copies need at least two nodes, and all nodes upgraded"
+	return "copies need at least two nodes"
 }
 
 // stateOf is the state of a node in a word or two.

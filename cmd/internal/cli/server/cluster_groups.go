@@ -85,7 +85,7 @@ func awaitGroups(ctx context.Context, o *cmdutil.Options, c *client.Client, coun
 // stateNames lists the states that have a digest.
 func stateNames(ctx context.Context, c *client.Client) ([]string, error) {
 	groups, err := c.EventGroups(ctx)
-	if err != nil && model.CodeOf(err) != model.CodeNotFound { // earlier versions have one group, and no list
+	if err != nil {
 		return nil, err
 	}
 	names := []string{client.GroupConfig, client.GroupEvents}

@@ -146,7 +146,7 @@ func TestCluster_copies(t *testing.T) {
 	with(copying, copied).RunCluster(t, "copies").Expect(t, cli.ExitFailed, "2 MiB left")
 	with(copying).RunCluster(t, "copies", "--wait", "1ms").Expect(t, cli.ExitFailed, "may lose history")
 	with(`{"history":{"state":"WAITING","waitingFor":["n2"]}}`).RunCluster(t, "copies").Expect(t, cli.ExitFailed, "waiting for n2")
-	with(`{}`).RunCluster(t, "copies").Expect(t, cli.ExitFailed, "all nodes upgraded")
+	with(`{}`).RunCluster(t, "copies").Expect(t, cli.ExitFailed, "at least two nodes")
 	with(copying, copied).RunCluster(t, "copies", "--wait", "1m").Expect(t, cli.ExitOK, "")
 	if got := with(copying).RunCluster(t, "nodes").Out; !strings.Contains(got, "History: copies are still being made") {
 		t.Errorf("the list of nodes is %q", got)
