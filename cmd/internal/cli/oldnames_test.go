@@ -11,7 +11,7 @@ import (
 	"example.com/belfry/cmd/internal/cli/clitest"
 )
 
-// A released name does what its new name does, with the same flags and without a notice.
+// An unlisted name does what the listed one does, with the same flags and without a notice.
 func TestOldNames_workAlike(t *testing.T) {
 	t.Parallel()
 	_, env := clitest.Scripted(t, map[string]string{"GET /cluster/1/master-keys": `{"inUse":1}`})
@@ -24,8 +24,6 @@ func TestOldNames_workAlike(t *testing.T) {
 		{"keys", "cluster master-keys", "add --file " + ring, cli.ExitUsage},
 		{"keys", "cluster master-keys", "status --output json", cli.ExitOK},
 		{"keys", "cluster master-keys", "rotate", cli.ExitOK},
-		{"keys", "cluster master-keys", "recover-admin", cli.ExitUsage},
-		{"keys", "cluster", "recover-admin", cli.ExitUsage},
 		{"recover", "cluster recover", "--node-id n1 --data-dir d --peer-addr n1:1", cli.ExitUsage},
 	} {
 		run := func(name string) clitest.Result {

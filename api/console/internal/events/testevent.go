@@ -16,7 +16,6 @@ func testEventScreens() []web.Screen {
 	return []web.Screen{
 		{Path: one, File: "test_event.html", Title: "Test event", Scope: model.ScopeEventsWrite, Get: showTestEvent, Post: publishTestEvent},
 		{Path: one + "/preview", Scope: model.ScopeEventsRead, Anytime: true, Get: backToTestEvent, Post: previewTestEvent},
-		{Path: one + "/profile", Moved: true, Get: backToTestEvent},
 	}
 }
 

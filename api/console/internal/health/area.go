@@ -17,7 +17,7 @@ var templates embed.FS
 // Area returns the screens and templates of this package.
 func Area() web.Area {
 	return web.Area{
-		Screens:   slices.Concat(overviewScreens(), compareScreens(), usageScreens(), incidentScreens()),
+		Screens:   slices.Concat(overviewScreens(), usageScreens(), incidentScreens()),
 		Templates: templates,
 		Funcs:     template.FuncMap{"failedAttempts": failedAttempts, "errorRate": errorRate, "inAccount": inAccount},
 	}

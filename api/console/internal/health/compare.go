@@ -1,14 +1,12 @@
 package health
 
 import (
-	"net/url"
 	"time"
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/console/internal/format"
 	"example.com/belfry/api/console/internal/web"
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/fsm/model"
 )
 
 // CompareParam is the query parameter that makes the list of profiles compare their figures. Its value
@@ -30,18 +28,6 @@ func orderOf(value string) string {
 		return value
 	}
 	return Orders[0].Value
-}
-
-func compareScreens() []web.Screen {
-	return []web.Screen{{Path: "/destinations", Moved: true, Title: "Compare webhooks", Scope: model.ScopeEventsRead, ForOperators: true, Get: moveDestinations}}
-}
-
-// moveDestinations leads to the comparison in the list of profiles, with the defaults that /destinations had.
-func moveDestinations(v *web.Visit) (*web.Answer, error) {
-	q := v.Request.URL.Query()
-	q.Set(CompareParam, orderOf(q.Get("sort")))
-	q.Del("sort")
-	return movedTo(v, "/profiles", url.Values{"window": {"5m"}}, q), nil
 }
 
 // Comparison is one page of the webhooks that have figures in a period, sorted over the whole account.

@@ -2,7 +2,6 @@ package health
 
 import (
 	"cmp"
-	"net/url"
 	"slices"
 
 	"example.com/belfry/api/client"
@@ -14,7 +13,6 @@ import (
 func overviewScreens() []web.Screen {
 	return []web.Screen{
 		{Path: "/", File: "overview.html", Title: "Overview", ForOperators: true, Scripts: ChartScripts, Get: showOverview},
-		{Path: "/platform", Moved: true, Only: web.Operators, Get: movePlatform},
 	}
 }
 
@@ -117,19 +115,4 @@ func (o *overviewView) addFigures(v *web.Visit, st client.Stats) {
 	}
 	t := st.Total
 	o.delivers = t.Attempts > 0 || t.Backlog > 0 || t.DeadLetters > 0 || !t.LastDeliveredAt.IsZero()
-}
-
-// movePlatform leads to the overview, with the defaults that /platform had.
-func movePlatform(v *web.Visit) (*web.Answer, error) {
-	return movedTo(v, "/", url.Values{"window": {"24h"}, "sort": {"delivered"}}, v.Request.URL.Query()), nil
-}
-
-// movedTo redirects to path with the query q, to which it adds the defaults that q lacks.
-func movedTo(v *web.Visit, path string, defaults, q url.Values) *web.Answer {
-	for name, value := range defaults {
-		if q.Get(name) == "" {
-			q[name] = value
-		}
-	}
-	return v.Redirect(web.Address(web.At(path), q))
 }

@@ -140,21 +140,6 @@ func TestOverview_deadLettersHeld(t *testing.T) {
 	}
 }
 
-// Released addresses lead to their new place, also from a link on another site.
-func TestMoved(t *testing.T) {
-	t.Parallel()
-	for from, to := range map[string]string{
-		"/platform": "/?sort=delivered&window=24h",
-		"/platform?window=7d&sort=latency&q=a&page=2": "/?page=2&q=a&sort=latency&window=7d",
-		"/destinations": "/profiles?compare=failing&window=5m",
-		"/destinations?account=shop&sort=name&q=a":      "/profiles?account=shop&compare=name&q=a&window=5m",
-		"/destinations?window=30d&sort=nonsense&page=3": "/profiles?compare=failing&page=3&window=30d",
-	} {
-		header := map[string]string{"Cookie": consoletest.SessionCookie, "Sec-Fetch-Site": "cross-site"}
-		consoletest.WantRedirect(t, consoletest.Send(t, consoletest.New(t, fakeapi.New()), http.MethodGet, from, nil, header), web.Prefix+to)
-	}
-}
-
 // Support sees the troubles of all accounts and can open them, and is offered nothing
 // there that only its scopes at home would allow.
 func TestViewing_support(t *testing.T) {

@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"net/http"
-	"net/url"
 	"slices"
 	"sync"
 
@@ -24,9 +23,7 @@ func webhookScreens() []web.Screen {
 	const one, read, resend = "/profiles/{id}", model.ScopeEventsRead, model.ScopeEventsResend
 	screens := []web.Screen{
 		{Path: one, File: webhookFile, Title: "Webhook", Scripts: health.ChartScripts, Get: showWebhook}, // its tabs have the scopes
-		{Path: one + "/secret", PostScope: model.ScopeSigningReveal, MaxBody: web.MaxEventsForm, Get: toTab(tabSecret), Post: showWebhook},
-		{Path: one + "/health", Moved: true, Get: toTab(tabStatistics)},
-		{Path: one + "/url", Moved: true, Get: toEdit},
+		{Path: one + "/secret", PostScope: model.ScopeSigningReveal, MaxBody: web.MaxEventsForm, Get: toSecretTab, Post: showWebhook},
 		{Path: one + "/test", File: "webhook_test.html", Title: "Send test event", Scope: model.ScopeEventsTest, Anytime: true, Get: askTest, Post: sendTest},
 		{Path: one + "/state", Title: "Pause or resume", Scope: model.ScopeSubscriptionsManage, Post: switchWebhook},
 		{Path: one + "/recover", File: "recover.html", Title: "Recover events", Scope: resend, AlsoScope: read, Get: askRecovery, Post: startRecovery},
@@ -265,17 +262,7 @@ func (*webhookView) Key(name string, shown any) string {
 	return fmt.Sprintf("%s-%.6x", name, sha256.Sum256([]byte(web.PrettyJSON(shown))))
 }
 
-// toTab redirects to a tab of the webhook's page.
-func toTab(tab string) func(*web.Visit) (*web.Answer, error) {
-	return func(v *web.Visit) (*web.Answer, error) {
-		q := url.Values{"tab": {tab}}
-		if window := v.Query("window"); window != "" {
-			q.Set("window", window)
-		}
-		return v.Redirect(web.Address(web.ProfileHref(v, v.Param("id")), q)), nil
-	}
-}
-
-func toEdit(v *web.Visit) (*web.Answer, error) {
-	return v.Redirect(web.ProfileHref(v, v.Param("id")) + "/edit"), nil
+// toSecretTab redirects to the tab whose form reveals the secret.
+func toSecretTab(v *web.Visit) (*web.Answer, error) {
+	return v.Redirect(web.ProfileHref(v, v.Param("id")) + "?tab=" + tabSecret), nil
 }

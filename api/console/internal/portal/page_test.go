@@ -148,18 +148,16 @@ func TestWebhook_addresses(t *testing.T) {
 	working(api)
 	c := consoletest.New(t, api)
 	for from, to := range map[string]string{
-		"/endpoints/live?status=failed":   "/profiles/live?status=failed",
-		"/endpoints/a%2Fb/recover":        "/profiles/a%2Fb/recover",
-		"/profiles/live/health?window=7d": "/profiles/live?tab=statistics&window=7d",
-		"/profiles/live/secret":           "/profiles/live?tab=secret",
-		"/profiles/live/url":              "/profiles/live/edit",
+		"/endpoints/live?status=failed": "/profiles/live?status=failed",
+		"/endpoints/a%2Fb/recover":      "/profiles/a%2Fb/recover",
+		"/profiles/live/secret":         "/profiles/live?tab=secret",
 	} {
 		if got := consoletest.Get(t, c, from).Header().Get("Location"); got != web.Prefix+to {
 			t.Errorf("%s leads to %q, want %s", from, got, to)
 		}
 	}
-	got := consoletest.PortalRequest(t, consoletest.New(t, api.AsCustomer()), http.MethodGet, "/profiles/live/health").Header().Get("Location")
-	if got != consoletest.Portal+"/endpoints/live?tab=statistics" {
+	got := consoletest.PortalRequest(t, consoletest.New(t, api.AsCustomer()), http.MethodGet, "/profiles/live/secret").Header().Get("Location")
+	if got != consoletest.Portal+"/endpoints/live?tab=secret" {
 		t.Errorf("a customer is led to %q", got)
 	}
 }

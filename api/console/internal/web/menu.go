@@ -68,7 +68,7 @@ func sectionsOf(portal bool) []sectionGroup {
 // shortcutOf returns the key that opens a screen after g, or "" if it has none.
 func shortcutOf(path string) string {
 	return map[string]string{
-		"/": "o", "/destinations": "b", "/subscriptions": "s", "/profiles": "p", "/authentication": "a", "/certificates": "c", "/hierarchy": "h",
+		"/": "o", "/subscriptions": "s", "/profiles": "p", "/authentication": "a", "/certificates": "c", "/hierarchy": "h",
 		"/events": "e", "/tail": "t", "/dead-letters": "d", "/replays": "r", "/test-event": "x", "/match": "w",
 		"/channels": "m", "/cluster": "n", "/keys": "k", "/users": "u", "/audit": "l",
 	}[path]
@@ -160,9 +160,12 @@ func (v *Visit) Reachable() (items []MenuItem) {
 	}
 	listed["/endpoints"], listed["/event-catalogue"] = true, true // the console has profiles and channels for these
 	for i := range v.c.pages.screens {
-		if s := &v.c.pages.screens[i]; (s.File != "" || shortcutOf(s.Path) != "") && !s.Public && !strings.Contains(s.Path, "{") {
+		if s := &v.c.pages.screens[i]; s.File != "" && !s.Public && !strings.Contains(s.Path, "{") {
 			add(s.Title, s.Path)
 		}
+	}
+	if !portal && v.Can(model.ScopeEventsRead) { // a view of the list of profiles
+		items = append(items, MenuItem{Label: "Compare webhooks", Href: Prefix + "/profiles?compare=failing&window=5m", Key: "b"})
 	}
 	return items
 }

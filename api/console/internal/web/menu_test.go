@@ -113,7 +113,7 @@ func TestMenu_marksSection(t *testing.T) {
 	}
 }
 
-// The shortcuts of the releases lead to their pages, whether these are in the menu or not.
+// The shortcuts lead to their pages, whether these are in the menu or not.
 func TestMenu_shortcuts(t *testing.T) {
 	t.Parallel()
 	keys := func(scopes ...model.Scope) string {
@@ -124,7 +124,7 @@ func TestMenu_shortcuts(t *testing.T) {
 		slices.Sort(found)
 		return strings.Join(found, " ")
 	}
-	const all = "a/authentication b/destinations c/certificates d/dead-letters e/events h/hierarchy k/keys l/audit m/channels n/cluster o/ " +
+	const all = "a/authentication b/profiles?compare=failing&amp;window=5m c/certificates d/dead-letters e/events h/hierarchy k/keys l/audit m/channels n/cluster o/ " +
 		"p/profiles r/replays s/subscriptions t/tail u/users w/match x/test-event"
 	if got := keys(model.AllScopes()...); got != all {
 		t.Errorf("with all scopes: %s", got)

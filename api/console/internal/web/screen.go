@@ -26,8 +26,6 @@ type Screen struct {
 	AlsoScope model.Scope
 	// OrScope opens the screen in place of Scope. The screen then shows less.
 	OrScope model.Scope
-	// Moved marks a released address that redirects to its new page.
-	Moved bool
 	// Public screens answer without a session.
 	Public bool
 	// Only restricts the screen to the console or to the portal, where no scope does that.
@@ -49,8 +47,8 @@ type Screen struct {
 	Get, Post func(*Visit) (*Answer, error)
 }
 
-// IsPage reports whether the screen shows a page, leads to one, or takes a form.
-func (s *Screen) IsPage() bool { return s.File != "" || s.Moved || s.Post != nil }
+// IsPage reports whether the screen shows a page or takes a form.
+func (s *Screen) IsPage() bool { return s.File != "" || s.Post != nil }
 
 // Patterns returns the screen's addresses as patterns of [http.ServeMux], without a method.
 func (s *Screen) Patterns() []string {

@@ -12,8 +12,6 @@ import (
 )
 
 func masterKeysCommand(o *cmdutil.Options) *cobra.Command {
-	admin := recoverAdminCommand(o)
-	admin.Hidden = true // it makes an API key, so it is listed as "cluster recover-admin"
 	return cmdutil.Group(&cobra.Command{
 		Use:   "master-keys",
 		Short: "Create and rotate the master keys that encrypt stored secrets",
@@ -22,7 +20,7 @@ func masterKeysCommand(o *cmdutil.Options) *cobra.Command {
 			"belfry cluster master-keys create --out /etc/belfry/master.keys",
 			"belfry cluster master-keys status",
 		),
-	}, createKeysCommand(o), addKeyCommand(o), rotateKeysCommand(o), keyStatusCommand(o), admin)
+	}, createKeysCommand(o), addKeyCommand(o), rotateKeysCommand(o), keyStatusCommand(o))
 }
 
 // notAPIKeys is for those who look for API keys among the master keys.

@@ -70,14 +70,14 @@ func TestKeys_rotate(t *testing.T) {
 
 func TestKeys_recoverAdmin(t *testing.T) {
 	t.Parallel()
-	if got := clitest.Run(t, "", nil, "keys", "recover-admin", "--data-dir", "runs"); got.Code != cli.ExitOK || !strings.Contains(got.Out, "\n  blf_new\nIt works now") {
+	if got := clitest.Run(t, "", nil, "cluster", "recover-admin", "--data-dir", "runs"); got.Code != cli.ExitOK || !strings.Contains(got.Out, "\n  blf_new\nIt works now") {
 		t.Errorf("%+v", got)
 	}
-	if got := clitest.Run(t, "", nil, "keys", "recover-admin", "--data-dir", "stopped", "--wait", "1ms"); got.Code != cli.ExitFailed || !strings.Contains(got.Out, "blf_new") || strings.Contains(got.Err, "blf_new") {
+	if got := clitest.Run(t, "", nil, "cluster", "recover-admin", "--data-dir", "stopped", "--wait", "1ms"); got.Code != cli.ExitFailed || !strings.Contains(got.Out, "blf_new") || strings.Contains(got.Err, "blf_new") {
 		t.Errorf("%+v", got)
 	}
-	clitest.Run(t, "", nil, "keys", "recover-admin", "--data-dir", "none").Expect(t, cli.ExitFailed, "is not the data directory")
-	clitest.Run(t, "", nil, "keys", "recover-admin").Expect(t, cli.ExitUsage, "--data-dir is required")
+	clitest.Run(t, "", nil, "cluster", "recover-admin", "--data-dir", "none").Expect(t, cli.ExitFailed, "is not the data directory")
+	clitest.Run(t, "", nil, "cluster", "recover-admin").Expect(t, cli.ExitUsage, "--data-dir is required")
 }
 
 func TestKeysCreate(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"example.com/belfry/cmd/internal/cli/cmdutil"
 )
 
-// OldNames returns "belfry recover" and "belfry keys", the released names of commands that are now below
-// "belfry cluster". They are not listed. Whoever types one may mean something else, so their help begins
+// OldNames returns "belfry recover" and "belfry keys", which the manual gives as unlisted names of
+// commands below "belfry cluster". Whoever types one may mean something else, so their help begins
 // with the other meaning.
 func OldNames(o *cmdutil.Options) []*cobra.Command {
 	recovery := recoverCommand(o)
@@ -19,8 +19,5 @@ func OldNames(o *cmdutil.Options) []*cobra.Command {
 	keys := masterKeysCommand(o)
 	keys.Use, keys.Hidden = "keys", true
 	keys.Long = notAPIKeys + "\n\n\"belfry keys\" is another name of \"belfry cluster master-keys\"."
-	for _, sub := range keys.Commands() {
-		sub.Hidden = false
-	}
 	return []*cobra.Command{recovery, keys}
 }
