@@ -2,7 +2,8 @@
 // API's field names and references in place of secrets.
 //
 // A [Set] reads files and becomes the body of PUT /accounts/1/configuration; [Objects.YAML]
-// writes them. The package contacts no node. See DESIGN.md.
+// writes them. [FieldAt], [SetField] and [MergePatch] edit single objects as JSON maps, which keeps
+// the fields that this build does not know. The package contacts no node. See DESIGN.md.
 package configfile
 
 import (

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/belfry/api/apiobject"
 	"example.com/belfry/api/client"
+	"example.com/belfry/api/configfile"
 	"example.com/belfry/fsm/model"
 )
 
@@ -72,7 +72,7 @@ func (r *validator) check(ctx context.Context, k *kind, it Object, object map[st
 func (r *validator) include(body map[string]any, k *kind, object map[string]any) {
 	body[k.list] = []any{object}
 	for other, field := range references[k] {
-		if id, _ := apiobject.Get(object, field).(string); r.planned[other][id] != nil {
+		if id, _ := configfile.FieldAt(object, field).(string); r.planned[other][id] != nil {
 			r.include(body, other, r.planned[other][id])
 		}
 	}

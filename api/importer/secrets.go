@@ -10,7 +10,6 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"example.com/belfry/api/apiobject"
 	"example.com/belfry/api/configfile"
 	"example.com/belfry/fsm/model"
 )
@@ -144,10 +143,10 @@ func (k *kind) neededSecret(object map[string]any) string {
 	case certificates:
 		return fieldContent
 	case security:
-		switch at, needed := apiobject.SecretField(object); {
-		case apiobject.Get(object, "credentials.grantType") == model.GrantRefreshToken:
+		switch at, needed := configfile.SecretField(object); {
+		case configfile.FieldAt(object, "credentials.grantType") == model.GrantRefreshToken:
 			return "credentials.refreshToken"
-		case needed && !apiobject.NoClientSecret(object):
+		case needed && !configfile.NoClientSecret(object):
 			return at
 		}
 	}

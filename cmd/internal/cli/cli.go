@@ -1,6 +1,6 @@
 // Package cli implements belfry's command line. [Run] executes one command. Its dependencies,
 // including the node, come in [Options], so tests can run whole commands. cmd/belfry handles
-// signals and exits. The commands themselves are in the packages under internal. See DESIGN.md.
+// signals and exits. The commands themselves are in the packages below it. See DESIGN.md.
 package cli
 
 import (
@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/belfry/cmd/internal/cli/cmdutil"
-	"example.com/belfry/cmd/internal/cli/flagrules"
 )
 
 // The exit codes of belfry.
@@ -106,7 +105,7 @@ func command(o *Options) *cobra.Command {
 	root.SetUsageFunc(cmdutil.Usage)
 	addCommands(root, o)
 	cmdutil.CompleteRemoteFlags(o, root)
-	flagrules.Prepare(root)
+	cmdutil.PrepareFlags(root)
 	root.PersistentPreRunE = o.CheckFlags
 	return root
 }

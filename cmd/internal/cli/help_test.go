@@ -12,7 +12,7 @@ import (
 
 	"example.com/belfry/cmd/internal/cli"
 	"example.com/belfry/cmd/internal/cli/clitest"
-	"example.com/belfry/cmd/internal/cli/flagrules"
+	"example.com/belfry/cmd/internal/cli/cmdutil"
 )
 
 func TestHelp_everyCommandHasAGroup(t *testing.T) {
@@ -114,7 +114,7 @@ func parse(args []string) (*cobra.Command, error) {
 	if err := cmd.ParseFlags(rest); err != nil {
 		return nil, err
 	}
-	if warnings, err := flagrules.Check(cmd); err != nil || len(warnings) > 0 {
+	if warnings, err := cmdutil.CheckFlagRules(cmd); err != nil || len(warnings) > 0 {
 		return nil, errors.Join(err, fmt.Errorf("warnings: %q", warnings))
 	}
 	return cmd, cmd.ValidateArgs(cmd.Flags().Args())

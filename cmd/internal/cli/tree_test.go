@@ -17,7 +17,6 @@ import (
 	"example.com/belfry/cmd/internal/cli"
 	"example.com/belfry/cmd/internal/cli/clitest"
 	"example.com/belfry/cmd/internal/cli/cmdutil"
-	"example.com/belfry/cmd/internal/cli/flagrules"
 )
 
 // allCommands returns the commands below cmd.
@@ -116,7 +115,7 @@ func eachFlag(check func(name string, f *pflag.Flag, rules func() string)) {
 			alone := &cobra.Command{Use: pathOf(cmd)}
 			alone.Flags().AddFlag(f)
 			check(pathOf(cmd)+" --"+f.Name, f, func() string {
-				warnings, err := flagrules.Check(alone)
+				warnings, err := cmdutil.CheckFlagRules(alone)
 				if err != nil {
 					return err.Error()
 				}

@@ -8,7 +8,6 @@ import (
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/console/internal/format"
-	"example.com/belfry/api/console/internal/signing"
 	"example.com/belfry/api/console/internal/web"
 	"example.com/belfry/fsm/model"
 )
@@ -76,7 +75,7 @@ type accountView struct {
 	// Keys and Users are the numbers of the account's API keys and users.
 	Keys, Users int
 	Own         bool
-	Signing     signing.Card
+	Signing     SigningCard
 }
 
 // readAccount returns the account in the URL path with its quotas and their usage.
@@ -101,7 +100,7 @@ func showAccount(v *web.Visit) (*web.Answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	a.Signing = signing.AccountCard(v, a.AccountID)
+	a.Signing = accountSigningCard(v, a.AccountID)
 	page := v.Show(a).Titled("%s", a.AccountID)
 	if v.Can(model.ScopeAdminAccounts) {
 		page = page.Under("Accounts", web.At("/accounts"))

@@ -11,7 +11,7 @@ import (
 func pages() consoletest.Pages {
 	return consoletest.Pages{
 		Area:     access.Area(),
-		Fixtures: slices.Concat(accountFixtures(), portalFixtures(), quotaFixtures(), keyFixtures(), userFixtures(), staffFixtures(), auditFixtures(), deletedFixtures()),
+		Fixtures: slices.Concat(accountFixtures(), signingFixtures(), portalFixtures(), quotaFixtures(), keyFixtures(), userFixtures(), staffFixtures(), auditFixtures(), deletedFixtures()),
 	}
 }
 

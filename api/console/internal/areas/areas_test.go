@@ -59,7 +59,7 @@ func TestAreas_listedAndTested(t *testing.T) {
 	}
 	found := 0
 	for name, code := range source {
-		if !regexp.MustCompile(`(?m)^func (Base)?Area\(\)`).MatchString(code) {
+		if !regexp.MustCompile(`(?m)^func (Base|palette)?Area\(\)`).MatchString(code) {
 			continue
 		}
 		found++

@@ -7,7 +7,6 @@ import (
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/console/internal/events"
 	"example.com/belfry/api/console/internal/eventtree"
-	"example.com/belfry/api/console/internal/schemadoc"
 	"example.com/belfry/api/console/internal/web"
 	"example.com/belfry/dispatch/event/sample"
 	"example.com/belfry/fsm/model"
@@ -98,7 +97,7 @@ type eventTypeView struct {
 	Channel string
 	// Declared reports whether the platform has declared the type, and so can change it.
 	Declared bool
-	Fields   schemadoc.Doc
+	Fields   schemaDoc
 	Form     *web.Form
 	// Endpoints are the endpoints that can receive a test event. If ByID is set, they cannot all be
 	// listed and the user enters an ID instead.
@@ -134,7 +133,7 @@ func eventTypePage(v *web.Visit) (*eventTypeView, error) {
 		if len(full.Events) > 0 {
 			view.EventType = full.Events[0].EventType
 		}
-		view.Fields = schemadoc.Of(view.Schema)
+		view.Fields = schemaDocOf(view.Schema)
 	} else {
 		view.Example, view.Batched = sample.Example(c.Name, name), model.Batches(c.Name, name)
 	}

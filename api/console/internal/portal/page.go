@@ -8,10 +8,10 @@ import (
 	"sync"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/api/console/internal/access"
 	"example.com/belfry/api/console/internal/endpoint"
 	"example.com/belfry/api/console/internal/health"
 	"example.com/belfry/api/console/internal/setup"
-	"example.com/belfry/api/console/internal/signing"
 	"example.com/belfry/api/console/internal/web"
 	"example.com/belfry/fsm/model"
 )
@@ -91,7 +91,7 @@ type webhookView struct {
 	// Only the current tab's field is set, and only if it could be loaded.
 	Deliveries *deliveries
 	Settings   *setup.ProfileSettings
-	Secret     *signing.Card
+	Secret     *access.SigningCard
 	Figures    *health.WebhookFigures
 	// Test stands beside the secret. It is nil if the caller cannot send one.
 	Test *testForm
@@ -213,7 +213,7 @@ func (view *webhookView) addEvents(v *web.Visit) {
 }
 
 func (view *webhookView) addSecret(v *web.Visit) {
-	view.Secret = new(signing.ProfileCard(v, view.Profile))
+	view.Secret = new(access.ProfileSigningCard(v, view.Profile))
 	if v.Request.Method == http.MethodPost {
 		if s, err := v.API.SigningSecret(v.Ctx(), view.Profile.ProfileID); err != nil {
 			view.Missing = append(view.Missing, "the signing secret: "+err.Error())

@@ -13,7 +13,6 @@ import (
 	"example.com/belfry/api/console/internal/eventtree"
 	"example.com/belfry/api/console/internal/format"
 	"example.com/belfry/api/console/internal/health"
-	"example.com/belfry/api/console/internal/rivals"
 	"example.com/belfry/api/console/internal/web"
 	"example.com/belfry/fsm/model"
 	"example.com/belfry/fsm/model/routing"
@@ -258,7 +257,7 @@ func routingWarnings(v *web.Visit, s ChannelSubscription) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	group, err := rivals.Of(v.Ctx(), v.API, v.Caller.Routing, client.ChannelSubscription(s), true)
+	group, err := rivalsOf(v.Ctx(), v.API, v.Caller.Routing, client.ChannelSubscription(s), true)
 	if err != nil {
 		return nil, err
 	}

@@ -12,7 +12,6 @@ import (
 	"example.com/belfry/api/console/internal/events"
 	"example.com/belfry/api/console/internal/eventtree"
 	"example.com/belfry/api/console/internal/format"
-	"example.com/belfry/api/console/internal/rivals"
 	"example.com/belfry/api/console/internal/web"
 	"example.com/belfry/fsm/model"
 )
@@ -55,7 +54,7 @@ const tuplesMore = 1
 type matchPreview struct {
 	Event string
 	With  []chip
-	rivals.Outcome
+	rivalsOutcome
 	// New names the form's subscription, which may not exist yet.
 	New   string
 	Error string
@@ -332,9 +331,9 @@ func subscriptionStep(v *web.Visit, f *web.Form, step string, edit bool) (*web.A
 		stored = &s
 	}
 	draft.Subscription = grouped(v, draft.Channel, draft.Subscription, stored)
-	var group rivals.Group
+	var group rivals
 	if c, known := cat.Channel(draft.Channel); known {
-		if group, err = rivals.Of(v.Ctx(), v.API, v.Caller.Routing, client.ChannelSubscription(draft), edit); err != nil {
+		if group, err = rivalsOf(v.Ctx(), v.API, v.Caller.Routing, client.ChannelSubscription(draft), edit); err != nil {
 			return nil, err
 		}
 		view.Warnings = group.Warnings(c.Events)
@@ -346,7 +345,7 @@ func subscriptionStep(v *web.Visit, f *web.Form, step string, edit bool) (*web.A
 }
 
 // previewMatches asks the API which existing subscriptions match an event that matches the draft.
-func previewMatches(v *web.Visit, cat *model.Catalogue, draft ChannelSubscription, group rivals.Group) *matchPreview {
+func previewMatches(v *web.Visit, cat *model.Catalogue, draft ChannelSubscription, group rivals) *matchPreview {
 	p := &matchPreview{New: draft.SubscriptionID}
 	if p.New == "" {
 		p.New = "the new subscription"
@@ -378,7 +377,7 @@ func previewMatches(v *web.Visit, cat *model.Catalogue, draft ChannelSubscriptio
 		p.Error = format.Sentence(err.Error())
 		return p
 	}
-	p.Outcome = group.Outcome(e, rep)
+	p.rivalsOutcome = group.Outcome(e, rep)
 	return p
 }
 

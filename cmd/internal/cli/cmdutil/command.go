@@ -7,9 +7,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-
-	"example.com/belfry/cmd/internal/cli/flagrules"
-	"example.com/belfry/cmd/internal/cli/hint"
 )
 
 // ServeName is the name of the command that runs a node.
@@ -17,13 +14,13 @@ const ServeName = "serve"
 
 // CheckFlags applies the rules for all flags and arguments before a command runs.
 func (o *Options) CheckFlags(cmd *cobra.Command, args []string) error {
-	if err := flagrules.CheckEmpty(cmd, args); err != nil {
+	if err := checkEmpty(cmd, args); err != nil {
 		return UsageError{Err: err}
 	}
 	if err := o.checkVariables(cmd); err != nil {
 		return err
 	}
-	warnings, err := flagrules.Check(cmd)
+	warnings, err := CheckFlagRules(cmd)
 	if err != nil {
 		return UsageError{Err: err}
 	}
@@ -42,7 +39,7 @@ func (o *Options) CheckFlags(cmd *cobra.Command, args []string) error {
 func (o *Options) checkVariables(cmd *cobra.Command) error {
 	for _, x := range []struct{ env, flag string }{{EnvURL, "url"}, {envContext, "context"}, {EnvAPIKey, "key-file"}} {
 		value, set := o.lookupEnv(x.env)
-		if f := cmd.Flag(x.flag); f != nil && !f.Changed && set && flagrules.Blank(value) {
+		if f := cmd.Flag(x.flag); f != nil && !f.Changed && set && Blank(value) {
 			return Usagef("%s is set but empty: set %[1]s to a value, or unset it", x.env)
 		}
 	}
@@ -75,7 +72,7 @@ func NoArgs(cmd *cobra.Command, args []string) error {
 			names, aliases = append(names, sub.Name()), append(aliases, sub.Aliases...)
 		}
 	}
-	msg += cmp.Or(hint.Suggest(args[0], names), hint.Suggest(args[0], aliases))
+	msg += cmp.Or(Suggest(args[0], names), Suggest(args[0], aliases))
 	return Usagef("%s; see \"%s --help\"", msg, cmd.CommandPath())
 }
 

@@ -10,8 +10,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
-
-	"example.com/belfry/cmd/internal/cli/logqueue"
 )
 
 const (
@@ -31,7 +29,7 @@ func (o *Options) isJSON(format string) bool {
 type NodeOutput struct {
 	// Log is the node's logger.
 	Log   hclog.Logger
-	queue *logqueue.Queue
+	queue *logQueue
 	json  bool
 	// printed is closed when [NodeOutput.Announce] has finished writing. It is nil if Announce was not
 	// called.
@@ -63,7 +61,7 @@ func (o *Options) OpenOutput(level, format string) *NodeOutput {
 			to = own
 		}
 	}
-	out.queue = logqueue.New(logqueue.Options{Out: to, Notice: func(lines int, since time.Time) []byte {
+	out.queue = newLogQueue(logQueueOptions{Out: to, Notice: func(lines int, since time.Time) []byte {
 		return logLine(out.json, hclog.Warn, "log lines were dropped because standard error did not take them; check the program or disk that receives the log",
 			"lines", lines, "since", since.UTC().Format(time.RFC3339))
 	}})

@@ -1,5 +1,6 @@
 // Package cmdutil has what all commands of belfry share: their [Options], the connection to a node
-// ([Remote]) with the saved contexts, errors, prompts, tables and the log of a node. See DESIGN.md.
+// ([Remote]) with the saved contexts, the rules for flags, hints about the account and mistyped names,
+// errors, prompts, tables and the log of a node with its bounded queue. See DESIGN.md.
 package cmdutil
 
 import (
@@ -11,7 +12,6 @@ import (
 	"runtime/debug"
 	"strings"
 
-	"example.com/belfry/cmd/internal/cli/hint"
 	"example.com/belfry/cmd/internal/demo"
 	"example.com/belfry/config"
 )
@@ -71,7 +71,7 @@ type Options struct {
 	shown        bool        // progress is on the terminal
 	output       *NodeOutput // nil: no node has a log
 	flagWarnings []string    // warnings about flags that wait for the node's log
-	query        hint.Query  // what the command has asked a node
+	query        hintQuery   // what the command has asked a node
 }
 
 // SetDefaults fills in the version and the standard streams where they are missing.

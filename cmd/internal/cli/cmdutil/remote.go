@@ -19,7 +19,6 @@ import (
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/configfile"
-	"example.com/belfry/cmd/internal/cli/hint"
 	"example.com/belfry/fsm/model"
 )
 
@@ -141,7 +140,7 @@ func (r *Remote) Client(o *Options) (*client.Client, error) {
 	if err != nil {
 		return nil, Usagef("--url: %s", strings.TrimPrefix(err.Error(), "client: "))
 	}
-	o.query = hint.Query{Client: c, Account: r.Account}
+	o.query = hintQuery{Client: c, Account: r.Account}
 	return c, nil
 }
 

@@ -10,11 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"example.com/belfry/api/apiobject"
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/configfile"
 	"example.com/belfry/cmd/internal/cli/cmdutil"
-	"example.com/belfry/cmd/internal/cli/flagrules"
 	"example.com/belfry/fsm/model"
 )
 
@@ -92,7 +90,7 @@ func (x *objects) read(cmd *cobra.Command, file string, stored bool) (map[string
 	}
 	// A key or user is of the account that its file names, unless --account puts it into another.
 	if account, ok := object["accountId"]; ok && x.r.Account == "" && strings.Contains(x.k.path, "{account}") {
-		if x.r.Account, _ = account.(string); flagrules.Blank(x.r.Account) {
+		if x.r.Account, _ = account.(string); cmdutil.Blank(x.r.Account) {
 			return nil, cmdutil.Usagef("--file: accountId is empty: give it a value, or omit it for the API key's own account")
 		}
 	}
@@ -220,7 +218,7 @@ func (x *objects) update(ctx context.Context, id string, change map[string]any, 
 
 // updateOnce reads an object if the change depends on it, and changes that version.
 func (x *objects) updateOnce(ctx context.Context, path string, change map[string]any, secret *newSecret) error {
-	if !x.k.replaced && !secret.wanted() && !apiobject.NeedsStored(change) {
+	if !x.k.replaced && !secret.wanted() && !configfile.NeedsStored(change) {
 		return x.send(ctx, "PUT", path, change, nil)
 	}
 	var tag string
@@ -229,18 +227,18 @@ func (x *objects) updateOnce(ctx context.Context, path string, change map[string
 		return err
 	}
 	if secret.wanted() {
-		if err := secret.add(ctx, x.o, x.k, change, apiobject.Merge(current, change)); err != nil {
+		if err := secret.add(ctx, x.o, x.k, change, configfile.MergePatch(current, change)); err != nil {
 			return err
 		}
 	}
 	if x.k.replaced {
-		change = apiobject.Merge(current, change)
+		change = configfile.MergePatch(current, change)
 		delete(change, x.k.id)
 		if p, ok := change["profile"].(map[string]any); ok {
 			change["profile"] = map[string]any{"profileId": p["profileId"]}
 		}
 	} else {
-		change = apiobject.Complete(change, current)
+		change = configfile.CompletePatch(change, current)
 	}
 	return x.send(client.IfMatch(ctx, tag), "PUT", path, change, nil)
 }

@@ -12,7 +12,6 @@ import (
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/configfile"
 	"example.com/belfry/cmd/internal/cli/cmdutil"
-	"example.com/belfry/cmd/internal/cli/flagrules"
 	"example.com/belfry/fsm/model"
 )
 
@@ -109,7 +108,7 @@ type channelFlags struct {
 func (f *channelFlags) register() {
 	s := f.cmd.Flags()
 	s.String("description", "", "description for the console and the portal")
-	flagrules.AllowEmpty(s, "description")
+	cmdutil.AllowEmpty(s, "description")
 	s.StringSliceVar(&f.events, "event", nil, "`NAME` of an event type to add, such as invoice.paid; can be repeated")
 	s.StringVar(&f.openAPI, "openapi", "", "OpenAPI `FILE` whose webhooks are added as event types; - for standard input")
 	s.StringVar(&f.names, "names", "", "`SOURCE` of the names with --openapi: key (default), operationId, github, or field:NAME for a payload field")

@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"example.com/belfry/api/apiobject"
 	"example.com/belfry/api/client"
+	"example.com/belfry/api/configfile"
 	"example.com/belfry/cmd/internal/cli/cmdutil"
 )
 
@@ -50,14 +50,14 @@ func updateDefaultsCommand(x *objects) *cobra.Command {
 		}
 		// The other fields of these objects belong to the scheme or the policy.
 		for object, main := range map[string]string{"signing": "signing.scheme", "retry": "retry.policy"} {
-			switch now := apiobject.Get(change, main); {
+			switch now := configfile.FieldAt(change, main); {
 			case now == "":
 				change[object] = nil
-			case now != nil && now != apiobject.Get(stored, main):
+			case now != nil && now != configfile.FieldAt(stored, main):
 				delete(stored, object)
 			}
 		}
-		if err := x.send(client.IfMatch(cmd.Context(), tag), http.MethodPut, x.k.path, apiobject.Merge(stored, change), nil); err != nil {
+		if err := x.send(client.IfMatch(cmd.Context(), tag), http.MethodPut, x.k.path, configfile.MergePatch(stored, change), nil); err != nil {
 			return withoutReferences(x.files, err)
 		}
 		return x.r.PrintMessage(x.o, "the defaults of new profiles were changed")

@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"example.com/belfry/api/apiobject"
+	"example.com/belfry/api/configfile"
 	"example.com/belfry/fsm/model"
 	"example.com/belfry/fsm/model/scheme"
 )
@@ -53,7 +53,7 @@ type column struct{ heading, at string }
 // of returns the member that the column shows of an object, and its value.
 func (c column) of(object map[string]any) (at string, value any) {
 	for at = range strings.SplitSeq(c.at, "|") {
-		if value = apiobject.Get(object, at); value != nil {
+		if value = configfile.FieldAt(object, at); value != nil {
 			break
 		}
 	}
@@ -123,7 +123,7 @@ func kinds() []*kind {
 		},
 		{
 			name: "security", plural: "security-settings", aliases: []string{"sec", "security-setting"},
-			path: "/subscriptions/1/security", id: "authId", secret: apiobject.SecretField,
+			path: "/subscriptions/1/security", id: "authId", secret: configfile.SecretField,
 			columns: []column{{"SECURITY", "authId"}, {"TYPE", "type"}, {"HOSTS", "hosts"}},
 			filters: []Option{search, {Flag: "unused", Field: "unused", Form: FormBool, Help: "only those that no profile uses"}},
 			members: []Option{

@@ -10,9 +10,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"example.com/belfry/api/apiobject"
+	"example.com/belfry/api/configfile"
 	"example.com/belfry/cmd/internal/cli/cmdutil"
-	"example.com/belfry/cmd/internal/cli/flagrules"
 	"example.com/belfry/config"
 )
 
@@ -64,7 +63,7 @@ func RegisterOptions(o *cmdutil.Options, r *cmdutil.Remote, cmd *cobra.Command, 
 			f.String(x.Flag, "", x.Help)
 		}
 		if x.Clears {
-			flagrules.AllowEmpty(f, x.Flag)
+			cmdutil.AllowEmpty(f, x.Flag)
 		}
 		complete := cobra.NoFileCompletions
 		switch {
@@ -155,7 +154,7 @@ func members(f *pflag.FlagSet, options []Option, into map[string]any) error {
 			return err
 		}
 		if v != nil {
-			apiobject.Set(into, x.Field, v)
+			configfile.SetField(into, x.Field, v)
 		}
 	}
 	return nil

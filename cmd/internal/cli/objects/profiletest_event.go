@@ -9,7 +9,6 @@ import (
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/cmd/internal/cli/cmdutil"
-	"example.com/belfry/cmd/internal/cli/hint"
 	"example.com/belfry/fsm/model"
 )
 
@@ -90,9 +89,9 @@ func noSuchType(catalogue *model.Catalogue, wanted eventType) error {
 	}
 	switch {
 	case wanted.channel != "" && !slices.Contains(channels, wanted.channel):
-		return cmdutil.Usagef("--channel: there is no channel %q%s", wanted.channel, cmp.Or(hint.Suggest(wanted.channel, channels), seeChannels))
+		return cmdutil.Usagef("--channel: there is no channel %q%s", wanted.channel, cmp.Or(cmdutil.Suggest(wanted.channel, channels), seeChannels))
 	case wanted.name == "":
 		return cmdutil.Usagef("--channel: %s has no event types; add one with \"belfry update channel\"", wanted.channel)
 	}
-	return cmdutil.Usagef("--event: there is no event type %q in %s%s", wanted.name, cmp.Or(wanted.channel, "any channel"), cmp.Or(hint.Suggest(wanted.name, names), seeChannels))
+	return cmdutil.Usagef("--event: there is no event type %q in %s%s", wanted.name, cmp.Or(wanted.channel, "any channel"), cmp.Or(cmdutil.Suggest(wanted.name, names), seeChannels))
 }

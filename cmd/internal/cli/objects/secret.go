@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"example.com/belfry/api/apiobject"
+	"example.com/belfry/api/configfile"
 	"example.com/belfry/cmd/internal/cli/cmdutil"
 )
 
@@ -37,10 +37,10 @@ func (s *newSecret) add(ctx context.Context, o *cmdutil.Options, k *kind, object
 		return nil
 	}
 	at, needed := k.secret(current)
-	if apiobject.Get(object, at) != nil {
+	if configfile.FieldAt(object, at) != nil {
 		return nil
 	}
-	if !s.wanted() && (!needed || apiobject.NoClientSecret(current) && o.Getenv(envNewSecret) == "") {
+	if !s.wanted() && (!needed || configfile.NoClientSecret(current) && o.Getenv(envNewSecret) == "") {
 		return nil
 	}
 	if at == "" {
@@ -48,7 +48,7 @@ func (s *newSecret) add(ctx context.Context, o *cmdutil.Options, k *kind, object
 	}
 	text, question := o.Getenv(envNewSecret), "New secret ("+at+"): "
 	// The certificate of a profile can prove who an OAuth client is.
-	optional := !s.wanted() && at == "credentials.clientSecret" && apiobject.Get(current, "credentials.clientAuthMethod") == nil
+	optional := !s.wanted() && at == "credentials.clientSecret" && configfile.FieldAt(current, "credentials.clientAuthMethod") == nil
 	if optional {
 		question = "New secret (" + at + ", empty for none): "
 	}
@@ -69,6 +69,6 @@ func (s *newSecret) add(ctx context.Context, o *cmdutil.Options, k *kind, object
 		}
 		text = secret.Reveal()
 	}
-	apiobject.Set(object, at, text)
+	configfile.SetField(object, at, text)
 	return nil
 }

@@ -17,7 +17,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/belfry/cmd/internal/cli/cmdutil"
-	"example.com/belfry/cmd/internal/stdlog"
 	"example.com/belfry/config"
 	"example.com/belfry/fsm/datafile"
 )
@@ -73,7 +72,7 @@ func serve(ctx context.Context, o *cmdutil.Options, l *config.Loader, loaded con
 	output := o.OpenOutput(cfg.LogLevel, cfg.LogFormat)
 	log := output.Log
 	if o.TakeStandardLog {
-		defer stdlog.Take(log)()
+		defer takeStandardLog(log)()
 	}
 	for _, w := range append(o.FlagWarnings(), loaded.Warnings...) {
 		log.Warn(w)

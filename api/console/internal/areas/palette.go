@@ -1,6 +1,4 @@
-// Package palette serves the results of the command palette (Ctrl K): the screens, objects and events
-// that match a search.
-package palette
+package areas
 
 import (
 	"cmp"
@@ -17,8 +15,8 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// Area returns the palette's screen.
-func Area() web.Area {
+// paletteArea returns the palette's screen.
+func paletteArea() web.Area {
 	return web.Area{Screens: []web.Screen{{Path: "/palette.json", Get: showPalette}}}
 }
 

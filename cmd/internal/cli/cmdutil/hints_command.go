@@ -1,4 +1,4 @@
-package hint
+package cmdutil
 
 import (
 	"context"
@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// timeout limits the requests that the hints of one command make.
-const timeout = 3 * time.Second
+// hintTimeout limits the requests that the hints of one command make.
+const hintTimeout = 3 * time.Second
 
 var (
 	// noHintOnSuccess lists the commands that need no hint when they succeed, because they have found the
@@ -23,7 +23,7 @@ var (
 
 // For returns the lines that explain the result of cmd. notFound says that it has failed because
 // something does not exist.
-func (q *Query) For(cmd *cobra.Command, notFound bool) (lines []string) {
+func (q *hintQuery) For(cmd *cobra.Command, notFound bool) (lines []string) {
 	words, args := strings.Fields(cmd.CommandPath()), cmd.Flags().Args()
 	verb := words[1]
 	ownOnly := slices.Contains(ownAccountOnly, verb) && cmd.Flag("account") == nil
@@ -46,7 +46,7 @@ func (q *Query) For(cmd *cobra.Command, notFound bool) (lines []string) {
 		q.missingID = args[0]
 	}
 	q.Empty = q.Empty || notFound
-	ctx, cancel := context.WithTimeout(cmd.Context(), timeout)
+	ctx, cancel := context.WithTimeout(cmd.Context(), hintTimeout)
 	defer cancel()
 	if !notFound && !ownOnly {
 		for _, text := range q.unknownNameWarnings(ctx) {
@@ -61,7 +61,7 @@ func (q *Query) For(cmd *cobra.Command, notFound bool) (lines []string) {
 
 // accountHint returns a line that says which account the command has read and how to choose another. It
 // returns "" if a flag has chosen the account. ownOnly says that the command has no --account.
-func (q *Query) accountHint(ctx context.Context, cmd *cobra.Command, ownOnly bool) string {
+func (q *hintQuery) accountHint(ctx context.Context, cmd *cobra.Command, ownOnly bool) string {
 	remedy := ": use --account ID"
 	switch {
 	case q.filters["account"] != "", q.filters["all-accounts"] == "true":

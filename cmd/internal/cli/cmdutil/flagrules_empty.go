@@ -1,4 +1,4 @@
-package flagrules
+package cmdutil
 
 import (
 	"fmt"
@@ -37,11 +37,11 @@ func (v *listValue) Set(text string) error {
 	return v.Value.Set(text)
 }
 
-// CheckEmpty refuses empty arguments, and empty values of the flags that [AllowEmpty] has not marked.
+// checkEmpty refuses empty arguments, and empty values of the flags that [AllowEmpty] has not marked.
 //
 // INV cli-empty-selects-nothing: an empty value never stands for the default, which may be the key's own
 // account or all events.
-func CheckEmpty(cmd *cobra.Command, args []string) (err error) {
+func checkEmpty(cmd *cobra.Command, args []string) (err error) {
 	if slices.Contains(ownEmpty, topName(cmd)) {
 		return nil
 	}

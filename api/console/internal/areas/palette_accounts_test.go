@@ -1,4 +1,4 @@
-package palette_test
+package areas_test
 
 import (
 	"encoding/json"
@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/api/console/internal/areas"
 	"example.com/belfry/api/console/internal/consoletest"
 	"example.com/belfry/api/console/internal/fakeapi"
-	"example.com/belfry/api/console/internal/palette"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -22,7 +22,7 @@ func TestPalette_accountsByName(t *testing.T) {
 	} {
 		api := fakeapi.New().Set("GET /search/1/results", client.SearchResults{Objects: []client.FoundObject{{Kind: "account", ID: "bank"}}})
 		api.Set(fakeapi.StatsRoute, event.Stats{Accounts: []event.AccountStats{{Account: "c-7", AccountName: "Northbank"}, {Account: "bank"}}}).Caller.Scopes = scopes
-		var answer palette.PaletteAnswer
+		var answer areas.PaletteAnswer
 		if err := json.Unmarshal(consoletest.Get(t, consoletest.New(t, api), "/palette.json?q=bank").Body.Bytes(), &answer); err != nil {
 			t.Fatal(err)
 		}

@@ -1,4 +1,4 @@
-package apiobject
+package configfile
 
 import (
 	"maps"
@@ -13,7 +13,7 @@ var replacedWhole = []string{"headers", "computedHeaders", "retry", "credentials
 // NeedsStored reports whether the API would lose or miss fields that a change does not name.
 func NeedsStored(change map[string]any) bool {
 	for _, at := range replacedWhole {
-		if inner, _ := Get(change, at).(map[string]any); len(inner) > 0 {
+		if inner, _ := FieldAt(change, at).(map[string]any); len(inner) > 0 {
 			return true
 		}
 	}
@@ -22,19 +22,19 @@ func NeedsStored(change map[string]any) bool {
 	return webhook != nil && !named
 }
 
-// Complete returns a change with the stored fields that NeedsStored asks for. An empty
+// CompletePatch returns a change with the stored fields that NeedsStored asks for. An empty
 // object removes all its fields.
-func Complete(change, stored map[string]any) map[string]any {
+func CompletePatch(change, stored map[string]any) map[string]any {
 	out := cloned(change)
 	if t, ok := change["type"]; ok && t != stored["type"] {
 		return out // no credentials of the old type are kept
 	}
 	for _, at := range replacedWhole {
-		inner, _ := Get(change, at).(map[string]any)
+		inner, _ := FieldAt(change, at).(map[string]any)
 		if len(inner) == 0 {
 			continue
 		}
-		old, _ := Get(stored, at).(map[string]any)
+		old, _ := FieldAt(stored, at).(map[string]any)
 		old, inner = maps.Clone(old), maps.Clone(inner)
 		for name, value := range inner {
 			switch {
@@ -48,11 +48,11 @@ func Complete(change, stored map[string]any) map[string]any {
 				delete(old, "schedule")
 			}
 		}
-		Set(out, at, Merge(old, inner))
+		SetField(out, at, MergePatch(old, inner))
 	}
 	if webhook, ok := out["webhook"].(map[string]any); ok {
 		if _, named := webhook["notifyUrl"]; !named {
-			webhook["notifyUrl"] = Get(stored, "webhook.notifyUrl")
+			webhook["notifyUrl"] = FieldAt(stored, "webhook.notifyUrl")
 		}
 	}
 	return out
@@ -69,8 +69,8 @@ func cloned(object map[string]any) map[string]any {
 	return out
 }
 
-// Merge returns an object with a merge patch (RFC 7386) applied.
-func Merge(object, change map[string]any) map[string]any {
+// MergePatch returns an object with a merge patch (RFC 7386) applied.
+func MergePatch(object, change map[string]any) map[string]any {
 	out := map[string]any{}
 	maps.Copy(out, object)
 	for name, v := range change {
@@ -79,7 +79,7 @@ func Merge(object, change map[string]any) map[string]any {
 		case nil:
 			delete(out, name)
 		case map[string]any:
-			out[name] = Merge(old, v)
+			out[name] = MergePatch(old, v)
 		default:
 			out[name] = v
 		}

@@ -1,6 +1,4 @@
-// Package hint finds out whether the result of a command hides a mistyped name or the wrong account.
-// Hints only add to a result, so one that a node cannot give is left out.
-package hint
+package cmdutil
 
 import (
 	"cmp"
@@ -17,8 +15,10 @@ import (
 // maxNamed is how many accounts or suggestions a hint names.
 const maxNamed = 5
 
-// Query describes what a command has asked a node for, and whether it found anything.
-type Query struct {
+// hintQuery describes what a command has asked a node for, and whether it found anything. Its hints
+// tell whether the result hides a mistyped name or the wrong account. They only add to a result, so one
+// that a node cannot give is left out.
+type hintQuery struct {
 	// Client works in the key's own account.
 	Client *client.Client
 	// Account is the account that was chosen, if any.
@@ -33,7 +33,7 @@ type Query struct {
 
 // describeAccounts says which account the command has read, and names other accounts that the user may have
 // meant. It returns "" if the key sees no other account.
-func (q *Query) describeAccounts(ctx context.Context) string {
+func (q *hintQuery) describeAccounts(ctx context.Context) string {
 	me, err := q.Client.Session(ctx)
 	if err != nil || !model.ScopeAdminEvents.Allows(me.Scopes) {
 		return ""
@@ -66,7 +66,7 @@ func (q *Query) describeAccounts(ctx context.Context) string {
 
 // relevantAccounts returns the IDs of the accounts that may have what the command looked for, and the
 // phrase to print before them.
-func (q *Query) relevantAccounts(ctx context.Context) (intro string, accounts []string) {
+func (q *hintQuery) relevantAccounts(ctx context.Context) (intro string, accounts []string) {
 	id := cmp.Or(q.filters["event-id"], q.filters["search"], q.filters["profile"], q.filters["subscription"], q.missingID)
 	switch {
 	case id != "" && (q.Empty || q.filters["event-id"] != ""):
@@ -83,7 +83,7 @@ func (q *Query) relevantAccounts(ctx context.Context) (intro string, accounts []
 	return "others:", accounts
 }
 
-func (q *Query) accountsMatching(ctx context.Context, id string) (intro string, accounts []string) {
+func (q *hintQuery) accountsMatching(ctx context.Context, id string) (intro string, accounts []string) {
 	found, _ := q.Client.Search(ctx, client.Search{Text: id})
 	for _, e := range found.Events {
 		accounts = append(accounts, e.AccountID)
@@ -96,7 +96,7 @@ func (q *Query) accountsMatching(ctx context.Context, id string) (intro string, 
 	return fmt.Sprintf("%q was found in", id), accounts
 }
 
-func (q *Query) accountsWithProblems(ctx context.Context) (intro string, accounts []string) {
+func (q *hintQuery) accountsWithProblems(ctx context.Context) (intro string, accounts []string) {
 	h, _ := q.Client.EventHealth(ctx, client.HealthFilter{AllAccounts: true})
 	for _, x := range h.Webhooks {
 		accounts = append(accounts, x.Account)
@@ -113,7 +113,7 @@ func (q *Query) accountsWithProblems(ctx context.Context) (intro string, account
 	return fmt.Sprintf("all accounts have %d failing, %d degraded and %d pending, with problems in", h.Failing, h.Degraded, h.Pending), accounts
 }
 
-func (q *Query) accountsWithTraffic(ctx context.Context) (intro string, accounts []string) {
+func (q *hintQuery) accountsWithTraffic(ctx context.Context) (intro string, accounts []string) {
 	st, _ := q.Client.Stats(ctx, 24*time.Hour, client.StatsFilter{AllAccounts: true, Sort: "failing", Size: model.MaxPageSize})
 	for _, a := range st.Accounts {
 		if t := a.Total; a.Accepted > 0 || t.Backlog+t.DeadLetters > 0 {

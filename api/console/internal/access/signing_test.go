@@ -1,4 +1,4 @@
-package signing_test
+package access_test
 
 import (
 	"net/http"

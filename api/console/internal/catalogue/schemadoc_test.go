@@ -1,4 +1,4 @@
-package schemadoc
+package catalogue
 
 import (
 	"fmt"
@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func drawn(fields []Field) (s string) {
+func drawn(fields []schemaField) (s string) {
 	for _, f := range fields {
 		s += fmt.Sprintf("(%s)", strings.Join(strings.Fields(fmt.Sprint(f.Name, map[bool]string{true: "!"}[f.Required], " ", f.Type, " ", f.Description, " ", f.Values, " ", drawn(f.Fields))), " "))
 	}
@@ -29,42 +29,42 @@ var examples = map[string]string{
 	`true`: ``, `{`: ``,
 }
 
-func TestOf(t *testing.T) {
+func TestSchemaDocOf(t *testing.T) {
 	t.Parallel()
 	for schema, want := range examples {
-		if doc := Of([]byte(schema)); drawn(doc.Fields) != want || doc.Cut {
+		if doc := schemaDocOf([]byte(schema)); drawn(doc.Fields) != want || doc.Cut {
 			t.Errorf("%s\ngot  %s (cut: %v)\nwant %s", schema, drawn(doc.Fields), doc.Cut, want)
 		}
 	}
 }
 
-func TestOf_limits(t *testing.T) {
+func TestSchemaDocOf_limits(t *testing.T) {
 	t.Parallel()
 	for over := range 2 {
 		var wide []string
-		for i := range MaxFields + over {
+		for i := range maxSchemaFields + over {
 			wide = append(wide, fmt.Sprintf(`"f%d":{}`, i))
 		}
-		if doc := Of([]byte(`{"properties":{` + strings.Join(wide, ",") + `}}`)); len(doc.Fields) != MaxFields || doc.Cut != (over > 0) {
+		if doc := schemaDocOf([]byte(`{"properties":{` + strings.Join(wide, ",") + `}}`)); len(doc.Fields) != maxSchemaFields || doc.Cut != (over > 0) {
 			t.Errorf("%d fields: %d shown, cut: %v", len(wide), len(doc.Fields), doc.Cut)
 		}
-		deep := strings.Repeat(`{"properties":{"a":`, MaxDepth+over) + "{}" + strings.Repeat("}}", MaxDepth+over)
-		if doc := Of([]byte(deep)); strings.Count(drawn(doc.Fields), "a") != MaxDepth || doc.Cut != (over > 0) {
-			t.Errorf("%d levels: %s, cut: %v", MaxDepth+over, drawn(doc.Fields), doc.Cut)
+		deep := strings.Repeat(`{"properties":{"a":`, maxSchemaDepth+over) + "{}" + strings.Repeat("}}", maxSchemaDepth+over)
+		if doc := schemaDocOf([]byte(deep)); strings.Count(drawn(doc.Fields), "a") != maxSchemaDepth || doc.Cut != (over > 0) {
+			t.Errorf("%d levels: %s, cut: %v", maxSchemaDepth+over, drawn(doc.Fields), doc.Cut)
 		}
 	}
 }
 
-func FuzzOf(f *testing.F) {
+func FuzzSchemaDocOf(f *testing.F) {
 	for schema := range examples {
 		f.Add(schema)
 	}
 	f.Fuzz(func(t *testing.T, schema string) {
 		n := 0
-		for fields := Of([]byte(schema)).Fields; len(fields) > 0; n++ {
+		for fields := schemaDocOf([]byte(schema)).Fields; len(fields) > 0; n++ {
 			fields = append(fields[1:], fields[0].Fields...)
 		}
-		if n > MaxFields {
+		if n > maxSchemaFields {
 			t.Errorf("%d fields", n)
 		}
 	})

@@ -1,4 +1,4 @@
-package stdlog
+package server
 
 import (
 	"bytes"
@@ -15,15 +15,15 @@ import (
 
 // Nothing that a receiver sent is in the log, whatever the library quotes, every
 // line is JSON, and a message that comes again and again is counted.
-func TestTake(t *testing.T) { //nolint:paralleltest // the log of the standard library is one for the process
+func TestTakeStandardLog(t *testing.T) { //nolint:paralleltest // the log of the standard library is one for the process
 	var out bytes.Buffer
 	before := log.Writer()
 	synctest.Test(t, func(*testing.T) {
-		restore := Take(hclog.New(&hclog.LoggerOptions{Output: &out, JSONFormat: true}))
+		restore := takeStandardLog(hclog.New(&hclog.LoggerOptions{Output: &out, JSONFormat: true}))
 		for range 100 {
 			log.Printf("Unsolicited response received on idle HTTP channel starting with %q; err=%v", "CANARY", "CANARY")
 		}
-		time.Sleep(pause)
+		time.Sleep(standardLogPause)
 		log.Printf("Unsolicited response received on idle HTTP channel starting with %q; err=%v", "CANARY", nil)
 		log.Printf("http2: invalid header: %v", "CANARY")
 		log.Printf("http2: says `CANARY`")

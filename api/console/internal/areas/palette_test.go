@@ -1,20 +1,20 @@
-package palette_test
+package areas_test
 
 import (
 	"encoding/json"
 	"testing"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/api/console/internal/areas"
 	"example.com/belfry/api/console/internal/catalogue"
 	"example.com/belfry/api/console/internal/consoletest"
 	"example.com/belfry/api/console/internal/fakeapi"
-	"example.com/belfry/api/console/internal/palette"
 )
 
 func TestOwnChannels_palette(t *testing.T) {
 	t.Parallel()
 	api := fakeapi.New().Declare(fakeapi.Billing()).Set("GET /search/1/results", client.SearchResults{})
-	var got palette.PaletteAnswer
+	var got areas.PaletteAnswer
 	if err := json.Unmarshal(consoletest.Get(t, consoletest.New(t, api), "/palette.json?q=ORDERS/").Body.Bytes(), &got); err != nil {
 		t.Fatal(err)
 	}
@@ -23,4 +23,4 @@ func TestOwnChannels_palette(t *testing.T) {
 	}
 }
 
-func TestPages(t *testing.T) { consoletest.Pages{Area: palette.Area()}.Test(t) }
+func TestPages(t *testing.T) { consoletest.Pages{Area: areas.PaletteArea()}.Test(t) }

@@ -1,6 +1,4 @@
-// Package rivals compares a saved or draft subscription with the other subscriptions of its group,
-// which compete with it for events. It reads them through the public API.
-package rivals
+package setup
 
 import (
 	"context"
@@ -14,22 +12,22 @@ import (
 	"example.com/belfry/fsm/model/routing"
 )
 
-// API is the part of client.Client that a Group reads.
-type API interface {
+// rivalsAPI is the part of client.Client that rivalsOf reads.
+type rivalsAPI interface {
 	Subscriptions(ctx context.Context, channel string, f client.Filter, r client.Read) (client.Page[client.Subscription], error)
 }
 
-// Group is a subscription with those that it competes with.
-type Group struct {
+// rivals is a saved or draft subscription with the others of its group, which compete with it for events.
+type rivals struct {
 	mode model.Routing
 	subs []model.Subscription // oldest first
 	own  int
 }
 
-// Of reads the group of s, which is new or replaces the saved subscription of its ID. It makes no
+// rivalsOf reads the group of s, which is new or replaces the saved subscription of its ID. It makes no
 // request if s does not compete.
-func Of(ctx context.Context, api API, mode model.Routing, s client.ChannelSubscription, saved bool) (Group, error) {
-	g, own := Group{mode: mode}, s.Model()
+func rivalsOf(ctx context.Context, api rivalsAPI, mode model.Routing, s client.ChannelSubscription, saved bool) (rivals, error) {
+	g, own := rivals{mode: mode}, s.Model()
 	_, more := routing.Group(&own, mode)
 	for page := 0; more && page < advice.MaxPages; page++ {
 		got, err := api.Subscriptions(ctx, s.Channel, client.Filter{}, client.Read{Page: page, Size: model.MaxPageSize, Stale: true})
@@ -56,13 +54,13 @@ func Of(ctx context.Context, api API, mode model.Routing, s client.ChannelSubscr
 	return g, nil
 }
 
-func (g Group) find(id string) int {
+func (g rivals) find(id string) int {
 	return slices.IndexFunc(g.subs, func(s model.Subscription) bool { return s.ID == id })
 }
 
 // Warnings says if the subscription can never win, or has a keyword that can never match. events are
 // the event types of its channel.
-func (g Group) Warnings(events []string) (warnings []string) {
+func (g rivals) Warnings(events []string) (warnings []string) {
 	for _, text := range []string{advice.NeverWins(routing.Shadowing(g.subs, g.own, g.mode, events)), advice.NeverMatches(g.subs[g.own].Keywords)} {
 		if text != "" {
 			warnings = append(warnings, text)
@@ -71,8 +69,8 @@ func (g Group) Warnings(events []string) (warnings []string) {
 	return warnings
 }
 
-// Outcome is where an event that matches the subscription would go once that is saved.
-type Outcome struct {
+// rivalsOutcome is where an event that matches the subscription would go once that is saved.
+type rivalsOutcome struct {
 	// Others are the receivers outside its group.
 	Others []event.MatchedSubscription
 	// LosesTo is the subscription that gets the event instead, and TakesFrom the one that stops getting it.
@@ -80,7 +78,7 @@ type Outcome struct {
 }
 
 // Outcome adds the subscription to now, which is the API's report about e.
-func (g Group) Outcome(e client.Event, now client.MatchReport) (o Outcome) {
+func (g rivals) Outcome(e client.Event, now client.MatchReport) (o rivalsOutcome) {
 	own := g.subs[g.own].ID
 	matches := map[string]bool{}
 	for _, u := range now.Unmatched {

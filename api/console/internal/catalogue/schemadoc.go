@@ -1,5 +1,4 @@
-// Package schemadoc turns a JSON Schema into a table of fields that people can read.
-package schemadoc
+package catalogue
 
 import (
 	"bytes"
@@ -13,45 +12,45 @@ import (
 )
 
 const (
-	// MaxFields is how many fields a table has.
-	MaxFields = 2000
-	// MaxDepth is how many levels it has.
-	MaxDepth = 8
+	// maxSchemaFields is how many fields a table has.
+	maxSchemaFields = 2000
+	// maxSchemaDepth is how many levels it has.
+	maxSchemaDepth = 8
 	// maxParts is how many schemas one field can be made of through $ref, allOf, anyOf and oneOf.
 	maxParts = 200
 	// valuesMost is how many values of an enum are named.
 	valuesMost = 20
 )
 
-// Field is a property of an object, or of the objects in an array.
-type Field struct {
+// schemaField is a property of an object, or of the objects in an array.
+type schemaField struct {
 	Name, Type, Description string
 	// Values are the permitted ones, in JSON; empty: any.
 	Values   string
 	Required bool
-	Fields   []Field
+	Fields   []schemaField
 }
 
-// Doc is the fields of a payload, in alphabetical order.
-type Doc struct {
-	Fields []Field
-	// Cut says that fields beyond MaxFields or MaxDepth are missing.
+// schemaDoc is a JSON Schema as a table that people can read: the fields of a payload, in alphabetical order.
+type schemaDoc struct {
+	Fields []schemaField
+	// Cut says that fields beyond maxSchemaFields or maxSchemaDepth are missing.
 	Cut bool
 }
 
-// Of reads a schema. It follows references within the schema and no others, and omits what it does not understand.
-func Of(schema json.RawMessage) Doc {
-	r := reader{left: MaxFields}
+// schemaDocOf reads a schema. It follows references within the schema and no others, and omits what it does not understand.
+func schemaDocOf(schema json.RawMessage) schemaDoc {
+	r := schemaReader{left: maxSchemaFields}
 	d := json.NewDecoder(bytes.NewReader(schema))
 	d.UseNumber()
 	if d.Decode(&r.root) != nil {
-		return Doc{}
+		return schemaDoc{}
 	}
 	fields := r.field([]any{r.root}, []string{"#"}, 0).Fields
-	return Doc{fields, r.cut}
+	return schemaDoc{fields, r.cut}
 }
 
-type reader struct {
+type schemaReader struct {
 	root any
 	left int
 	cut  bool
@@ -68,9 +67,9 @@ type shape struct {
 	parts int
 }
 
-func (r *reader) field(schemas []any, refs []string, depth int) Field {
+func (r *schemaReader) field(schemas []any, refs []string, depth int) schemaField {
 	s := r.shapeOf(schemas, refs)
-	f := Field{Type: strings.Join(s.types, " or "), Description: s.description}
+	f := schemaField{Type: strings.Join(s.types, " or "), Description: s.description}
 	if len(s.items) > 0 {
 		if s = r.shapeOf(s.items, s.refs); len(s.types) > 0 {
 			f.Type = strings.Replace(cmp.Or(f.Type, "array"), "array", "array of "+strings.Join(s.types, " or "), 1)
@@ -81,7 +80,7 @@ func (r *reader) field(schemas []any, refs []string, depth int) Field {
 	}
 	f.Values = strings.Join(s.values, ", ")
 	names := slices.Sorted(maps.Keys(s.properties))
-	if len(names) > 0 && depth == MaxDepth {
+	if len(names) > 0 && depth == maxSchemaDepth {
 		names, r.cut = nil, true
 	}
 	if len(names) > r.left {
@@ -96,7 +95,7 @@ func (r *reader) field(schemas []any, refs []string, depth int) Field {
 	return f
 }
 
-func (r *reader) shapeOf(schemas []any, refs []string) *shape {
+func (r *schemaReader) shapeOf(schemas []any, refs []string) *shape {
 	s := &shape{properties: map[string][]any{}, refs: slices.Clone(refs)}
 	for _, schema := range schemas {
 		r.add(s, schema)
@@ -105,7 +104,7 @@ func (r *reader) shapeOf(schemas []any, refs []string) *shape {
 }
 
 // add merges a schema into s.
-func (r *reader) add(s *shape, schema any) {
+func (r *schemaReader) add(s *shape, schema any) {
 	o, ok := schema.(map[string]any)
 	if s.parts++; !ok || s.parts > maxParts {
 		return
@@ -113,41 +112,41 @@ func (r *reader) add(s *shape, schema any) {
 	description, _ := o["description"].(string)
 	s.description = cmp.Or(s.description, description)
 	format, _ := o["format"].(string)
-	for _, t := range texts(o["type"]) {
+	for _, t := range asTexts(o["type"]) {
 		if format != "" && t != "null" {
 			t += " (" + format + ")"
 		}
-		s.types = once(s.types, t)
+		s.types = appendOnce(s.types, t)
 	}
-	values := list(o["enum"])
+	values := asList(o["enum"])
 	if c, ok := o["const"]; ok {
 		values = []any{c}
 	}
 	for _, value := range values[:min(len(values), valuesMost+1)] {
 		b, _ := json.Marshal(value) // it was JSON
-		s.values = once(s.values, string(b))
+		s.values = appendOnce(s.values, string(b))
 	}
-	s.required = append(s.required, texts(o["required"])...)
+	s.required = append(s.required, asTexts(o["required"])...)
 	properties, _ := o["properties"].(map[string]any)
 	for name, p := range properties {
 		s.properties[name] = append(s.properties[name], p)
 	}
-	s.items = append(append(s.items, list(o["prefixItems"])...), list(o["items"])...) // a tuple
+	s.items = append(append(s.items, asList(o["prefixItems"])...), asList(o["items"])...) // a tuple
 	if items, ok := o["items"].(map[string]any); ok {
 		s.items = append(s.items, items)
 	}
 	if ref, ok := o["$ref"].(string); ok {
 		r.follow(s, ref)
 	}
-	for _, part := range list(o["allOf"]) {
+	for _, part := range asList(o["allOf"]) {
 		r.add(s, part)
 	}
-	r.addEither(s, list(o["anyOf"]))
-	r.addEither(s, list(o["oneOf"]))
+	r.addEither(s, asList(o["anyOf"]))
+	r.addEither(s, asList(o["oneOf"]))
 }
 
 // addEither merges alternatives into s. A field is required if all of them require it, null aside.
-func (r *reader) addEither(s *shape, alternatives []any) {
+func (r *schemaReader) addEither(s *shape, alternatives []any) {
 	outer, first := s.required, true
 	var common []string
 	for _, alternative := range alternatives {
@@ -165,7 +164,7 @@ func (r *reader) addEither(s *shape, alternatives []any) {
 }
 
 // follow adds what a reference points to; of one that recurs, the type alone.
-func (r *reader) follow(s *shape, ref string) {
+func (r *schemaReader) follow(s *shape, ref string) {
 	pointer, local := strings.CutPrefix(ref, "#")
 	pointer, err := url.PathUnescape(pointer)
 	if !local || err != nil || pointer != "" && pointer[0] != '/' {
@@ -175,8 +174,8 @@ func (r *reader) follow(s *shape, ref string) {
 	for _, token := range strings.Split(pointer, "/")[1:] {
 		if o, ok := target.(map[string]any); ok {
 			target = o[strings.ReplaceAll(strings.ReplaceAll(token, "~1", "/"), "~0", "~")]
-		} else if i, err := strconv.Atoi(token); err == nil && i >= 0 && i < len(list(target)) {
-			target = list(target)[i]
+		} else if i, err := strconv.Atoi(token); err == nil && i >= 0 && i < len(asList(target)) {
+			target = asList(target)[i]
 		} else {
 			return
 		}
@@ -189,21 +188,21 @@ func (r *reader) follow(s *shape, ref string) {
 	r.add(s, target)
 }
 
-func once(all []string, s string) []string {
+func appendOnce(all []string, s string) []string {
 	if slices.Contains(all, s) {
 		return all
 	}
 	return append(all, s)
 }
 
-func list(v any) []any {
+func asList(v any) []any {
 	l, _ := v.([]any)
 	return l
 }
 
-// texts reads a string, or an array of them.
-func texts(v any) (out []string) {
-	for _, x := range append([]any{v}, list(v)...) {
+// asTexts reads a string, or an array of them.
+func asTexts(v any) (out []string) {
+	for _, x := range append([]any{v}, asList(v)...) {
 		if s, ok := x.(string); ok {
 			out = append(out, s)
 		}

@@ -1,4 +1,4 @@
-package logqueue
+package cmdutil
 
 import (
 	"fmt"
@@ -12,13 +12,13 @@ import (
 )
 
 // reader takes nothing until reads is closed, and fails when it has no room.
-type reader struct {
+type logReader struct {
 	reads  chan struct{}
 	room   int
 	writes []string
 }
 
-func (r *reader) Write(b []byte) (int, error) {
+func (r *logReader) Write(b []byte) (int, error) {
 	<-r.reads
 	n := min(len(b), r.room)
 	r.room, r.writes = r.room-n, append(r.writes, string(b[:n]))
@@ -28,21 +28,21 @@ func (r *reader) Write(b []byte) (int, error) {
 	return n, nil
 }
 
-func newQueue(room int) (*Queue, *reader) {
-	r := &reader{reads: make(chan struct{}), room: room}
-	return New(Options{Out: r, Notice: func(lines int, since time.Time) []byte {
+func testQueue(room int) (*logQueue, *logReader) {
+	r := &logReader{reads: make(chan struct{}), room: room}
+	return newLogQueue(logQueueOptions{Out: r, Notice: func(lines int, since time.Time) []byte {
 		return fmt.Appendf(nil, "missed %d in %s\n", lines, time.Since(since))
 	}}), r
 }
 
 // INV logqueue-never-waits.
-func TestQueue_stalledReader(t *testing.T) {
+func TestLogQueue_stalledReader(t *testing.T) {
 	t.Parallel()
 	line := strings.Repeat("x", 127) + "\n"
 	fit := maxWaiting / len(line)
 	for beyond, notice := range []string{"", "missed 1 in 1m0s\n", "missed 2 in 1m0s\n"} {
 		synctest.Test(t, func(t *testing.T) {
-			q, r := newQueue(math.MaxInt)
+			q, r := testQueue(math.MaxInt)
 			io.WriteString(q, "first\n")
 			time.Sleep(time.Minute)
 			for range fit + beyond {
@@ -70,10 +70,10 @@ func TestQueue_stalledReader(t *testing.T) {
 	}
 }
 
-func TestQueue_failedWrites(t *testing.T) {
+func TestLogQueue_failedWrites(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		q, r := newQueue(len("one\ntw"))
+		q, r := testQueue(len("one\ntw"))
 		close(r.reads)
 		for _, lines := range []string{"one\ntwo\n", "three\n"} {
 			io.WriteString(q, lines)

@@ -1,4 +1,4 @@
-package rivals
+package setup
 
 import (
 	"context"
@@ -20,16 +20,16 @@ func (s saved) Subscriptions(_ context.Context, _ string, _ client.Filter, r cli
 	return p, nil
 }
 
-func (s saved) with(t *testing.T, mode model.Routing, draft client.Subscription) Group {
+func (s saved) with(t *testing.T, mode model.Routing, draft client.Subscription) rivals {
 	t.Helper()
-	g, err := Of(t.Context(), s, mode, client.ChannelSubscription{Channel: "SMS", Subscription: draft}, draft.SubscriptionID != "")
+	g, err := rivalsOf(t.Context(), s, mode, client.ChannelSubscription{Channel: "SMS", Subscription: draft}, draft.SubscriptionID != "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	return g
 }
 
-func TestGroup(t *testing.T) {
+func TestRivals(t *testing.T) {
 	t.Parallel()
 	subs := saved{{SubscriptionID: "audit", SubscriptionGroupID: "g"}, {SubscriptionID: "spare"}, {SubscriptionID: "all"}}
 	now := client.MatchReport{
@@ -60,7 +60,7 @@ func TestGroup(t *testing.T) {
 	}
 }
 
-func TestOf_limit(t *testing.T) {
+func TestRivalsOf_limit(t *testing.T) {
 	t.Parallel()
 	var subs saved
 	for i := range advice.MaxPages*model.MaxPageSize + 1 {
@@ -75,7 +75,7 @@ func TestOf_limit(t *testing.T) {
 	}
 }
 
-func TestOutcome_shortWordAndOtherSpelling(t *testing.T) {
+func TestRivals_shortWordAndOtherSpelling(t *testing.T) {
 	t.Parallel()
 	draft := client.Subscription{Keywords: []string{"STOP"}, Resources: []string{"+441632960100"}}
 	g := saved{{SubscriptionID: "all"}}.with(t, model.RoutingBest, draft)

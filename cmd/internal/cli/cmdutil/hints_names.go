@@ -1,4 +1,4 @@
-package hint
+package cmdutil
 
 import (
 	"cmp"
@@ -37,7 +37,7 @@ func Suggest(typed string, names []string) string {
 
 // unknownNameWarnings returns a warning for each filter flag that names an object, channel or event type
 // that does not exist. That is no error, because the events of a deleted profile can still be asked for.
-func (q *Query) unknownNameWarnings(ctx context.Context) (warnings []string) {
+func (q *hintQuery) unknownNameWarnings(ctx context.Context) (warnings []string) {
 	for _, kind := range objectKinds {
 		id := q.filters[kind]
 		if id == "" {
@@ -59,7 +59,7 @@ func (q *Query) unknownNameWarnings(ctx context.Context) (warnings []string) {
 // objectKinds are the flags that name an object of an account.
 var objectKinds = []string{"profile", "subscription", "security", "certificate"}
 
-func (q *Query) lookUp(ctx context.Context, kind, id string) (err error) {
+func (q *hintQuery) lookUp(ctx context.Context, kind, id string) (err error) {
 	c := q.Client
 	if q.Account != "" {
 		c = c.AsAccount(q.Account)
@@ -86,7 +86,7 @@ func (q *Query) lookUp(ctx context.Context, kind, id string) (err error) {
 
 // unknownTypeWarning returns a warning if the result is empty and --channel or --event is not in the
 // catalogue. Not every API route checks these names itself.
-func (q *Query) unknownTypeWarning(ctx context.Context) string {
+func (q *hintQuery) unknownTypeWarning(ctx context.Context) string {
 	channel, name := q.filters["channel"], q.filters["event"]
 	if !q.Empty || channel+name == "" {
 		return ""

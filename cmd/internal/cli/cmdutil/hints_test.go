@@ -1,4 +1,4 @@
-package hint
+package cmdutil
 
 import (
 	"fmt"
@@ -32,7 +32,7 @@ func (n *slowNode) RoundTrip(r *http.Request) (*http.Response, error) {
 	return w.Result(), nil
 }
 
-func TestFor_limits(t *testing.T) {
+func TestHints_limits(t *testing.T) {
 	t.Parallel()
 	const five = "this covers only the account own (1 of 9); others: a0, a1, a2, a3, a4"
 	for _, tc := range []struct {
@@ -40,9 +40,9 @@ func TestFor_limits(t *testing.T) {
 		others int
 		want   string
 	}{
-		{timeout - 1, maxNamed, five + ": use --account ID"},
+		{hintTimeout - 1, maxNamed, five + ": use --account ID"},
 		{0, maxNamed + 1, five + ", …: use --account ID"},
-		{timeout + 1, maxNamed, ""},
+		{hintTimeout + 1, maxNamed, ""},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			accounts := []string{`{"accountId":"own"}`}
@@ -58,7 +58,7 @@ func TestFor_limits(t *testing.T) {
 			cmd.Flags().String("account", "", "")
 			cmd.SetContext(t.Context())
 			(&cobra.Command{Use: "belfry"}).AddCommand(cmd)
-			if got := strings.Join((&Query{Client: c}).For(cmd, false), "\n"); got != tc.want {
+			if got := strings.Join((&hintQuery{Client: c}).For(cmd, false), "\n"); got != tc.want {
 				t.Errorf("got %q, want %q", got, tc.want)
 			}
 		})

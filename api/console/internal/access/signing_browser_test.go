@@ -1,6 +1,6 @@
 //go:build browser
 
-package signing_test
+package access_test
 
 import (
 	"context"

@@ -1,6 +1,4 @@
-// Package logqueue puts a bounded [Queue] between a node and the reader of its log, so that a
-// reader that stalls or is gone costs log lines and nothing else.
-package logqueue
+package cmdutil
 
 import (
 	"bytes"
@@ -18,16 +16,18 @@ const (
 	maxWrite = 4096
 )
 
-// Options configures a Queue. Both fields are required.
-type Options struct {
+// logQueueOptions configures a logQueue. Both fields are required.
+type logQueueOptions struct {
 	Out io.Writer
 	// Notice returns the line that tells the reader how many lines it has missed, and since when.
 	Notice func(lines int, since time.Time) []byte
 }
 
-// Queue is an io.Writer for whole lines that never blocks. It has a goroutine only while it holds lines.
-type Queue struct {
-	o           Options
+// logQueue is an io.Writer for whole lines that never blocks. It stands between a node and the reader of
+// its log, so that a reader that stalls or is gone costs log lines and nothing else. It has a goroutine
+// only while it holds lines.
+type logQueue struct {
+	o           logQueueOptions
 	partialLine bool // a failed write has left half a line; only drain uses it
 
 	mu       sync.Mutex
@@ -39,9 +39,9 @@ type Queue struct {
 	since    time.Time // no unreported line was dropped before this time
 }
 
-// New returns an empty Queue.
-func New(o Options) *Queue {
-	q := &Queue{o: o, empty: make(chan struct{})}
+// newLogQueue returns an empty logQueue.
+func newLogQueue(o logQueueOptions) *logQueue {
+	q := &logQueue{o: o, empty: make(chan struct{})}
 	close(q.empty)
 	return q
 }
@@ -49,7 +49,7 @@ func New(o Options) *Queue {
 // Write queues lines, or drops and counts them. It never fails.
 //
 // INV logqueue-never-waits: whoever logs does not wait for the reader.
-func (q *Queue) Write(lines []byte) (int, error) {
+func (q *logQueue) Write(lines []byte) (int, error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if len(q.waiting) >= maxWaiting {
@@ -61,28 +61,28 @@ func (q *Queue) Write(lines []byte) (int, error) {
 }
 
 // Keep queues a line even if the queue is full.
-func (q *Queue) Keep(line []byte) {
+func (q *logQueue) Keep(line []byte) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.add(line)
 }
 
 // Dropped returns how many lines found the queue full, or could not be written.
-func (q *Queue) Dropped() int {
+func (q *logQueue) Dropped() int {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.dropped
 }
 
 // Empty returns a channel that is closed when nothing is left to write.
-func (q *Queue) Empty() <-chan struct{} {
+func (q *logQueue) Empty() <-chan struct{} {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.empty
 }
 
 // add queues lines and starts the goroutine that writes them, unless it is running. The caller holds mu.
-func (q *Queue) add(lines []byte) {
+func (q *logQueue) add(lines []byte) {
 	q.waiting = append(q.waiting, lines...)
 	if !q.draining {
 		q.draining, q.empty = true, make(chan struct{})
@@ -91,14 +91,14 @@ func (q *Queue) add(lines []byte) {
 }
 
 // drop counts lines as dropped. The caller holds mu.
-func (q *Queue) drop(lines []byte) {
+func (q *logQueue) drop(lines []byte) {
 	if q.dropped == q.reported {
 		q.since = time.Now()
 	}
 	q.dropped += bytes.Count(lines, []byte("\n"))
 }
 
-func (q *Queue) drain() {
+func (q *logQueue) drain() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for len(q.waiting) > 0 {
@@ -119,7 +119,7 @@ func (q *Queue) drain() {
 }
 
 // write writes lines to Out, and returns the part that it could not write.
-func (q *Queue) write(lines []byte) (rest []byte) {
+func (q *logQueue) write(lines []byte) (rest []byte) {
 	if q.partialLine {
 		if _, err := io.WriteString(q.o.Out, "\n"); err != nil {
 			return lines

@@ -1,6 +1,4 @@
-// Package flagrules holds the rules that apply to the flags of every command: durations take days,
-// and an empty value, a repeated flag, a comma or "-" as a file is never silently taken for something else.
-package flagrules
+package cmdutil
 
 import (
 	"fmt"
@@ -12,6 +10,9 @@ import (
 
 	"example.com/belfry/config"
 )
+
+// These rules apply to the flags of every command: durations take days, and an empty value, a repeated
+// flag, a comma or "-" as a file is never silently taken for something else.
 
 var (
 	// onlyOnce lists, by the first word of a command, the flags that select what it acts on. Whoever
@@ -29,17 +30,17 @@ var (
 	}
 )
 
-// Prepare wraps the flags of cmd and of all commands below it, so that durations accept days and [Check]
-// and [CheckEmpty] can detect repeated flags and empty values.
-func Prepare(cmd *cobra.Command) {
+// PrepareFlags wraps the flags of cmd and of all commands below it, so that durations accept days and [CheckFlagRules]
+// and [checkEmpty] can detect repeated flags and empty values.
+func PrepareFlags(cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
-		Prepare(sub)
+		PrepareFlags(sub)
 	}
-	cmd.Flags().VisitAll(prepare)
-	cmd.PersistentFlags().VisitAll(prepare)
+	cmd.Flags().VisitAll(prepareFlag)
+	cmd.PersistentFlags().VisitAll(prepareFlag)
 }
 
-func prepare(f *pflag.Flag) {
+func prepareFlag(f *pflag.Flag) {
 	items, list := f.Value.(pflag.SliceValue)
 	if strings.HasPrefix(f.Value.Type(), "duration") {
 		f.Value = durationValue{f.Value}
@@ -86,9 +87,9 @@ func (v *singleValue) Set(text string) error {
 	return v.Value.Set(text)
 }
 
-// Check validates the parsed flags of a command that [Prepare] has wrapped. Usage that a script may intend
+// CheckFlagRules validates the parsed flags of a command that [PrepareFlags] has wrapped. Usage that a script may intend
 // causes only a warning. No message contains a flag's value, which may be a secret.
-func Check(cmd *cobra.Command) (warnings []string, _ error) {
+func CheckFlagRules(cmd *cobra.Command) (warnings []string, _ error) {
 	var flags []*pflag.Flag
 	cmd.Flags().VisitAll(func(f *pflag.Flag) { flags = append(flags, f) })
 	for _, f := range flags {
@@ -114,7 +115,7 @@ func topName(cmd *cobra.Command) string {
 }
 
 func commaWarning(f *pflag.Flag) string {
-	for i, value := range values(f) {
+	for i, value := range flagValues(f) {
 		comma := strings.Contains(value, ",") && !slices.Contains(freeText, f.Name)
 		switch kind := f.Value.Type(); {
 		case kind == "string" && comma:
@@ -134,7 +135,7 @@ func checkDashes(flags []*pflag.Flag, saved bool) error {
 	var readers []string
 	for _, f := range flags {
 		arg, help := pflag.UnquoteUsage(f)
-		for _, value := range values(f) {
+		for _, value := range flagValues(f) {
 			switch {
 			case value != "-", strings.Contains(help, "standard output"):
 			case strings.Contains(help, "standard input"), slices.Contains(readsStdin, f.Name) && !saved:
@@ -150,7 +151,7 @@ func checkDashes(flags []*pflag.Flag, saved bool) error {
 	return nil
 }
 
-func values(f *pflag.Flag) []string {
+func flagValues(f *pflag.Flag) []string {
 	if list, ok := f.Value.(pflag.SliceValue); ok {
 		return list.GetSlice()
 	}

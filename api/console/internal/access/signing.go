@@ -1,4 +1,4 @@
-package signing
+package access
 
 import (
 	"cmp"
@@ -13,14 +13,14 @@ import (
 func signingScreens() []web.Screen {
 	const ofProfile, ofAccount, reveal = "/profiles/{id}/signing-secret", "/accounts/{account}/signing-secret", model.ScopeSigningReveal
 	return []web.Screen{
-		{Path: ofProfile + "/rotate", File: "signing.html", Title: "Rotate signing secret", OfWebhook: true, Scope: model.ScopeSubscriptionsManage, Get: requireReveal(askRotate), Post: requireReveal(rotate)},
+		{Path: ofProfile + "/rotate", File: "signing.html", Title: "Rotate signing secret", OfWebhook: true, Scope: model.ScopeSubscriptionsManage, Get: requireReveal(askRotateSigning), Post: requireReveal(rotate)},
 		{Path: ofAccount + "/reveal", File: "signing.html", Title: "Signing secret", Scope: reveal, Post: revealSigning},
-		{Path: ofAccount + "/rotate", File: "signing.html", Title: "Rotate signing secret", Scope: model.ScopeAccountsManage, Get: requireReveal(askRotate), Post: requireReveal(rotate)},
+		{Path: ofAccount + "/rotate", File: "signing.html", Title: "Rotate signing secret", Scope: model.ScopeAccountsManage, Get: requireReveal(askRotateSigning), Post: requireReveal(rotate)},
 	}
 }
 
-// Card is the section about the signing secret of a profile or an account.
-type Card struct {
+// SigningCard is the section about the signing secret of a profile or an account.
+type SigningCard struct {
 	// Reveal and Rotate are the URLs of the two actions, and Hide that of the page without the secret.
 	Reveal, Rotate, Hide string
 	CanReveal, CanRotate bool
@@ -28,18 +28,18 @@ type Card struct {
 	client.SigningSecret
 }
 
-// AccountCard returns the [Card] of an account.
-func AccountCard(v *web.Visit, id string) Card {
+// accountSigningCard returns the [SigningCard] of an account.
+func accountSigningCard(v *web.Visit, id string) SigningCard {
 	owner := web.At("/accounts/{}", id)
 	shows := v.Can(model.ScopeSigningReveal)
-	return Card{Reveal: owner + "/signing-secret/reveal", Rotate: owner + "/signing-secret/rotate", Hide: owner, CanReveal: shows, CanRotate: shows && v.Can(model.ScopeAccountsManage)}
+	return SigningCard{Reveal: owner + "/signing-secret/reveal", Rotate: owner + "/signing-secret/rotate", Hide: owner, CanReveal: shows, CanRotate: shows && v.Can(model.ScopeAccountsManage)}
 }
 
-// ProfileCard returns the [Card] of a profile.
-func ProfileCard(v *web.Visit, p client.Profile) Card {
+// ProfileSigningCard returns the [SigningCard] of a profile.
+func ProfileSigningCard(v *web.Visit, p client.Profile) SigningCard {
 	owner := web.ProfileHref(v, p.ProfileID)
 	shows := v.Can(model.ScopeSigningReveal)
-	c := Card{Reveal: owner + "/secret", Rotate: owner + "/signing-secret/rotate", Hide: owner + "?tab=secret", CanReveal: shows, CanRotate: shows && v.Can(model.ScopeSubscriptionsManage)}
+	c := SigningCard{Reveal: owner + "/secret", Rotate: owner + "/signing-secret/rotate", Hide: owner + "?tab=secret", CanReveal: shows, CanRotate: shows && v.Can(model.ScopeSubscriptionsManage)}
 	if p.Signing != nil {
 		c.Scheme, c.Header = p.Signing.Scheme, p.Signing.Header
 	}
@@ -48,7 +48,7 @@ func ProfileCard(v *web.Visit, p client.Profile) Card {
 
 // Row returns the signing scheme of the secret. A scheme that only a newer node knows is shown as
 // the standard one.
-func (c Card) Row() scheme.Scheme {
+func (c SigningCard) Row() scheme.Scheme {
 	row, ok := scheme.Find(c.Scheme, c.Header)
 	if !ok {
 		return scheme.All()[0]
@@ -73,7 +73,7 @@ func requireReveal(handle func(*web.Visit) (*web.Answer, error)) func(*web.Visit
 
 // signingView is the page that shows the secret of an account, or rotates that of an account or a profile.
 type signingView struct {
-	Card
+	SigningCard
 	// Title names the owner of the secret: an endpoint by its URL.
 	Title    string
 	Form     *web.Form // nil when the secret is shown
@@ -92,7 +92,7 @@ func (view signingView) under(v *web.Visit, a *web.Answer) *web.Answer {
 
 // revealSigning shows the secret of an account in the response to this POST, and nowhere else.
 func revealSigning(v *web.Visit) (*web.Answer, error) {
-	view := signingView{Card: AccountCard(v, v.Param("account")), Title: v.Param("account")}
+	view := signingView{SigningCard: accountSigningCard(v, v.Param("account")), Title: v.Param("account")}
 	var err error
 	if view.SigningSecret, err = v.API.AccountSigningSecret(v.Ctx(), view.Title); err != nil {
 		return nil, err
@@ -105,7 +105,7 @@ func revealSigning(v *web.Visit) (*web.Answer, error) {
 func rotateSigningPage(v *web.Visit, f *web.Form) signingView {
 	view := signingView{Title: v.Param("account"), Form: f, Overlaps: overlaps()}
 	if view.Title != "" {
-		view.Card = AccountCard(v, view.Title)
+		view.SigningCard = accountSigningCard(v, view.Title)
 		d, _ := v.API.Catalogue().Defaults(v.Ctx(), client.Read{})
 		if d.Signing != nil {
 			view.Scheme, view.Header = d.Signing.Scheme, d.Signing.Header
@@ -114,14 +114,14 @@ func rotateSigningPage(v *web.Visit, f *web.Form) signingView {
 	}
 	view.profile, _ = v.API.Profile(v.Ctx(), v.Param("id"), client.Read{})
 	view.profile.ProfileID = v.Param("id")
-	view.Card, view.Title = ProfileCard(v, view.profile), view.profile.ProfileID
+	view.SigningCard, view.Title = ProfileSigningCard(v, view.profile), view.profile.ProfileID
 	if v.InPortal() {
 		view.Title = cmp.Or(web.WebhookURL(view.profile), view.Title)
 	}
 	return view
 }
 
-func askRotate(v *web.Visit) (*web.Answer, error) {
+func askRotateSigning(v *web.Visit) (*web.Answer, error) {
 	f := web.NewForm()
 	f.Set("overlap", overlapDefault)
 	view := rotateSigningPage(v, f)

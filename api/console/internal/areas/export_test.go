@@ -1,0 +1,5 @@
+package areas
+
+type PaletteAnswer = paletteAnswer
+
+var PaletteArea = paletteArea

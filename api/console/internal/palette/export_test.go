@@ -1,3 +1,0 @@
-package palette
-
-type PaletteAnswer = paletteAnswer
