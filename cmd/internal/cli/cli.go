@@ -27,8 +27,6 @@ type (
 	Options = cmdutil.Options
 	// Node is what "belfry serve" needs of a node.
 	Node = cmdutil.Node
-	// Reloader is a Node that can apply changed files while it runs.
-	Reloader = cmdutil.Reloader
 	// NodeOptions holds the settings and the logger of a new node.
 	NodeOptions = cmdutil.NodeOptions
 	// Contents describes a backup, or the data of a stopped node.

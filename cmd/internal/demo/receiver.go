@@ -201,8 +201,5 @@ func short(b []byte) string {
 		}
 		return c
 	}, string(b))
-	if len(s) > most {
-		s = s[:most] + "…"
-	}
-	return s
+	return model.Shorten(s, most)
 }

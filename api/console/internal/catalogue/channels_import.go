@@ -228,7 +228,7 @@ func checkImport(cat *model.Catalogue, f *web.Form, plan *importPlan, types []cl
 				continue
 			}
 			_, member, _ := strings.Cut(x.Field, ".")
-			lines = append(lines, "Event type "+format.Clip(types[i].Name, format.MaxQuoted)+": "+strings.TrimSpace(member+" "+x.Message))
+			lines = append(lines, "Event type "+model.Shorten(types[i].Name, format.MaxQuoted)+": "+strings.TrimSpace(member+" "+x.Message))
 		}
 	}
 	if n := len(plan.Added) + len(plan.Changed) + plan.Same + plan.Kept; n > model.MaxChannelEvents {

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/net/html/atom"
 
 	"example.com/belfry/api/console/internal/fakeapi"
-	"example.com/belfry/api/console/internal/format"
+	"example.com/belfry/fsm/model"
 )
 
 // FieldErrors returns the HTML of the error messages at a field of page, or "" if there are none.
@@ -108,7 +108,7 @@ func HasTexts(t *testing.T, got string, texts ...string) {
 	t.Helper()
 	for _, s := range texts {
 		if !strings.Contains(got, s) {
-			t.Errorf("%q is missing from %s", s, format.Clip(got[max(0, strings.Index(got, "<main")):], 1500))
+			t.Errorf("%q is missing from %s", s, model.Shorten(got[max(0, strings.Index(got, "<main")):], 1500))
 		}
 	}
 }

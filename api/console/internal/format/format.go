@@ -10,8 +10,8 @@ import (
 	"unicode/utf8"
 )
 
-// MaxQuoted is how many characters of a user's input an error message repeats.
-const MaxQuoted = 30
+// MaxQuoted is how many bytes of a user's input an error message repeats.
+const MaxQuoted = 60
 
 // Day is 24 hours.
 const Day = 24 * time.Hour
@@ -126,6 +126,7 @@ func Sentence(s string) string {
 }
 
 // Clip shortens s to at most the given number of characters, ending it with an ellipsis if it was cut.
+// It is for labels that must fit their place in any script; model.Shorten limits bytes.
 func Clip(s string, most int) string {
 	if r := []rune(s); len(r) > most {
 		return string(r[:most-1]) + "…"

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/api/console/internal/format"
 	"example.com/belfry/api/console/internal/web"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
@@ -131,14 +132,11 @@ func incidentOf(account string, d event.DestinationState) IncidentCard {
 // quoteOf shortens a response to one line. It returns "" for markup, because the start of an error
 // page says nothing useful.
 func quoteOf(response string) string {
-	line := []rune(strings.Join(strings.Fields(response), " "))
-	switch {
-	case len(line) == 0 || line[0] == '<':
+	line := strings.Join(strings.Fields(response), " ")
+	if strings.HasPrefix(line, "<") {
 		return ""
-	case len(line) > maxQuote:
-		return string(line[:maxQuote]) + "…"
 	}
-	return string(line)
+	return format.Clip(line, maxQuote)
 }
 
 // IncidentList holds the incident cards of a page: {{template "incidents" (args $ .)}}.

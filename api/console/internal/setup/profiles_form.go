@@ -325,7 +325,7 @@ func secondsOf(f *web.Form, name, s string) int64 {
 	}
 	d, err := time.ParseDuration(s)
 	if err != nil || d%time.Second != 0 {
-		f.AddError(name, fmt.Sprintf("%q is not a valid duration. Enter seconds, or a value such as 30s, 5m or 24h.", format.Clip(s, format.MaxQuoted)))
+		f.AddError(name, fmt.Sprintf("%q is not a valid duration. Enter seconds, or a value such as 30s, 5m or 24h.", model.Shorten(s, format.MaxQuoted)))
 		return 0
 	}
 	return int64(d / time.Second)

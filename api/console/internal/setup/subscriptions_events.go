@@ -65,7 +65,7 @@ func eventsOf(f *web.Form, c model.Channel) []client.EventName {
 	for _, e := range checkedEvents(f) {
 		_, pattern := model.EventPrefix(e)
 		if known := c.Name == "" || c.Has(e) || had[e] || pattern && c.Own; !known && len(f.Errors("events")) == 0 {
-			f.AddError("events", format.Clip(e, format.MaxQuoted)+" is not an event in this channel. Uncheck it.")
+			f.AddError("events", model.Shorten(e, format.MaxQuoted)+" is not an event in this channel. Uncheck it.")
 		}
 		events = append(events, client.EventName{Event: e})
 	}
@@ -103,7 +103,7 @@ func formatsOf(f *web.Form, c model.Channel) []web.Entry {
 			return web.Entry{}, "Enter one event and format per line, such as INBOUND_MESSAGE MO_JSON_2."
 		}
 		if c.Name != "" && !c.Has(words[0]) {
-			return web.Entry{}, format.Clip(words[0], format.MaxQuoted) + " is not an event in this channel. Use one of the events listed above."
+			return web.Entry{}, model.Shorten(words[0], format.MaxQuoted) + " is not an event in this channel. Use one of the events listed above."
 		}
 		return web.Entry{Name: words[0], Value: words[1]}, ""
 	})

@@ -21,7 +21,7 @@ const (
 	// maxAttempts is how many unfinished sign-ins a browser keeps. Together they fit into the 8 KiB
 	// that nginx allows a header.
 	maxAttempts = 4
-	// maxProviderText is how many characters of the provider's error are shown.
+	// maxProviderText is how many bytes of the provider's error are shown.
 	maxProviderText = 300
 )
 
@@ -78,7 +78,7 @@ func finishSSO(v *Visit) (*Answer, error) {
 	}
 	v.cookieAt(Prefix+ssoPath, attempt.Name, "", 0)
 	if code := v.Query("error"); code != "" {
-		said := format.Clip(strings.TrimSuffix(code+": "+v.Query("error_description"), ": "), maxProviderText)
+		said := model.Shorten(strings.TrimSuffix(code+": "+v.Query("error_description"), ": "), maxProviderText)
 		return v.ssoFailed("", model.Errorf(model.CodeForbidden, "the identity provider refused the sign-in (%s)", said))
 	}
 	token, next, err := v.API.FinishSignIn(v.Ctx(), model.NewSecret(attempt.Value), v.Query("state"), v.Query("code"))

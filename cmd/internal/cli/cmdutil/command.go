@@ -2,7 +2,6 @@ package cmdutil
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"time"
 
@@ -88,13 +87,3 @@ func ExactArgs(n int, what string) cobra.PositionalArgs {
 
 // PollInterval is the time between two requests of a command that waits for a job or a node.
 const PollInterval = 200 * time.Millisecond
-
-// Sleep waits for d, or returns the error of ctx if that ends first.
-func Sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}

@@ -23,10 +23,9 @@ type Node interface {
 	BootstrapKey() (key string, made bool)
 	// Done delivers the error of a part that ended by itself.
 	Done() <-chan error
-}
-
-// Reloader is a Node that can take over changed files while it runs.
-type Reloader interface {
+	// Alive returns nil while the node works, be it slow or without a quorum. It
+	// does not wait.
+	Alive() error
 	// OnReload has run called at every Reload, and when one of the files has
 	// changed. It is called before Start.
 	OnReload(name string, run func(ctx context.Context) error, files ...string)

@@ -12,7 +12,6 @@ import (
 	"runtime/debug"
 	"strings"
 
-	"example.com/belfry/cmd/internal/demo"
 	"example.com/belfry/config"
 )
 
@@ -65,8 +64,6 @@ type Options struct {
 	// TakeStandardLog redirects the standard library's log to the node's logger. A process has
 	// only one such log, so commands that share a process must not take it.
 	TakeStandardLog bool
-	// Launch starts the nodes of a demo. nil: processes of this binary.
-	Launch demo.Launcher
 
 	shown        bool        // progress is on the terminal
 	output       *NodeOutput // nil: no node has a log

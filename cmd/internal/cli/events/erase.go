@@ -16,6 +16,7 @@ import (
 	"example.com/belfry/cmd/internal/cli/cmdutil"
 	"example.com/belfry/cmd/internal/cli/objects"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -280,32 +281,32 @@ func (x *eraser) await(ctx context.Context, id string) error {
 	defer x.o.Progress("")
 	said, account := "", ""
 	for {
-		job, err := x.client.Erasure(ctx, id)
-		account = cmp.Or(job.AccountID, account)
+		erasure, err := x.client.Erasure(ctx, id)
+		account = cmp.Or(erasure.AccountID, account)
 		in := x.inAccount(account)
 		switch {
 		case ctx.Err() != nil:
 			return fmt.Errorf("the erasure continues in the cluster: use \"belfry erase --follow %s\"", cmdutil.Escape(id))
 		case model.CodeOf(err) == model.CodeUnavailable: // an election, or a node that catches up
-			job.Problems = []string{err.Error()}
+			erasure.Problems = []string{err.Error()}
 		case err != nil:
 			return fmt.Errorf("erasure %s: %w", cmdutil.Escape(id), err)
-		case job.State == client.ErasureFailed:
-			return fmt.Errorf("erasure %s %s failed: %s", job.ErasureID, in, strings.Join(job.Problems, "; "))
-		case job.State == client.ErasureDone:
+		case erasure.State == client.ErasureFailed:
+			return fmt.Errorf("erasure %s %s failed: %s", erasure.ErasureID, in, strings.Join(erasure.Problems, "; "))
+		case erasure.State == client.ErasureDone:
 			x.o.Progress("")
-			return x.report(job, "erasure %s is DONE: %s erased %s", job.ErasureID, eventCount(job.Events, job.Estimated), in)
+			return x.report(erasure, "erasure %s is DONE: %s erased %s", erasure.ErasureID, eventCount(erasure.Events, erasure.Estimated), in)
 		}
-		if len(job.UnreachableNodes) > 0 {
-			job.Problems = append(job.Problems, "no response from "+strings.Join(job.UnreachableNodes, ", "))
+		if len(erasure.UnreachableNodes) > 0 {
+			erasure.Problems = append(erasure.Problems, "no response from "+strings.Join(erasure.UnreachableNodes, ", "))
 		}
-		if why := strings.Join(job.Problems, "; "); why != said && why != "" {
+		if why := strings.Join(erasure.Problems, "; "); why != said && why != "" {
 			x.o.Progress("")
 			fmt.Fprintf(x.o.Stderr, "erasure %s %s is waiting: %s\n", cmdutil.Escape(id), in, cmdutil.Escape(why))
 			said = why
 		}
-		x.o.Progress("%s erased %s; waiting for %s", eventCount(job.Events, job.Estimated), in, strings.Join(job.WaitingFor, ", "))
-		_ = cmdutil.Sleep(ctx, cmdutil.PollInterval) // the next round checks ctx
+		x.o.Progress("%s erased %s; waiting for %s", eventCount(erasure.Events, erasure.Estimated), in, strings.Join(erasure.WaitingFor, ", "))
+		job.Sleep(ctx, cmdutil.PollInterval) // the next round checks ctx
 	}
 }
 

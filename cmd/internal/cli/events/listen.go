@@ -14,6 +14,7 @@ import (
 	"example.com/belfry/api/client"
 	"example.com/belfry/cmd/internal/cli/cmdutil"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 	"example.com/belfry/fsm/model/scheme"
 )
@@ -248,7 +249,7 @@ func (l *listener) listen(ctx context.Context) error {
 			l.trouble = err.Error()
 			fmt.Fprintf(l.o.Stderr, "%s; retrying every %s\n", cmdutil.Escape(l.trouble), listenPause)
 		}
-		_ = cmdutil.Sleep(ctx, listenPause) // the next round checks ctx
+		job.Sleep(ctx, listenPause) // the next round checks ctx
 	}
 	return nil
 }

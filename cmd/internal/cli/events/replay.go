@@ -14,6 +14,7 @@ import (
 	"example.com/belfry/cmd/internal/cli/cmdutil"
 	"example.com/belfry/cmd/internal/cli/objects"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -153,24 +154,24 @@ func cancelReplayCommand(x *runner) *cobra.Command {
 func (x *runner) follow(ctx context.Context, id string, warned bool) error {
 	defer x.o.Progress("")
 	for told := ""; ; {
-		job, err := x.client.Replay(ctx, id)
-		warned = warned || x.warnIfMayRepeat(job.MayRepeat)
+		replay, err := x.client.Replay(ctx, id)
+		warned = warned || x.warnIfMayRepeat(replay.MayRepeat)
 		switch {
 		case ctx.Err() != nil:
 			return fmt.Errorf("the replay is still running: use \"belfry replay follow %s\" or \"belfry replay cancel %s\"", id, id)
 		case err != nil:
 			return err
-		case job.State != event.ReplayRunning:
+		case replay.State != event.ReplayRunning:
 			x.o.Progress("")
-			return x.showOutcome(&job)
+			return x.showOutcome(&replay)
 		}
-		if job.WaitReason != "" && job.WaitReason != told {
+		if replay.WaitReason != "" && replay.WaitReason != told {
 			x.o.Progress("")
-			_ = x.o.Note("the replay is waiting: %s", cmdutil.Escape(job.WaitReason))
-			told = job.WaitReason
+			_ = x.o.Note("the replay is waiting: %s", cmdutil.Escape(replay.WaitReason))
+			told = replay.WaitReason
 		}
-		x.o.Progress("%d of %d %s replayed", job.Replayed, job.Total, replayed(&job.Filter))
-		_ = cmdutil.Sleep(ctx, cmdutil.PollInterval) // the next round checks ctx
+		x.o.Progress("%d of %d %s replayed", replay.Replayed, replay.Total, replayed(&replay.Filter))
+		job.Sleep(ctx, cmdutil.PollInterval) // the next round checks ctx
 	}
 }
 

@@ -22,6 +22,7 @@ import (
 	"example.com/belfry/api/client"
 	"example.com/belfry/cmd/internal/cli/cmdutil"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -342,7 +343,7 @@ func (s *fileSender) try(ctx, requests context.Context, events []fileEvent) ([]e
 			return nil, ends(sendFailure(s.r.NodeURL(s.o), err))
 		}
 		s.o.Progress("%s; retrying", cmdutil.OneLine(sendFailure(s.r.NodeURL(s.o), err).Error()))
-		if cmdutil.Sleep(ctx, wait) != nil {
+		if !job.Sleep(ctx, wait) {
 			return nil, ends(errInterrupted)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"example.com/belfry/api/client"
 	"example.com/belfry/cmd/internal/cli/cmdutil"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -78,7 +79,7 @@ func follow(ctx context.Context, c *client.Client, f event.TailFilter, take func
 		if err := c.Tail(ctx, f, take); err != nil && ctx.Err() == nil {
 			return err
 		}
-		if cmdutil.Sleep(ctx, tailPause) != nil {
+		if !job.Sleep(ctx, tailPause) {
 			return nil //nolint:nilerr // ended as asked
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"example.com/belfry/api/importer"
 	"example.com/belfry/cmd/internal/cli/cmdutil"
 	"example.com/belfry/config"
+	"example.com/belfry/fsm/job"
 )
 
 const (
@@ -115,7 +116,10 @@ func runImport(ctx context.Context, o *cmdutil.Options, r *cmdutil.Remote, x imp
 		Sleep: func(ctx context.Context, d time.Duration) error {
 			o.Progress("the server is busy: continuing in %s", d)
 			defer o.Progress("")
-			return cmdutil.Sleep(ctx, d)
+			if !job.Sleep(ctx, d) {
+				return ctx.Err()
+			}
+			return nil
 		},
 	})
 	if err := r.Print(o, report, func(w *tabwriter.Writer) { writeImportReport(w, report) }); err != nil {

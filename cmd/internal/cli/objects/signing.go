@@ -9,6 +9,7 @@ import (
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/configfile"
 	"example.com/belfry/cmd/internal/cli/cmdutil"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -55,8 +56,8 @@ func revealed(ctx context.Context, c *client.Client, profileID string) (client.S
 		if model.CodeOf(err) != model.CodeLimit || waits == maxRevealWaits {
 			return s, err
 		}
-		if err := cmdutil.Sleep(ctx, time.Second); err != nil {
-			return s, err
+		if !job.Sleep(ctx, time.Second) {
+			return s, ctx.Err()
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/cmd/internal/cli/cmdutil"
+	"example.com/belfry/fsm/job"
 )
 
 // ClusterCommand returns the command "belfry cluster".
@@ -122,8 +123,10 @@ func copiesCommand(o *cmdutil.Options, r *cmdutil.Remote) *cobra.Command {
 			h, err := c.ClusterHealth(ctx)
 			for end := time.Now().Add(wait); err == nil && h.History.State != client.HistoryCopied && time.Now().Before(end); {
 				o.Progress("%s", copiesState(h.History))
-				if err = cmdutil.Sleep(ctx, min(time.Second, time.Until(end))); err == nil {
+				if job.Sleep(ctx, min(time.Second, time.Until(end))) {
 					h, err = c.ClusterHealth(ctx)
+				} else {
+					err = ctx.Err()
 				}
 			}
 			o.Progress("")
@@ -275,7 +278,7 @@ func awaitEmpty(ctx context.Context, o *cmdutil.Options, c *client.Client, id st
 			}
 			o.Progress("%d partitions left", owned)
 		}
-		if cmdutil.Sleep(ctx, cmdutil.PollInterval) != nil {
+		if !job.Sleep(ctx, cmdutil.PollInterval) {
 			if !known {
 				return fmt.Errorf("%s is draining, but it is not known whether its partitions have moved: %w", id, err)
 			}

@@ -13,6 +13,7 @@ import (
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/cmd/internal/cli/cmdutil"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -76,7 +77,7 @@ func awaitGroups(ctx context.Context, o *cmdutil.Options, c *client.Client, coun
 			return groups, nil
 		}
 		o.Progress("waiting for the new groups")
-		if cmdutil.Sleep(ctx, cmdutil.PollInterval) != nil {
+		if !job.Sleep(ctx, cmdutil.PollInterval) {
 			return groups, fmt.Errorf("the cluster has %d event groups, but not all are in use after %s: the change continues once a majority of the nodes is up; see \"belfry cluster nodes\"", count, limit)
 		}
 	}

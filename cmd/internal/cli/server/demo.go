@@ -30,16 +30,13 @@ func DemoCommand(o *cmdutil.Options) *cobra.Command {
 	f.BoolVar(&do.Keep, "keep", false, "keep the data from the previous run")
 	f.BoolVar(&do.Exit, "exit-after-demo", false, "stop when all events have arrived")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		do.Out, do.Launch, do.Fast = o.Stdout, o.Launch, o.Fast
-		do.Command = os.Args[0]
-		if do.Launch == nil {
-			exe, err := os.Executable()
-			if err != nil {
-				return err
-			}
-			do.Launch = demo.Processes(exe)
+		exe, err := os.Executable()
+		if err != nil {
+			return err
 		}
-		err := demo.Run(cmd.Context(), do)
+		do.Launch = demo.Processes(exe)
+		do.Out, do.Fast, do.Command = o.Stdout, o.Fast, os.Args[0]
+		err = demo.Run(cmd.Context(), do)
 		if _, ok := errors.AsType[*demo.UsageError](err); ok {
 			return cmdutil.UsageError{Err: err}
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/belfry/cmd/internal/cli/cmdutil"
+	"example.com/belfry/fsm/job"
 )
 
 func recoverAdminCommand(o *cmdutil.Options) *cobra.Command {
@@ -39,7 +40,7 @@ func recoverAdminCommand(o *cmdutil.Options) *cobra.Command {
 			ctx, cancel := context.WithTimeout(cmd.Context(), wait)
 			defer cancel()
 			for !answered() {
-				if cmdutil.Sleep(ctx, cmdutil.PollInterval) != nil {
+				if !job.Sleep(ctx, cmdutil.PollInterval) {
 					return cmp.Or(cmd.Context().Err(), errors.New("the node has not created the key yet: start it within the hour or check its log. The key works once the node has a quorum"))
 				}
 			}

@@ -14,6 +14,7 @@ import (
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/cmd/internal/cli/cmdutil"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/seal"
 )
 
@@ -168,7 +169,7 @@ func awaitRewrapped(ctx context.Context, c *client.Client, limit time.Duration) 
 		if err == nil && left <= len(st.Damaged) {
 			return st, nil
 		}
-		if cmdutil.Sleep(ctx, cmdutil.PollInterval) != nil {
+		if !job.Sleep(ctx, cmdutil.PollInterval) {
 			if err != nil {
 				return st, fmt.Errorf("the new master key is in use, but it is not known whether all accounts use it yet: %w", err)
 			}

@@ -15,7 +15,7 @@ import (
 const reloadTimeout = time.Minute
 
 // reload has the node read its files again, and says how that went.
-func reload(ctx context.Context, n cmdutil.Reloader, log hclog.Logger) {
+func reload(ctx context.Context, n cmdutil.Node, log hclog.Logger) {
 	ctx, cancel := context.WithTimeout(ctx, reloadTimeout)
 	defer cancel()
 	if err := n.Reload(ctx); err != nil {

@@ -14,7 +14,7 @@ import (
 	"example.com/belfry/config"
 )
 
-// reloadingNode can reload besides.
+// reloadingNode records its reloads.
 type reloadingNode struct {
 	*fakeNode
 	settings func(context.Context) error

@@ -85,10 +85,9 @@ func serve(ctx context.Context, o *cmdutil.Options, l *config.Loader, loaded con
 		return err
 	}
 	var requests <-chan struct{}
-	reloader, _ := n.(cmdutil.Reloader)
-	if reloader != nil && o.Reloads != nil {
+	if o.Reloads != nil {
 		settings := &settings{o: o, loader: l, log: log, inForce: cfg}
-		reloader.OnReload("settings", settings.reload, l.File(o.Environ))
+		n.OnReload("settings", settings.reload, l.File(o.Environ))
 		requests = o.Reloads()
 	}
 	startCtx, cancel := hurry(ctx, o.Fast)
@@ -107,7 +106,7 @@ func serve(ctx context.Context, o *cmdutil.Options, l *config.Loader, loaded con
 		select {
 		case <-requests:
 			manager.reloading()
-			reload(ctx, reloader, log)
+			reload(ctx, n, log)
 			manager.ready(serving)
 		case <-ctx.Done():
 			manager.stopping(cfg.DrainTimeout)

@@ -71,6 +71,12 @@ func (n *fakeNode) BootstrapKey() (string, bool) { return n.key, n.key != "" }
 
 func (n *fakeNode) Done() <-chan error { return n.done }
 
+func (n *fakeNode) Alive() error { return nil }
+
+func (n *fakeNode) OnReload(string, func(context.Context) error, ...string) {}
+
+func (n *fakeNode) Reload(context.Context) error { return nil }
+
 // serving is a serve command that runs in a goroutine.
 type serving struct {
 	node     *fakeNode

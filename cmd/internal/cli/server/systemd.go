@@ -18,13 +18,6 @@ import (
 // notifyTimeout is how long a notification may wait for a service manager that does not read.
 const notifyTimeout = 5 * time.Second
 
-// Lively is a Node that can tell a fault from a trouble.
-type Lively interface {
-	// Alive returns nil while the node works, be it slow or without a quorum. It
-	// does not wait.
-	Alive() error
-}
-
 // supervisor tells the service manager how the process is, by the protocol of
 // sd_notify(3): datagrams of lines to the socket that NOTIFY_SOCKET names. All of
 // it does nothing without that variable.
@@ -97,15 +90,11 @@ func (s *supervisor) watch(ctx context.Context, n cmdutil.Node) {
 	if s.conn == nil || s.every == 0 {
 		return
 	}
-	lively, _ := n.(Lively)
 	tick := time.NewTicker(s.every)
 	defer tick.Stop()
 	hangs := false
 	for {
-		var err error
-		if lively != nil {
-			err = lively.Alive()
-		}
+		err := n.Alive()
 		if err == nil {
 			s.tell("WATCHDOG=1")
 		} else if !hangs {
