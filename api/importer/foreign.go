@@ -8,27 +8,25 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// identify reports whether the server is belfry, which it tells by the reserved channel that only belfry
-// has. If so, it also sets r.me.
-func (r *server) identify(ctx context.Context) (bool, error) {
+// identify sets r.me if the server is belfry. It first asks for the reserved channel that only belfry has.
+// That is not enough, because another server may list any channel, as empty.
+func (r *server) identify(ctx context.Context) error {
 	channels := model.Channels()
 	reserved := channels[slices.IndexFunc(channels, func(c model.Channel) bool { return c.Reserved })]
 	_, err := r.page(ctx, subscriptions.path+reserved.Name, 0)
+	if err == nil {
+		err = r.read(ctx, func() (err error) {
+			r.me, err = r.c.Session(ctx)
+			return err
+		})
+	}
 	if isUnknownPath(err) {
-		return false, nil
+		return nil
 	}
-	if err != nil {
-		return false, err
-	}
-	err = r.read(ctx, func() (err error) {
-		r.me, err = r.c.Session(ctx)
-		return err
-	})
-	if isUnknownPath(err) {
-		err = nil
-	}
-	return true, err
+	return err
 }
+
+func (r *server) isBelfry() bool { return r.me.AccountID != "" }
 
 // defaults are the values of the contract's fields that were never set.
 var defaults = map[string]any{

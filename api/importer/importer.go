@@ -134,17 +134,16 @@ func (m *importer) run(ctx context.Context) error {
 // detectServers finds out which of the servers are belfry.
 func (m *importer) detectServers(ctx context.Context) error {
 	// A refusal comes up again when the subscriptions are read.
-	if _, err := m.from.identify(ctx); err != nil && model.CodeOf(err) != model.CodeForbidden {
+	if err := m.from.identify(ctx); err != nil && model.CodeOf(err) != model.CodeForbidden {
 		return fmt.Errorf("cannot tell whether the source server is belfry: %w", err)
 	}
-	m.fromBelfry = m.from.me.AccountID != "" // another server may list any channel, as empty
-	toBelfry, err := m.to.identify(ctx)
-	if err != nil {
+	if err := m.to.identify(ctx); err != nil {
 		return err
 	}
-	m.report.Foreign, m.temporary, m.validator.to = !toBelfry, map[string]bool{}, m.to
+	m.fromBelfry = m.from.isBelfry()
+	m.report.Foreign, m.temporary, m.validator.to = !m.to.isBelfry(), map[string]bool{}, m.to
 	switch {
-	case !toBelfry:
+	case m.report.Foreign:
 		m.to.limiter = m.from.limiter
 		if m.fromBelfry { // --rate is for servers that are not belfry
 			m.from.limiter = rate.NewLimiter(rate.Inf, 1)

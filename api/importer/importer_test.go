@@ -270,11 +270,8 @@ subscription reports created` {
 // What differs is left as it is, unless it is to be overwritten.
 func TestImport_differences(t *testing.T) {
 	t.Parallel()
-	from, to := newContractServer(t, fromTestKey), newContractServer(t, toTestKey)
+	from, to := newContractServer(t, fromTestKey), belfryServer(t, toTestKey)
 	from.channels("SMS")
-	for _, c := range model.Channels() {
-		to.channels(c.Name)
-	}
 	from.add(t, security.path, `{"authId":"s","type":"BASIC","credentials":{"username":"new","password":"p-in-the-clear"}}`)
 	to.add(t, security.path, `{"authId":"s","type":"BASIC","credentials":{"username":"old","password":"********"}}`)
 	from.add(t, profiles.path, `{"profileId":"p","webhook":{"notifyUrl":"https://x.example"},"enabledSSLProtocols":["TLSv1.3","TLSv1.2"]}`,
@@ -309,11 +306,8 @@ func TestImport_differences(t *testing.T) {
 // An import that was cut off continues and creates nothing twice.
 func TestImport_continues(t *testing.T) {
 	t.Parallel()
-	from, to := newContractServer(t, fromTestKey), newContractServer(t, toTestKey)
+	from, to := newContractServer(t, fromTestKey), belfryServer(t, toTestKey)
 	from.channels("SMS")
-	for _, c := range model.Channels() {
-		to.channels(c.Name)
-	}
 	from.add(t, profiles.path, `{"profileId":"p","webhook":{"notifyUrl":"https://x.example"}}`)
 	for i := range 250 {
 		from.add(t, subscriptions.path+"SMS", fmt.Sprintf(`{"subscriptionId":"s%d","events":[],"profile":{"profileId":"p"}}`, i))
@@ -339,11 +333,8 @@ func TestImport_continues(t *testing.T) {
 
 func TestImport_limits(t *testing.T) {
 	t.Parallel()
-	from, to := newContractServer(t, fromTestKey), newContractServer(t, toTestKey)
+	from, to := newContractServer(t, fromTestKey), belfryServer(t, toTestKey)
 	from.channels("SMS")
-	for _, c := range model.Channels() {
-		to.channels(c.Name)
-	}
 	var fields strings.Builder
 	for i := range maxIgnored + 1 {
 		fmt.Fprintf(&fields, `,"m%04d":1`, i)
@@ -357,10 +348,7 @@ func TestImport_limits(t *testing.T) {
 // A list that the other server refuses does not keep the others from being copied.
 func TestImport_unreadList(t *testing.T) {
 	t.Parallel()
-	from, to := oldServer(t), newContractServer(t, toTestKey)
-	for _, c := range model.Channels() {
-		to.channels(c.Name)
-	}
+	from, to := oldServer(t), belfryServer(t, toTestKey)
 	to.add(t, security.path, `{"authId":"clear","type":"BASIC","credentials":{"username":"u","password":"********"}}`)
 	from.before = func(w http.ResponseWriter, r *http.Request) bool {
 		if r.URL.Path != security.path {
@@ -380,9 +368,8 @@ func TestImport_unreadList(t *testing.T) {
 
 func TestImport_warnsOfResponseRegex(t *testing.T) {
 	t.Parallel()
-	from, to := newContractServer(t, fromTestKey), newContractServer(t, toTestKey)
+	from, to := newContractServer(t, fromTestKey), belfryServer(t, toTestKey)
 	from.channels("SMS")
-	to.channels("SMS", "BELFRY")
 	from.add(t, profiles.path,
 		`{"profileId":"lax","webhook":{"notifyUrl":"https://a.example/"},"responseRegex":"[0-9]+"}`,
 		`{"profileId":"example","webhook":{"notifyUrl":"https://a.example/"},"responseRegex":"[1-9][0-9]"}`)
@@ -406,10 +393,7 @@ func TestImport_onlyHere(t *testing.T) {
 		{subscriptions.path + "BELFRY", `{"subscriptionId":"x",` + sub, "subscription x onlyHere", ""},
 		{subscriptions.path + "SMS", `{"subscriptionId":"both","filter":"false",` + sub, "", "subscription SMS/both"},
 	} {
-		from, to := newContractServer(t, fromTestKey), newContractServer(t, toTestKey)
-		for _, c := range model.Channels() {
-			to.channels(c.Name)
-		}
+		from, to := newContractServer(t, fromTestKey), belfryServer(t, toTestKey)
 		from.add(t, subscriptions.path+"SMS", `{"subscriptionId":"both",`+sub)
 		if tc.state != "" {
 			to.add(t, subscriptions.path+"SMS", `{"subscriptionId":"both",`+sub)

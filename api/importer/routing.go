@@ -68,7 +68,7 @@ func (ch *checkedChannel) idsInOrder(o routing.Overlap) (first, second string) {
 }
 
 func (r *router) begin(from, to *server, toForeign bool) {
-	r.to, r.fromForeign, r.toForeign = to, from.me.AccountID == "", toForeign
+	r.to, r.fromForeign, r.toForeign = to, !from.isBelfry(), toForeign
 	r.source, r.target = cmp.Or(from.me.Routing, model.RoutingAll), to.me.Routing // a source of release 0.3 has no routing
 	if r.fromForeign {
 		r.source = model.RoutingBest

@@ -35,6 +35,10 @@ func listServer(tb testing.TB, key string, lists map[string]string) (url string,
 		if r.Method != http.MethodGet && !r.URL.Query().Has("dryRun") {
 			changes.Add(1)
 		}
+		if key == clitest.NodeKey && r.URL.Path == "/auth/1/session" {
+			fmt.Fprint(w, `{"accountId":"acme","routing":"ALL"}`)
+			return
+		}
 		if !strings.HasPrefix(r.URL.Path, "/subscriptions/") {
 			fmt.Fprint(w, "{}")
 			return
