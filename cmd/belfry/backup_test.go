@@ -54,6 +54,8 @@ func TestBackup_littleMemory(t *testing.T) {
 }
 
 // A node with its master key in the data directory refuses --backup-to, and takes backups once its advice is followed.
+//
+//test:long
 func TestServe_backupNeedsKeyElsewhere(t *testing.T) {
 	t.Parallel()
 	c := &tokenCluster{dir: t.TempDir(), base: freeBase(t, 1)}

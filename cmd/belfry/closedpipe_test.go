@@ -9,6 +9,8 @@ import (
 )
 
 // A node whose log reader is gone starts and stops as usual.
+//
+//test:long
 func TestServe_closedLog(t *testing.T) {
 	t.Parallel()
 	r, w, err := os.Pipe()

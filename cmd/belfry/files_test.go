@@ -10,6 +10,8 @@ import (
 )
 
 // TestDocs_files types the commands of docs/guides/files.md, and wants what the page shows.
+//
+//test:long
 func TestDocs_files(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../../docs/guides/files.md")

@@ -203,6 +203,8 @@ func TestCluster_byTokens(t *testing.T) {
 
 // A backup brings the authority along: further nodes enter the restored cluster by its
 // tokens, and clients go on trusting it.
+//
+//test:long
 func TestCluster_restoredWithItsAuthority(t *testing.T) {
 	t.Parallel()
 	c := &tokenCluster{dir: t.TempDir(), base: freeBase(t, 2)}

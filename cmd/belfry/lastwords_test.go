@@ -70,6 +70,8 @@ func TestScribe(t *testing.T) {
 
 // Everything that a node writes to a log in JSON is JSON: also when it crashes,
 // and when it cannot start. With a log in text it is text.
+//
+//test:long
 func TestServe_lastWords(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {

@@ -19,6 +19,8 @@ import (
 
 // TestListen: an application gets signed webhooks in order, again after it hung up or
 // refused, and Ctrl-C leaves nothing behind.
+//
+//test:long
 func TestListen(t *testing.T) {
 	t.Parallel()
 	const key = "listen-test-key-0123456"

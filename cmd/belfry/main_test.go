@@ -178,6 +178,8 @@ func TestServe_contract(t *testing.T) {
 }
 
 // Without BELFRY_ADMIN_KEY a key is made, goes to a file and not to the log, and works.
+//
+//test:long
 func TestServe_bootstrapKey(t *testing.T) {
 	t.Parallel()
 	dir, base := t.TempDir(), freeBase(t, 1)
@@ -239,6 +241,8 @@ func TestServe_refuses(t *testing.T) {
 }
 
 // What "make run" and "make cluster" do, twice in the same directory.
+//
+//test:long
 func TestDemo(t *testing.T) {
 	t.Parallel()
 	for _, nodes := range []string{"1", "3"} {

@@ -42,6 +42,8 @@ func startThree(tb testing.TB, key string) (nodes []running, urls []string) {
 // TestPublisher_nodeKilled: a service posts with the client while the leader of its
 // three nodes is killed. Every event gets a receipt, and a webhook gets every event,
 // none as two.
+//
+//test:long
 func TestPublisher_nodeKilled(t *testing.T) {
 	t.Parallel()
 	const events, key = 3000, "publisher-test-key-0123"

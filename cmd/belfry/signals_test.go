@@ -63,6 +63,8 @@ func TestSignals(t *testing.T) {
 }
 
 // SIGHUP reloads a node, which goes on with its work.
+//
+//test:long
 func TestServe_hangup(t *testing.T) {
 	t.Parallel()
 	dir, base := t.TempDir(), freeBase(t, 1)

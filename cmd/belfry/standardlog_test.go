@@ -12,6 +12,8 @@ import (
 )
 
 // net/http logs what an endpoint sends after its response. The node's log has only the fact.
+//
+//test:long
 func TestServe_standardLog(t *testing.T) {
 	t.Parallel()
 	const key, remoteText = "standard-log-test-key-0123", "text-of-the-endpoint"

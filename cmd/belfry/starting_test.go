@@ -8,6 +8,8 @@ import (
 )
 
 // A first node that waits for the others, and so has no master key yet, answers its probes.
+//
+//test:long
 func TestServe_probesWhileWaiting(t *testing.T) {
 	t.Parallel()
 	base := freeBase(t, 2)

@@ -12,6 +12,8 @@ import (
 
 // TestTraces: the trace of an event reaches the webhook and the collector, also in a
 // retry after a restart. Without a collector nothing is passed on.
+//
+//test:long
 func TestTraces(t *testing.T) {
 	t.Parallel()
 	const key, trace = "traces-test-key-0123456", "4bf92f3577b34da6a3ce929d0e0e4736"

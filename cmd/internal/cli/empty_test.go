@@ -62,6 +62,7 @@ func TestTree_emptyFlags(t *testing.T) {
 	}
 }
 
+//test:long
 func TestTree_emptySelectors(t *testing.T) {
 	t.Parallel()
 	url, dir := untouchedNode(t), t.TempDir()

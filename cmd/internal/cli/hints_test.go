@@ -88,6 +88,7 @@ func TestHints(t *testing.T) {
 	clitest.RunIn(t, dir, clitest.OptionsFor(admin), "search", "nothing").Expect(t, cli.ExitOK, "only the account acme, which the context selects")
 }
 
+//test:long
 func TestTree_suggestions(t *testing.T) {
 	t.Parallel()
 	for _, cmd := range allCommands(cli.Root()) {

@@ -62,6 +62,8 @@ func remoteLines(t *testing.T, other string) map[*cobra.Command][]string {
 }
 
 // INV cli-key-to-nodes.
+//
+//test:long
 func TestTree_keyGoesOnlyToNodes(t *testing.T) {
 	t.Parallel()
 	node := clitest.NodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

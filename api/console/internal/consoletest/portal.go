@@ -42,9 +42,19 @@ func PortalRequest(t *testing.T, c http.Handler, method, path string, headers ..
 // operatorWords matches the words that customers must not see. n1 to n3 are the fixtures' nodes.
 var operatorWords = regexp.MustCompile(`\b(?i:nodes?|rafts?|quorum|clusters?|leaders?|voters?|partitions?|outbox|n[123])\b|\bbelfry [a-z]|· belfry`)
 
+// snippetWords removes what only looks like those words in code snippets.
+var snippetWords = strings.NewReplacer("Node.js", "", `"node:`, "")
+
 // PortalLeaks returns the texts in a response that are meant for operators, and its addresses that leave
 // the portal.
-func PortalLeaks(t *testing.T, res *httptest.ResponseRecorder) (found []string) {
+func PortalLeaks(t *testing.T, res *httptest.ResponseRecorder) []string {
+	t.Helper()
+	return newLeaks(t, res, map[string]bool{})
+}
+
+// newLeaks is [PortalLeaks] without the texts in seen, to which it adds the others. Pages share most
+// of their texts, and searching them is slow.
+func newLeaks(t *testing.T, res *httptest.ResponseRecorder, seen map[string]bool) (found []string) {
 	t.Helper()
 	if to := res.Header().Get("Location"); to != "" && !strings.HasPrefix(to, Portal+"/") {
 		found = append(found, "redirect to "+to)
@@ -54,7 +64,11 @@ func PortalLeaks(t *testing.T, res *httptest.ResponseRecorder) (found []string) 
 		t.Fatal(err)
 	}
 	read := func(text string) {
-		text = strings.NewReplacer("Node.js", "", `"node:`, "").Replace(text) // of snippets
+		if seen[text] {
+			return
+		}
+		seen[text] = true
+		text = snippetWords.Replace(text)
 		if at := operatorWords.FindStringIndex(text); at != nil {
 			found = append(found, text[max(0, at[0]-50):min(len(text), at[1]+50)])
 		}
@@ -119,7 +133,7 @@ func (p Pages) testPortalWords(t *testing.T) {
 			all = append(all, Fixture{Screen: s.Path, Path: strings.NewReplacer("{", "", "}", "").Replace(s.Path)})
 		}
 	}
-	tried, told := map[string]bool{}, map[string]bool{}
+	tried, told, seen := map[string]bool{}, map[string]bool{}, map[string]bool{}
 	for _, f := range all {
 		cases, methods := troubles, []string{http.MethodGet, http.MethodPost}
 		if tried[f.Screen] || !open[f.Screen] {
@@ -131,7 +145,7 @@ func (p Pages) testPortalWords(t *testing.T) {
 			trouble(api.AsCustomer())
 			c := New(t, withoutNode(api))
 			for _, method := range methods {
-				for _, s := range PortalLeaks(t, PortalRequest(t, c, method, f.Path)) {
+				for _, s := range newLeaks(t, PortalRequest(t, c, method, f.Path), seen) {
 					if !told[s] {
 						t.Errorf("%s %s (%s): a customer sees %q", method, f.Path, f.Kind, s)
 					}

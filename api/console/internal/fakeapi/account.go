@@ -73,7 +73,12 @@ func (a Account) Behind(f *API) {
 	}))
 	for _, p := range a.Profiles[:min(len(a.Profiles), 20)] {
 		f.Set("GET /subscriptions/1/profiles/"+p.ProfileID, p)
-		subs := slices.DeleteFunc(slices.Clone(all), func(s client.ChannelSubscription) bool { return s.Profile.ProfileID != p.ProfileID })
+		subs := []client.ChannelSubscription{}
+		for i := range all {
+			if all[i].Profile.ProfileID == p.ProfileID {
+				subs = append(subs, all[i])
+			}
+		}
 		e := client.Endpoint{Profile: p, Subscriptions: subs[:min(len(subs), model.MaxEndpointSubscriptions)], TotalSubscriptions: len(subs)}
 		f.Set("GET /subscriptions/1/endpoints/"+p.ProfileID, Tagged{EndpointTag, e})
 	}

@@ -72,17 +72,18 @@ func TestSetup_referrers(t *testing.T) {
 // A page asks the API a bounded number of times, whatever is behind it.
 func TestSetup_requests(t *testing.T) {
 	t.Parallel()
+	api := fakeapi.New()
+	fakeapi.Crowd().Behind(api)
 	for path, most := range map[string]int{
 		"/subscriptions?q=s0": 2, "/subscriptions?page=50": 2 + web.PageSize, "/profiles?q=p": 1, "/profiles?authId=a00001": 1, "/authentication?q=a": 1, "/certificates?q=c": 1,
 		"/profiles/p00000": 2, "/profiles/p00000/delete": 2, "/authentication/a00000": 2, "/certificates/c00000": 2,
 		"/hierarchy": 2 + setup.DrawnMost, "/hierarchy?q=p0": 3 + setup.DrawnMost, "/hierarchy?q=SMS": 3 + 2*setup.DrawnMost, "/hierarchy?page=9": 1 + setup.DrawnMost,
 	} {
-		api := fakeapi.New()
-		fakeapi.Crowd().Behind(api)
+		before := len(api.Seen("GET /subscriptions/1/"))
 		if res := consoletest.Get(t, consoletest.New(t, api), path); res.Code != http.StatusOK {
 			t.Fatalf("%s: %d", path, res.Code)
 		}
-		if n := len(api.Seen("GET /subscriptions/1/")); n == 0 || n > most {
+		if n := len(api.Seen("GET /subscriptions/1/")) - before; n == 0 || n > most {
 			t.Errorf("%s made %d requests, at most %d", path, n, most)
 		}
 	}
