@@ -12,22 +12,6 @@ import (
 // Erasures reads the erasures of the cluster as this node has them, and changes them.
 type Erasures struct{ Writer *Writer }
 
-// Allowed returns CodeConflict while a member does not know erasures.
-func (e Erasures) Allowed() error { return e.Writer.allowsFrom(model.LevelThree, "") }
-
-// AllowsDraft returns an error if the feature level is too low for the erasure: a list of terms needs
-// level four.
-func (e Erasures) AllowsDraft(d model.ErasureDraft) error {
-	if err := e.Allowed(); err != nil || d.Terms == 0 {
-		return err
-	}
-	level, err := e.Writer.o.Store.FeatureLevel()
-	if err == nil && level < model.LevelFour {
-		return errListsNeedUpgrade()
-	}
-	return err
-}
-
 // Start creates the job of an account. Its terms are sealed first.
 func (e Erasures) Start(ctx context.Context, by model.Actor, a model.Account, id string, d model.ErasureDraft) (x model.Erasure, err error) {
 	x = model.Erasure{Account: a.ID, ID: id, Kind: d.Kind(), Of: a.EventName(), EventID: d.EventID, Terms: d.Terms, Before: d.Before.UTC()}
@@ -122,9 +106,6 @@ func (e Erasures) Work(known time.Time) (ErasureWork, error) {
 
 // Index returns a number that changes whenever the result of Work may have changed. It reads no file.
 func (e Erasures) Index() uint64 { return e.Writer.o.Store.AppliedIndex() }
-
-// AllowsAhead reports whether the feature level allows model.ErasureProgress.Ahead.
-func (e Erasures) AllowsAhead() bool { return e.Writer.allowsFrom(model.LevelFour, "") == nil }
 
 // Progress returns what the leader has last recorded of the members, while jobs are unfinished.
 func (e Erasures) Progress() ([]model.ErasureProgress, error) {
