@@ -35,10 +35,16 @@ func TestStore_reference(t *testing.T) {
 		from, to uint64 // the feature level at the start, and the highest that the stream sets
 		commands int
 	}{
-		{now, now, 8_000}, {0, now, 8_000},
-		{now, now, 15_000}, {now, now, 15_000}, {now, now, 15_000},
+		{now, now, 8_000},
+		{0, now, 8_000},
+		{now, now, 15_000},
+		{now, now, 15_000},
+		{now, now, 15_000},
 		// The logs of releases 0.2 to 0.5.
-		{0, model.LevelTwo, 15_000}, {0, model.LevelThree, 15_000}, {0, model.LevelFour, 15_000}, {0, model.LevelFive, 15_000},
+		{0, model.LevelTwo, 15_000},
+		{0, model.LevelThree, 15_000},
+		{0, model.LevelFour, 15_000},
+		{0, model.LevelFive, 15_000},
 	} {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			t.Parallel()

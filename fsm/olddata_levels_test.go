@@ -214,7 +214,8 @@ func TestScopes_level(t *testing.T) {
 	u.Scopes = k.Scopes
 	mustDo(t, s, CreateUser{head(epoch), testUser("a", "u")})
 	for _, c := range []Command{
-		CreateKey{head(epoch), k}, CreateUser{head(epoch), u},
+		CreateKey{head(epoch), k},
+		CreateUser{head(epoch), u},
 		CreateKey{head(epoch), testKey("a", "k", model.ScopeAdminEvents)},
 		UpdateUser{head(epoch), "a", "u", model.UserPatch{Scopes: model.Some([]model.Scope{model.ScopeAdminEvents})}},
 	} {
