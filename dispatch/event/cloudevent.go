@@ -317,7 +317,7 @@ func (c *cloudEvent) checkType(d *decoder) *Error {
 		case len(owners) > 1:
 			return byCatalogue(at, "must have the form CHANNEL.EVENT, because several channels have this event: "+several(owners))
 		case known == UnknownChannel && d.hasOwnChannels():
-			return d.unknown(channel, "", at, "is not an event of an own channel, and does not begin with a known channel")
+			return byCatalogue(at, "is not an event of an own channel, and does not begin with a known channel")
 		case !qualified:
 			return byCatalogue(at, "must have the form CHANNEL.EVENT, such as SMS.DELIVERY")
 		}
@@ -325,9 +325,9 @@ func (c *cloudEvent) checkType(d *decoder) *Error {
 	c.e.Channel, c.e.Name = channel, name
 	switch known {
 	case UnknownChannel:
-		return d.unknown(channel, "", at, "does not begin with a known channel")
+		return byCatalogue(at, "does not begin with a known channel")
 	case UnknownEvent:
-		return d.unknown(channel, name, at, "does not name an event of this channel")
+		return byCatalogue(at, "does not name an event of this channel")
 	case ArchivedEvent:
 		c.archived = byCatalogue(at, archived)
 	case ReservedChannel:

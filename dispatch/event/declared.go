@@ -1,7 +1,6 @@
 package event
 
 import (
-	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -82,13 +81,6 @@ func (d *decoder) shown(channels []string) []string {
 
 func (d *decoder) hasOwnChannels() bool {
 	return slices.ContainsFunc(d.o.Catalogue.Channels(), func(c model.Channel) bool { return c.Own })
-}
-
-// unknown returns the error for a channel or event that is not in the catalogue. If a pending upgrade adds
-// the name, the error says so instead of giving reason.
-func (d *decoder) unknown(channel, name, pointer, reason string) *Error {
-	awaited := d.o.Catalogue.Awaited(channel, name)
-	return &Error{Pointer: pointer, Reason: cmp.Or(awaited, reason), ByCatalogue: true, Awaited: awaited != ""}
 }
 
 // shadowsOwn reports whether the CloudEvents type CHANNEL.EVENT names both an event that feature level

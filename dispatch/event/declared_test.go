@@ -9,19 +9,15 @@ import (
 
 func TestDecode_namesOfLevelFour(t *testing.T) {
 	t.Parallel()
-	const upgrade = "upgrade the others first"
-	early := model.BuiltInAt(model.LevelThree)
 	own := []model.ChannelSpec{{Name: "INSTAGRAM", Own: true, Events: []model.EventType{{Name: "RCS.PROVIDER_UPDATE"}}}}
 	for _, tc := range []struct {
 		catalogue                    *model.Catalogue
 		channel, name, posted, cloud string
 	}{
 		{nil, "INSTAGRAM", "DELIVERY", "to INSTAGRAM", "to INSTAGRAM"},
-		{early, "INSTAGRAM", "DELIVERY", upgrade, upgrade},
-		{early, "RCS", "PROVIDER_UPDATE", upgrade, upgrade},
-		{early, "SMS", "PROVIDER_UPDATE", "of this channel", "of this channel"},
-		{model.NewCatalogueAt(model.LevelThree, own), "INSTAGRAM", "DELIVERY", "of this channel", "of this channel"},
-		{model.NewCatalogue(own), "RCS", "PROVIDER_UPDATE", "to RCS", "to INSTAGRAM"},
+		{nil, "SMS", "PROVIDER_UPDATE", "of this channel", "of this channel"},
+		{model.NewCatalogueAt(model.FeatureLevel, own), "INSTAGRAM", "DELIVERY", "of this channel", "of this channel"},
+		{model.NewCatalogueAt(model.FeatureLevel, own), "RCS", "PROVIDER_UPDATE", "to RCS", "to INSTAGRAM"},
 	} {
 		check := func(form Form, body, want string) {
 			var got string
@@ -31,7 +27,7 @@ func TestDecode_namesOfLevelFour(t *testing.T) {
 				got = "to " + es[0].Channel
 			}
 			if !strings.Contains(got, want) {
-				t.Errorf("%s at level %d: %s, want %s", body, tc.catalogue.Level(), got, want)
+				t.Errorf("%s: %s, want %s", body, got, want)
 			}
 		}
 		check(FormJSON, `{"channel":"`+tc.channel+`","event":"`+tc.name+`","payload":{}}`, tc.posted)

@@ -39,8 +39,6 @@ type Error struct {
 	TooLarge bool
 	// ByCatalogue: with another catalogue the event might be right.
 	ByCatalogue bool
-	// Awaited reports whether the event may be valid once all nodes are upgraded.
-	Awaited bool
 	// BySchema reports whether the error comes from Options.CheckPayload. If so, Pointer and Reason may
 	// quote the payload.
 	BySchema bool
@@ -434,9 +432,9 @@ func (d *decoder) complete(e *Event, at string) *Error {
 	var closed *Error
 	switch d.o.Known(e.Channel, e.Name) {
 	case UnknownChannel:
-		return d.unknown(e.Channel, "", at+"/channel", "is not a known channel")
+		return byCatalogue(at+"/channel", "is not a known channel")
 	case UnknownEvent:
-		return d.unknown(e.Channel, e.Name, at+"/event", "is not an event of this channel")
+		return byCatalogue(at+"/event", "is not an event of this channel")
 	case ArchivedEvent:
 		closed = byCatalogue(at+"/event", archived)
 	case ReservedChannel:

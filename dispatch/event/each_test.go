@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"example.com/belfry/fsm/model"
 )
 
 const eachGood = `{"eventId":"good","channel":"SMS","event":"DELIVERY","payload":{}}`
@@ -93,17 +91,6 @@ func TestDecodeEach_cloudEvents(t *testing.T) {
 		if got := outcomes(DecodeEachBinary(header, []byte("{}"), eachOptions())); !slices.Equal(got, want[i:i+1]) {
 			t.Errorf("binary %s: %q", kind, got)
 		}
-	}
-}
-
-// A type that an upgrade brings is told from one that nobody knows.
-func TestDecodeEach_awaited(t *testing.T) {
-	t.Parallel()
-	o := eachOptions()
-	o.Catalogue = model.NewCatalogueAt(model.LevelThree, nil)
-	b, err := DecodeEach([]byte("["+strings.Replace(eachGood, "SMS", model.ChannelInstagram, 1)+","+strings.Replace(eachGood, "SMS", "NONE", 1)+"]"), FormJSON, o)
-	if err != nil || len(b.Faults) != 2 || !b.Faults[0].Awaited || b.Faults[1].Awaited {
-		t.Errorf("%q, %v", outcomes(b), err)
 	}
 }
 
