@@ -265,7 +265,7 @@ func parseFile(c *Config, b []byte) ([]string, error) {
 		if errors.Is(err, io.EOF) {
 			return nil, nil
 		}
-		return nil, errors.New(strings.TrimPrefix(err.Error(), "yaml: "))
+		return nil, errors.New(strings.TrimPrefix(err.Error(), "yaml: ") + "; if you copied the text, remove code fences and no-break spaces")
 	}
 	var more yaml.Node
 	if err := dec.Decode(&more); !errors.Is(err, io.EOF) {

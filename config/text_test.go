@@ -79,8 +79,8 @@ func TestLoad_existingDirectory(t *testing.T) {
 func TestParseFile_copied(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
-		"nodeId: n1\ndataDir:\u00a0data\nlogLevel: info\n": "line 2: could not find expected ':'",
-		"```yaml\nnodeId: n1\n```\n":                       "character that cannot start any token",
+		"nodeId: n1\ndataDir:\u00a0data\nlogLevel: info\n": "no-break spaces",
+		"```yaml\nnodeId: n1\n```\n":                       "remove code fences",
 	} {
 		if _, err := parseFile(new(Config), []byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v", text, err)
