@@ -7,13 +7,6 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// AccountReader is a Resolver that can tell whether an account is disabled.
-type AccountReader interface {
-	Resolver
-	// ReadAccount returns the account with an EventName. CodeNotFound: it is gone.
-	ReadAccount(account string) (model.Account, error)
-}
-
 // Why a pending delivery waits for somebody, as shown to users.
 const (
 	waitsAccount  = "its account is disabled"
@@ -22,17 +15,6 @@ const (
 	waitsHTTPS    = "its endpoint uses plain HTTP, which this service does not allow"
 )
 
-// readAccount reads an account as far as the Resolver can.
-func (d *Dispatcher) readAccount(account string) (model.Account, error) {
-	switch r := d.opts.Resolver.(type) {
-	case AccountReader:
-		return r.ReadAccount(account)
-	case AccountResolver:
-		return model.Account{}, r.Account(account)
-	}
-	return model.Account{}, nil
-}
-
 // accountDisabled reports whether nothing may go out for an account.
 //
 // INV dispatch-disabled-account-silent: no request starts and no poll is answered with events
@@ -40,7 +22,7 @@ func (d *Dispatcher) readAccount(account string) (model.Account, error) {
 //
 //go:noinline // the copy of the account would lie on the stack of each caller, which includes every connection's writer
 func (d *Dispatcher) accountDisabled(account string) bool {
-	a, err := d.readAccount(account)
+	a, err := d.opts.Resolver.ReadAccount(account)
 	return err == nil && a.Disabled
 }
 

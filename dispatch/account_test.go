@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
 )
@@ -171,19 +170,13 @@ func TestUpkeep_disabledAccount(t *testing.T) {
 
 func TestUpkeep_deletedAccount(t *testing.T) {
 	bubble(t, func(w *world) {
-		w.raise()
 		w.start()
 		w.bury("p", 3)
 		w.config.edit(func() { w.config.closed = map[string]bool{"acme": true} })
 		defer w.lead(1)()
-		for i, want := range []int{3, 0} {
-			pass(purgeInterval)
-			if w.store.Stats().DeadLetters != want {
-				w.t.Errorf("at feature level %d: %+v", 2+i, w.store.Stats())
-			}
-			if _, _, err := w.group.Propose(w.t.Context(), outbox.Encode(&outbox.Raise{Level: model.LevelThree})); err != nil {
-				w.t.Fatal(err)
-			}
+		pass(purgeInterval)
+		if st := w.store.Stats(); st.DeadLetters != 0 {
+			w.t.Errorf("the account has left %+v", st)
 		}
 	})
 }

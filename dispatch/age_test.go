@@ -42,7 +42,6 @@ func TestDispatcher_jobRestartsAge(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(w *world) {
-				w.mustPropose(&outbox.Raise{Level: model.LevelFour})
 				w.sender.script(always(webhook.ClassTemporary, 404))
 				w.switches(true, agesInAnHour)
 				w.start()
@@ -66,7 +65,6 @@ func TestDispatcher_jobRestartsAge(t *testing.T) {
 func TestPull_recoveryRestartsAge(t *testing.T) {
 	bubble(t, func(w *world) {
 		aging := func(p *model.Profile) { pulls(p); agesInAnHour(p) }
-		w.mustPropose(&outbox.Raise{Level: model.LevelFour})
 		p := w.startPulling()
 		w.switches(true, aging)
 		ids := w.accept("p", flatEvent(`1`))

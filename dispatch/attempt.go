@@ -70,7 +70,7 @@ func (d *Dispatcher) leased() bool {
 // owns reports whether the partition of an attempt is still this node's. The scheduler learns
 // of a new table later than the drain does, which gives the lease back when it sees it.
 func (d *Dispatcher) owns(a *attempt) bool {
-	slot := d.opts.Slot(a.request.deliveries[0].Partition)
+	slot := d.opts.Ownership.Slot(a.request.deliveries[0].Partition)
 	return slot.Owner == d.opts.NodeID && slot.Epoch == a.epoch
 }
 
@@ -167,28 +167,17 @@ func (d *Dispatcher) destination(o *outbox.Delivery) (*webhook.Destination, erro
 	if o.Target.ProfileID != "" {
 		return d.opts.Resolver.Resolve(o.Event.Account, o.Target.ProfileID)
 	}
-	defaults, err := d.defaults()
+	defaults, err := d.opts.Resolver.Defaults()
 	if err != nil {
 		return nil, err
 	}
-	dest := &webhook.Destination{
+	return &webhook.Destination{
 		Account: o.Event.Account, Version: 1, URL: o.Target.URL, ContentType: cmp.Or(o.Target.ContentType, model.DefaultContentType),
 		ConnectTimeout: model.DefaultConnectTimeoutMs * time.Millisecond,
 		ReadTimeout:    model.DefaultReadTimeoutMs * time.Millisecond,
 		UserAgent:      defaults.UserAgent, HeaderPrefix: defaults.HeaderPrefix, FormStyle: defaults.FormStyle(), OldForms: true,
-	}
-	if r, ok := d.opts.Resolver.(SigningResolver); ok {
-		dest.Signing = r.Signing(o.Event.Account)
-	}
-	return dest, nil
-}
-
-// defaults are what deliveries without a profile have in place of its settings.
-func (d *Dispatcher) defaults() (model.ProfileDefaults, error) {
-	if r, ok := d.opts.Resolver.(DefaultsResolver); ok {
-		return r.Defaults()
-	}
-	return model.ProfileDefaults{}, nil
+		Signing: d.opts.Resolver.Signing(o.Event.Account),
+	}, nil
 }
 
 // try sends request q, whose buffer must be set. If cause is not nil, it says why there is no destination, and
@@ -264,7 +253,7 @@ func (d *Dispatcher) judge(a *attempt, res webhook.Result) {
 		}
 		f := failure{
 			attempt: first.Attempt - first.Base + 1, at: now, retryAfter: res.RetryAfter, jitter: d.opts.Jitter(), throttled: first.Throttled,
-			rateLimited: res.StatusCode == http.StatusTooManyRequests && res.RetryAfter > 0 && d.levelThree(first.Group),
+			rateLimited: res.StatusCode == http.StatusTooManyRequests && res.RetryAfter > 0,
 		}
 		// The youngest member decides about maxAge, so that none is given up
 		// too early.
@@ -294,16 +283,12 @@ func (d *Dispatcher) judge(a *attempt, res webhook.Result) {
 		status, nextAt = event.StatusRetrying, now
 	}
 	a.settlements = settlements(a.request.deliveries, a.epoch, outbox.Settlement{
-		Status: status, NextAt: nextAt, Throttled: throttled, WebhookID: d.recordedID(&a.request, status),
+		Status: status, NextAt: nextAt, Throttled: throttled, WebhookID: recordedID(&a.request, status),
 		Failure: failureOf(status, res),
 	}, 1)
 	if status == event.StatusRetrying { // the settlements of a batch that is split only describe the attempt in the history
 		d.metrics.deliveries.WithLabelValues(string(status)).Add(float64(len(a.settlements)))
 	}
-}
-
-func (d *Dispatcher) levelThree(group int) bool {
-	return d.opts.Groups.Store(group).Level() >= model.LevelThree
 }
 
 // failureOf is the failure recorded in a dead letter.
@@ -344,7 +329,7 @@ func (d *Dispatcher) record(a *attempt, dest *webhook.Destination, res webhook.R
 	}
 	first, status := &a.request.deliveries[0], a.settlements[0].Status
 	replaced := d.opts.Figures != nil && d.replaced(a)
-	sent, sentWith := d.sentOf(&a.request)
+	sent, sentWith := sentOf(&a.request)
 	if status.Final() {
 		a.ends = make([]outcomes.End, len(a.settlements))
 	}

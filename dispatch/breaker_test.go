@@ -33,12 +33,7 @@ func deliveriesOf(es ...event.Event) []outbox.Delivery {
 func TestDispatcher_breaker(t *testing.T) {
 	bubble(t, func(w *world) {
 		t := w.t
-		var told []string
-		w.opts.OnNotice = func(n report.Notice) {
-			w.sender.mu.Lock()
-			defer w.sender.mu.Unlock()
-			told = append(told, n.Name+" "+n.ProfileID)
-		}
+		k := watch(w, nil)
 		down := true
 		w.sender.script(func(ctx context.Context, _ int, _ *webhook.Request) webhook.Result {
 			w.sender.mu.Lock()
@@ -85,14 +80,13 @@ func TestDispatcher_breaker(t *testing.T) {
 		if used != len(log) {
 			t.Errorf("attempts used up: got %d, want the %d that were sent", used, len(log))
 		}
+		k.owes("p failing(temporary 0) 0")
 		w.sender.mu.Lock()
 		down = false
 		w.sender.mu.Unlock()
 		pass(10 * time.Hour)
 		w.wantPending(0)
-		if diff := cmp.Diff([]string{"destination.failing p", "destination.recovered p"}, told); diff != "" {
-			t.Errorf("notices (-want +got):\n%s", diff)
-		}
+		k.owes("p failing(temporary 0) 0, p recovered 0")
 	})
 }
 

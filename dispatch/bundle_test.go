@@ -22,7 +22,7 @@ import (
 
 // cuttable is a proposer of a node that can be cut off, as if it had died.
 type cuttable struct {
-	Proposer
+	outbox.Proposer
 	off atomic.Bool
 }
 
@@ -46,7 +46,8 @@ func newPair(w *world, edit func(p *model.Profile)) *pair {
 	p := &pair{nodes: [2]*world{w, w.peer("n2")}, epoch: 1}
 	for i, n := range p.nodes {
 		p.cut[i] = &cuttable{Proposer: w.group}
-		n.opts.Proposer, n.opts.DrainTimeout = p.cut[i], time.Second
+		n.proposeThrough(p.cut[i])
+		n.opts.DrainTimeout = time.Second
 		n.profile("p", edit)
 	}
 	w.sender.script(func(ctx context.Context, _ int, _ *webhook.Request) webhook.Result {
@@ -343,7 +344,7 @@ func TestBundle_looksAgain(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(w *world) {
 				w.profile("p", nil)
-				w.opts.Proposer = dispatchtest.Slow{Proposer: w.group, Delay: 2 * time.Second}
+				w.proposeThrough(dispatchtest.Slow{Proposer: w.group, Delay: 2 * time.Second})
 				ids := w.accept("p", numberedFrom(0, 3)...)
 				w.start()
 				pass(3 * time.Second) // claimed, and the bundle is under way
@@ -440,7 +441,7 @@ func TestBundle_stop(t *testing.T) {
 // A rate limit counts what is sent, not what is put on record.
 func TestBundle_rateLimit(t *testing.T) {
 	bubble(t, func(w *world) {
-		w.opts.Proposer = dispatchtest.Slow{Proposer: w.group, Delay: 20 * time.Millisecond}
+		w.proposeThrough(dispatchtest.Slow{Proposer: w.group, Delay: 20 * time.Millisecond})
 		w.profile("p", func(p *model.Profile) { p.RateLimit, p.MaxBucketSize = 10, 2 })
 		w.accept("p", numberedFrom(0, 62)...)
 		w.start()

@@ -45,61 +45,42 @@ const (
 	// itself; a settlement of its own makes it check at once.
 	groupRecheck = 250 * time.Millisecond
 	claimBackoff = 200 * time.Millisecond
+	// proposeTimeout bounds a proposal of background work, which is tried again later.
+	proposeTimeout = 10 * time.Second
 )
 
-// Sender makes one attempt. It is webhook.Sender.
+// Sender makes one attempt. It is webhook.Sender. Neither it nor the Tracer may keep a request whose result is
+// Released, because its memory is used again.
 type Sender interface {
 	Send(ctx context.Context, r *webhook.Request) webhook.Result
 }
 
-// Resolver reads the current config.
+// Resolver reads the current config. Accounts are identified by their EventName throughout this package.
 type Resolver interface {
 	// Resolve returns the profile with its credentials. CodeNotFound: the
 	// profile is gone; any other error: it cannot be used as configured.
 	Resolve(account, profileID string) (*webhook.Destination, error)
 	// Profile returns the settings of the profile. CodeNotFound: it is gone.
 	Profile(account, profileID string) (model.Profile, error)
-}
-
-// AccountResolver is a Resolver that can tell whether an account is gone.
-// Accounts are identified by their EventName throughout this package.
-type AccountResolver interface {
-	Resolver
-	// Account returns nil while the account exists. CodeNotFound: it is gone.
-	Account(account string) error
-}
-
-// SigningResolver is a Resolver that knows what signs deliveries to the webhook.url
-// of events, which have no profile.
-type SigningResolver interface {
-	Resolver
-	// Signing returns nil for an account that has no secret.
+	// ReadAccount returns an account. CodeNotFound: it is gone.
+	ReadAccount(account string) (model.Account, error)
+	// Signing returns what signs deliveries to the webhook.url of events, which have no profile. It returns nil
+	// for an account that has no secret.
 	Signing(account string) *webhook.Signing
-}
-
-// DefaultsResolver is a Resolver that knows the platform's current defaults. They apply to
-// deliveries to the webhook.url of events, which have no profile to record them.
-type DefaultsResolver interface {
-	Resolver
+	// Defaults returns the platform's current defaults, which those deliveries have in place of a profile's
+	// settings.
 	Defaults() (model.ProfileDefaults, error)
 }
 
 // Subscriptions tells which subscriptions still exist. It is an index.Index.
 type Subscriptions interface {
-	// Alive reports whether any of the subscriptions exists.
-	Alive(account, channel string, subscriptionIDs []string) bool
-	// ConfigIndex is the config state that Alive answers from. The Resolver's
-	// is at least as new.
-	ConfigIndex() uint64
-}
-
-// DatedSubscriptions can distinguish subscriptions that had the same id.
-type DatedSubscriptions interface {
-	Subscriptions
 	// AliveAt reports whether any of the subscriptions exists that an event was
 	// matched with at that config index. Later ones with the same id do not
 	// count.
 	AliveAt(account, channel string, subscriptionIDs []string, matchedAt uint64) bool
+	// ConfigIndex is the config state that AliveAt answers from. The Resolver's
+	// is at least as new.
+	ConfigIndex() uint64
 }
 
 // Lease tells whether this node may start attempts: it has heard from the
@@ -111,11 +92,13 @@ type Lease interface {
 // Ownership is the partition table.
 type Ownership interface {
 	Table() model.PartitionTable
+	// Slot reads one slot of the table without copying all of them.
+	Slot(partition int) model.Assignment
 	// Changed gets a value when Table may have changed.
 	Changed() <-chan struct{}
 }
 
-// Attempts stores the history. It is an history.Log.
+// Attempts stores the history. It is a history.Log.
 type Attempts interface {
 	Record(ev *event.Event, e history.Entry)
 	Lookup(account, eventID string) (event.Record, bool, error)
@@ -129,40 +112,38 @@ type BufferedAttempts interface {
 	Crowded() bool
 }
 
-// Figures counts attempts. It is a stats.Recorder.
+// Figures counts attempts, and deliveries that will be retried. It is a stats.Recorder.
 type Figures interface {
 	Attempt(account, profileID, class string, took time.Duration)
 	Deliveries(account, profileID string, status event.Status, n int)
 }
 
-// Billed receives the statistics of finished deliveries that the outbox has already counted in its usage, so
-// that they are not billed twice. It is implemented by stats.Billed.
+// Billed receives the statistics of finished deliveries, which the outbox has already counted in its usage.
+// It is implemented by stats.Billed.
 type Billed interface {
 	Deliveries(account, profileID string, status event.Status, n int)
 	Confirmed(account, profileID string)
 }
+
+// Tail is the live view of events. It is a tail.Ring.
+type Tail = outcomes.Tail
 
 // Tracer records attempts in the traces of their events. It is a tracing.Tracer.
 type Tracer interface {
 	Attempt(r *webhook.Request, ds []outbox.Delivery) (sent event.Trace, end func(webhook.Result))
 }
 
-// DispatcherOptions of NewDispatcher. All interfaces, Outbox and NodeID are
-// required.
+// DispatcherOptions of NewDispatcher. The fields up to Ownership are required.
 type DispatcherOptions struct {
 	NodeID        string
-	Outbox        *outbox.Store
+	Groups        *outbox.Set
 	Attempts      Attempts
 	Sender        Sender
 	Resolver      Resolver
 	Subscriptions Subscriptions
 	Lease         Lease
 	Ownership     Ownership
-	Proposer      Proposer
-	// Groups replaces Outbox and Proposer where there may be several event groups.
-	Groups *outbox.Set
-	// Slot reads one slot of the partition table without copying all of them. nil: Ownership.Table is used.
-	Slot func(partition int) model.Assignment
+
 	// Catalogue returns the current event types, for test events. nil: the built-in ones.
 	Catalogue func() *model.Catalogue
 	// NoticeSample returns the payload of a test notice for a profile whose notices differ from the catalogue's
@@ -173,32 +154,29 @@ type DispatcherOptions struct {
 	// ends. It is called once for each event group. nil: no delay.
 	BeforeClaim func(ctx context.Context, partition int)
 
-	// OnGone is called when a receiver answered 410, to disable the profile. It
-	// runs on its own goroutine and may block for a while; Run waits for it.
-	// nil: nothing happens.
-	OnGone func(account, profileID string)
-	// OnProfileGone is OnGone with the config index at which the profile was
-	// created, which distinguishes it from a later one with the same id.
-	OnProfileGone func(account, profileID string, createdIndex uint64)
-	// OnWebhookGone is OnProfileGone with the URL that answered, which the profile may have left since.
+	// OnWebhookGone is called when a receiver answered 410, to disable the profile. createdIndex distinguishes the
+	// profile from a later one with the same id, and url is the one that answered, which the profile may have left
+	// since. It runs on its own goroutine and may block for a while; Run waits for it. nil: nothing happens.
 	OnWebhookGone func(account, profileID string, createdIndex uint64, url string)
+	// OnProfileGone is OnWebhookGone without the URL.
+	OnProfileGone func(account, profileID string, createdIndex uint64)
 	// OnAbandoned is called to disable a profile that has been failing for the DisableAfterDays of the platform's
-	// defaults. It is called in the same way as OnGone.
+	// defaults. It is called in the same way as OnWebhookGone.
 	OnAbandoned func(account string, p model.Abandoned)
 	// CheckProxy returns an error while the egress proxy is unavailable. It must not block. nil: there is none.
 	CheckProxy func(context.Context) error
 	// PlainHTTP reports whether a profile has an http URL that the Sender would refuse. Its deliveries then wait, and
 	// use no attempts. It must not block, and be at least as new as Subscriptions. nil: none has.
 	PlainHTTP func(account, profileID string) bool
-	// OnNotice receives notices for accounts. It must not block. nil: there are
-	// none. From feature level five on, notices of failing and recovered webhooks are queued in the outbox instead.
+	// OnNotice receives the notices of dead letters. It must not block. nil: there are none. Notices of failing and
+	// recovered webhooks are queued in the outbox.
 	OnNotice func(n report.Notice)
 
 	// Processors are shared by the transforms of all accounts; nil: they take no turns.
 	Processors *expr.Processors
 
 	Figures Figures // nil: none
-	Billed  Billed  // nil: Figures also counts the billed deliveries
+	Billed  Billed  // nil: none
 	Tracer  Tracer  // nil: none
 	Tail    Tail    // nil: none
 
@@ -209,10 +187,10 @@ type DispatcherOptions struct {
 	MaxInFlightBytes int
 	// MaxIdleBytes is the memory for what was learned of destinations with nothing pending; 0: DefaultMaxIdleBytes.
 	MaxIdleBytes int
-	// SettleSpacing is the least time between commands with outcomes that no request waits for; 0: none.
+
+	// Slot, SettleSpacing and ReuseRequests have no effect.
+	Slot          func(partition int) model.Assignment
 	SettleSpacing time.Duration
-	// ReuseRequests lets the dispatcher reuse the memory of a request whose result is Released. Set it only if
-	// neither Sender nor Tracer keeps a reference to such a request.
 	ReuseRequests bool
 
 	// Now is the cluster's time, for everything that is stored or compared with
@@ -226,23 +204,14 @@ type DispatcherOptions struct {
 }
 
 func (o *DispatcherOptions) validate() error {
-	if o.Groups != nil {
-		o.Outbox, o.Proposer = o.Groups.Store(0), o.Groups.Proposer(0)
-	}
 	switch {
 	case o.NodeID == "":
 		return errors.New("dispatch: DispatcherOptions.NodeID is required")
-	case o.Outbox == nil, o.Attempts == nil, o.Sender == nil, o.Resolver == nil, o.Subscriptions == nil,
-		o.Lease == nil, o.Ownership == nil, o.Proposer == nil:
+	case o.Groups == nil, o.Attempts == nil, o.Sender == nil, o.Resolver == nil, o.Subscriptions == nil,
+		o.Lease == nil, o.Ownership == nil:
 		return errors.New("dispatch: DispatcherOptions lacks a collaborator")
 	case o.MaxInFlight < 0, o.MaxUnsettled < 0, o.DrainTimeout < 0, o.MaxInFlightBytes < 0, o.MaxIdleBytes < 0:
 		return errors.New("dispatch: DispatcherOptions must not be negative")
-	}
-	if o.Groups == nil {
-		o.Groups = outbox.Single(o.Outbox, o.Proposer)
-	}
-	if o.Slot == nil {
-		o.Slot = func(partition int) model.Assignment { return o.Ownership.Table().Slots[partition] }
 	}
 	if o.Now == nil {
 		o.Now = time.Now
@@ -318,7 +287,7 @@ func NewDispatcher(o DispatcherOptions) (*Dispatcher, error) {
 		results: make(chan *attempt, o.MaxInFlight),
 		settled: make(chan settledGroup),
 	}
-	d.recorder = outcomes.Recorder{NodeID: o.NodeID, Groups: o.Groups, History: o.Attempts, Figures: o.Figures, Billed: o.Billed, Tail: o.Tail, Now: o.Now, Ended: d.tellEnd}
+	d.recorder = outcomes.Recorder{NodeID: o.NodeID, Groups: o.Groups, History: o.Attempts, Figures: o.Billed, Tail: o.Tail, Now: o.Now, Ended: d.tellEnd}
 	return d, nil
 }
 

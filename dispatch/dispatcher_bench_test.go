@@ -59,11 +59,11 @@ func benchmarkDispatch(b *testing.B, bucket, destinations int, commit time.Durat
 		group.Stores = append(group.Stores, dispatchtest.OpenOutbox(b))
 	}
 	o := DispatcherOptions{
-		NodeID: "n1", Outbox: group.Stores[0], Attempts: noHistory{}, Sender: steadySender{time.Millisecond}, Resolver: config,
-		Subscriptions: config, Lease: config, Ownership: config, Proposer: group,
+		NodeID: "n1", Groups: outbox.Single(group.Stores[0], group), Attempts: noHistory{}, Sender: steadySender{time.Millisecond}, Resolver: config,
+		Subscriptions: config, Lease: config, Ownership: config,
 	}
 	if commit > 0 {
-		o.Proposer = dispatchtest.Slow{Proposer: group, Delay: commit}
+		o.Groups = outbox.Single(group.Stores[0], dispatchtest.Slow{Proposer: group, Delay: commit})
 	}
 	for i := range destinations {
 		id := fmt.Sprint("p", i)

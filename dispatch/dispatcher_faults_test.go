@@ -28,7 +28,8 @@ func (w *world) peer(id string) *world {
 	w.group.Stores = append(w.group.Stores, p.store)
 	w.group.Unlock()
 	p.sender = w.sender
-	p.opts.NodeID, p.opts.Proposer, p.opts.Sender = id, w.group, w.sender
+	p.opts.NodeID, p.opts.Sender = id, w.sender
+	p.proposeThrough(w.group)
 	p.config.assign("n1", 1)
 	return p
 }
@@ -43,12 +44,12 @@ func TestDispatcher_movedPartitionIsNotSentTwice(t *testing.T) {
 		w.start()
 		other.start()
 		defer other.stop()
-		synctest.Wait()
+		pass(SettleSpacing)
 		w.config.assign("n2", 2)
 		other.config.assign("n2", 2)
 		synctest.Wait()
 		w.accept("p", flatEvent(`3`))
-		synctest.Wait()
+		pass(SettleSpacing)
 		var bodies []string
 		for _, s := range w.sender.requests() {
 			bodies = append(bodies, s.body)
@@ -83,7 +84,7 @@ func TestDispatcher_fencedOwner(t *testing.T) {
 		w.start()
 		other.start()
 		defer other.stop()
-		synctest.Wait()
+		pass(SettleSpacing)
 		w.config.assign("n2", 2)
 		other.config.assign("n2", 2)
 		pass(time.Hour)
@@ -109,7 +110,7 @@ func TestDispatcher_outdoneOwner(t *testing.T) {
 		w.start()
 		synctest.Wait()
 		claim := outbox.Encode(&outbox.Claim{Partition: 5, Owner: "n2", Epoch: 2})
-		if _, _, err := w.opts.Proposer.Propose(t.Context(), claim); err != nil {
+		if _, _, err := w.group.Propose(t.Context(), claim); err != nil {
 			t.Fatal(err)
 		}
 		for i := range 3 {
@@ -198,7 +199,7 @@ func TestDispatcher_settlementsAreNotLost(t *testing.T) {
 
 // lateAnswers holds the answer to a settlement back after it was applied.
 type lateAnswers struct {
-	Proposer
+	outbox.Proposer
 	delay time.Duration
 }
 
@@ -217,7 +218,7 @@ func (p lateAnswers) Propose(ctx context.Context, cmd []byte) (uint64, []byte, e
 func TestDispatcher_retryDueBeforeItsSettlementIsAnswered(t *testing.T) {
 	bubble(t, func(w *world) {
 		t := w.t
-		w.opts.Proposer = lateAnswers{w.group, 5 * time.Second}
+		w.proposeThrough(lateAnswers{w.group, 5 * time.Second})
 		w.profile("p", func(p *model.Profile) {
 			p.Retry = &model.Retry{Policy: model.RetryCustom, Schedule: []int64{1, 1, 1}}
 		})
@@ -284,7 +285,7 @@ func TestDispatcher_settlementsAreGrouped(t *testing.T) {
 			return false, nil
 		})
 		slow := dispatchtest.Slow{Proposer: w.group, Delay: 2 * time.Millisecond}
-		w.opts.Proposer = slow
+		w.proposeThrough(slow)
 		w.profile("p", func(p *model.Profile) { p.WindowSize = 2000 })
 		var es []event.Event
 		for range 1300 {
@@ -452,7 +453,7 @@ func TestDispatcher_lookupOfPending(t *testing.T) {
 		w.config.edit(func() { w.config.noLease = true })
 		w.accept("p", flatEvent(`{"a":1}`))
 		w.start()
-		synctest.Wait()
+		pass(SettleSpacing)
 		rec, ok := w.d.Lookup("acme", "e0001")
 		if !ok {
 			t.Fatal("not found")

@@ -5,8 +5,8 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"example.com/belfry/dispatch/internal/sleep"
 	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -174,7 +174,7 @@ func (d *Dispatcher) claim(ctx context.Context, group, partition int, epoch uint
 			return
 		}
 		d.log.Debug("partition cannot be claimed yet, will retry", "partition", partition, "epoch", epoch, "error", err)
-		if !sleep.For(ctx, claimBackoff) {
+		if !job.Sleep(ctx, claimBackoff) {
 			return
 		}
 	}

@@ -179,7 +179,7 @@ func TestDispatcher_batches(t *testing.T) {
 		}
 		w.accept("p", es...)
 		w.start()
-		synctest.Wait()
+		pass(SettleSpacing)
 		var sizes []int
 		seen := map[string]bool{}
 		for _, s := range w.sender.requests() {
@@ -416,7 +416,7 @@ func TestDispatcher_gone(t *testing.T) {
 		t := w.t
 		w.profile("p", nil)
 		var told []string
-		w.opts.OnProfileGone = func(account, profile string, _ uint64) {
+		w.opts.OnWebhookGone = func(account, profile string, _ uint64, _ string) {
 			time.Sleep(time.Second) // the proposal
 			told = append(told, account+"/"+profile)
 			w.profile("p", func(p *model.Profile) { p.Disabled = true })
@@ -428,7 +428,7 @@ func TestDispatcher_gone(t *testing.T) {
 		w.accept("p", flatEvent(`2`))
 		pass(time.Hour)
 		if diff := cmp.Diff([]string{"acme/p"}, told); diff != "" {
-			t.Errorf("OnProfileGone (-want +got):\n%s", diff)
+			t.Errorf("OnWebhookGone (-want +got):\n%s", diff)
 		}
 		if n := len(w.sender.requests()); n != 1 {
 			t.Errorf("got %d requests, want none after the 410", n)

@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/internal/sleep"
 	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -42,21 +42,10 @@ func (d *Dispatcher) Erase(ctx context.Context, group int, ds []outbox.Delivery)
 	for {
 		c.At = d.opts.Now()
 		_, _, err := d.opts.Groups.Proposer(group).Propose(ctx, held.Encode(c))
-		if model.CodeOf(err) != model.CodeUnknownOutcome || !sleep.For(ctx, minSettleBackoff) {
+		if model.CodeOf(err) != model.CodeUnknownOutcome || !job.Sleep(ctx, minSettleBackoff) {
 			return err
 		}
 	}
-}
-
-// RecordErased records the end of a delivery that an erasure has removed from the outbox.
-//
-// Deprecated: use Erase, which records what the outbox has done.
-func (d *Dispatcher) RecordErased(o outbox.Delivery) {
-	end := outbox.Ended{ID: o.ID, Account: o.Event.Account, Status: event.StatusDropped}
-	if end.Earlier = o.Status == event.StatusDead; end.Earlier {
-		end.Status = o.Status
-	}
-	d.recorder.RecordEnds(d.dropped([]outbox.Delivery{o}, 0, reasonErased).ends, outbox.Transitions{Ends: []outbox.Ended{end}})
 }
 
 // EraseResponses forgets what the failing webhooks of an account have answered, which may repeat

@@ -18,7 +18,7 @@ import (
 
 func (w *world) erase(ids ...string) {
 	w.t.Helper()
-	for _, c := range []outbox.Command{&outbox.Raise{Level: model.LevelThree}, &outbox.Erase{}, &outbox.Erase{IDs: ids}} {
+	for _, c := range []outbox.Command{&outbox.Erase{}, &outbox.Erase{IDs: ids}} {
 		if _, _, err := w.group.Propose(w.t.Context(), outbox.Encode(c)); err != nil {
 			w.t.Fatal(err)
 		}
@@ -75,21 +75,28 @@ func TestDispatcher_erasedMemberOfBatch(t *testing.T) {
 	})
 }
 
-func TestDispatcher_RecordErased(t *testing.T) {
+// The history has the end of an erased delivery, but nothing of its event.
+func TestDispatcher_Erase(t *testing.T) {
 	bubble(t, func(w *world) {
+		ids := w.accept("https://example.org/gone", batching(`{"gone":1}`), batching(`{"gone":2}`))
+		pending, dead := ids[0], ids[1]
+		w.propose(&outbox.Claim{Partition: w.partition, Owner: "n2", Epoch: 2})
+		w.propose(&outbox.Settle{At: time.Now(), Settlements: []outbox.Settlement{
+			{DeliveryID: dead, Partition: w.partition, Epoch: 2, Attempt: 1, Status: event.StatusDead, Failure: event.Failure{Error: "full"}},
+		}})
+		w.config.assign("n2", 2)
 		w.start()
-		for id, c := range map[string]struct {
-			have, want event.Status
-			reason     string
-		}{"pending": {event.StatusRetrying, event.StatusDropped, reasonErased}, "dead": {event.StatusDead, event.StatusDead, "full; " + reasonErased}} {
-			e := batching(`{"gone":1}`)
-			e.Account, e.ID = "acme", id
-			w.erase()
-			w.d.RecordErased(outbox.Delivery{
-				ID: id, Event: e, Target: outbox.Target{URL: "https://example.org/gone"}, Status: c.have, Failure: event.Failure{Error: "full"}, AcceptedAt: time.Now(),
-			})
-			r, ok, err := w.log.Lookup("acme", id)
-			if err != nil || !ok || !r.Erased || r.Payload != nil || r.Deliveries[0].URL != "" || r.Deliveries[0].Status != c.want || r.Deliveries[0].Reason != c.reason {
+		for id, want := range map[string]event.Status{pending: event.StatusDropped, dead: event.StatusDead} {
+			o, _, err := w.store.Delivery(id)
+			if err == nil {
+				err = w.d.Erase(w.t.Context(), 0, []outbox.Delivery{o})
+			}
+			if err != nil {
+				w.t.Fatal(err)
+			}
+			reason := strings.TrimPrefix(o.Reason()+"; "+reasonErased, "; ")
+			r, ok, err := w.log.Lookup("acme", o.Event.ID)
+			if err != nil || !ok || !r.Erased || r.Payload != nil || r.Deliveries[0].URL != "" || r.Deliveries[0].Status != want || r.Deliveries[0].Reason != reason {
 				w.t.Errorf("%s: %+v, %v", id, r, err)
 			}
 		}

@@ -267,7 +267,7 @@ func TestDispatcher_bytesInFlight(t *testing.T) {
 			}
 		})
 		w.acceptFor("quiet", "fine", many(5, flatEvent(`{"a":"`+strings.Repeat("x", SmallRequest-100)+`"}`))...)
-		pass(time.Millisecond)
+		pass(SettleSpacing)
 		if w.store.Backlog("quiet") > 0 {
 			w.t.Error("small requests wait for the bytes of large ones")
 		}

@@ -3,7 +3,6 @@ package dispatch
 import (
 	"net/http"
 
-	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/webhook"
 )
@@ -59,7 +58,7 @@ func (s *scheduler) finish(a *attempt) {
 	s.leave(l.account)
 	// INV dispatch-reused-when-released: only a delivered attempt that the sender has released is used again.
 	// Its deliveries and outcomes, which the settler and the history still need, are not a part of it.
-	if s.d.opts.ReuseRequests && a.result.Released && a.result.Class == webhook.ClassOK {
+	if a.result.Released && a.result.Class == webhook.ClassOK {
 		*a = attempt{buffer: a.buffer.emptied()}
 		s.attempts.Put(a)
 	}
@@ -89,14 +88,12 @@ func (s *scheduler) learn(a *attempt) {
 		r.window.Cut(bound, res.Started, now)
 		if opened = res.Class == webhook.ClassTemporary && !r.refusals.splitting(a) && r.breaker.Failure(now, res.Started, unanswered(res)); opened {
 			s.breakers(1)
-			s.d.tellState(a, event.NoticeFailing, res)
 		}
 	default:
 		l.answered = now
 		r.window.Grow(bound)
 		if closed = r.breaker.Success(now); closed {
 			s.breakers(-1)
-			s.d.tellState(a, event.NoticeRecovered, res)
 		}
 	}
 	if res.Class == "" { // dropped before it was sent

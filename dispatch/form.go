@@ -19,7 +19,7 @@ func formID(id, style string) string {
 }
 
 // markUnbuilt is the suffix of the stored webhook-id of a form that no attempt could build, and that therefore
-// has no style yet. An id without a suffix would mean the bracket style, from before feature level 4.
+// has no style yet. An id without a suffix would mean the bracket style of release 0.3 and earlier.
 const markUnbuilt = "_unbuilt" + event.MarkForm
 
 // triedAsForm reports whether the stored webhook-id of o has the suffix of a form.
@@ -42,7 +42,7 @@ func formStyle(o *outbox.Delivery, dest *webhook.Destination) string {
 			return style
 		}
 	}
-	if dest.OldForms && o.WebhookID == o.ID { // tried below level four, which stores no suffix
+	if dest.OldForms && o.WebhookID == o.ID { // tried by release 0.3 or earlier, which stored no suffix
 		return scheme.FormBrackets
 	}
 	return dest.FormStyle
@@ -60,9 +60,10 @@ func withFormStyle(o *outbox.Delivery, dest *webhook.Destination) *webhook.Desti
 
 // recordedID returns the webhook-id that the outbox stores after an attempt. It has a suffix only for a form
 // that will be retried, so that the retry finds its style.
-func (d *Dispatcher) recordedID(q *request, status event.Status) string {
+func recordedID(q *request, status event.Status) string {
 	first := &q.deliveries[0]
-	marks, retry := q.out.formID != "" && d.opts.Groups.Store(first.Group).Level() >= model.LevelFour, first.Attempt > first.Base
+	marks := q.out.formID != ""
+	retry := first.Attempt > first.Base
 	switch {
 	case status != event.StatusRetrying:
 	case marks && q.out.failure == nil:

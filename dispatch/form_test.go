@@ -48,7 +48,6 @@ func TestForm_retriesKeepTheirStyle(t *testing.T) {
 		signed := func(name string) {
 			sendForms(w, func(p *model.Profile) { p.SchemeForms, p.Signature.Scheme = true, name })
 		}
-		w.propose(&outbox.Raise{Level: model.LevelFour})
 		w.sender.script(always(webhook.ClassTemporary, 404))
 		signed("twilio")
 		id := w.accept("p", batching(listPayload))[0]
@@ -85,7 +84,6 @@ func TestForm_revisedKeepsItsStyle(t *testing.T) {
 				use := func(style string) {
 					sendForms(w, func(p *model.Profile) { p.FormStyle, p.Transform = style, source })
 				}
-				w.propose(&outbox.Raise{Level: model.LevelFour})
 				w.sender.script(always(webhook.ClassTemporary, 404))
 				use(scheme.FormRepeated)
 				id := w.accept("p", flatEvent(`{"n":`+n+`}`))[0]
@@ -102,34 +100,12 @@ func TestForm_revisedKeepsItsStyle(t *testing.T) {
 // No receiver has seen a form that could not be built, so correcting the profile decides its style.
 func TestForm_unbuiltHasNoStyle(t *testing.T) {
 	bubble(t, func(w *world) {
-		w.propose(&outbox.Raise{Level: model.LevelFour})
 		sendForms(w, func(p *model.Profile) { p.Transform = "payload.missing" }) // as release 0.3 stored it
 		id := w.accept("p", flatEvent(listPayload))[0]
 		w.start()
 		pass(150 * time.Second)
 		sendForms(w, func(p *model.Profile) { p.FormStyle = scheme.FormJSON })
 		wantNext(w, 100*time.Second, id+inJSON)
-	})
-}
-
-// Below level four, the record of an attempt does not say that it was a form.
-func TestForm_triedBeforeTheUpgrade(t *testing.T) {
-	bubble(t, func(w *world) {
-		w.sender.script(always(webhook.ClassTemporary, 404))
-		sendForms(w, func(p *model.Profile) { p.Signature.Scheme = "github" })
-		id := w.accept("p", flatEvent(listPayload))[0]
-		w.start()
-		wantNext(w, 50*time.Second, id+inBrackets)
-		w.propose(&outbox.Raise{Level: model.LevelFour})
-		sendForms(w, func(p *model.Profile) { p.FormStyle = scheme.FormJSON })
-		wantNext(w, 100*time.Second, id+inBrackets)
-		w.sender.script(nil)
-		wantNext(w, 100*time.Second, id+inBrackets)
-		id = w.accept("p", flatEvent(listPayload))[0]
-		pass(time.Second)
-		if all := w.sender.requests(); all[len(all)-1].id+" "+all[len(all)-1].body != id+inJSON {
-			t.Errorf("a new event is %+v", all[len(all)-1])
-		}
 	})
 }
 
@@ -142,7 +118,6 @@ func TestForm_otherChangesApply(t *testing.T) {
 				p.SchemeForms, p.Signature.Scheme, p.ContentType, p.Transform = true, "github", contentType, transform
 			})
 		}
-		w.propose(&outbox.Raise{Level: model.LevelFour})
 		w.sender.script(always(webhook.ClassTemporary, 404))
 		use("", "")
 		id := w.accept("p", flatEvent(listPayload))[0]

@@ -176,7 +176,6 @@ func TestAdvanceFence(t *testing.T) {
 func TestReach_hasNoStamp(t *testing.T) {
 	bubble(t, func(w *world) {
 		gs, cutoff := w.withGroups(), time.Now().Add(time.Hour)
-		gs.Must(0, &outbox.Raise{Level: model.LevelFour})
 		gs.Logs[0].Set(func(c outbox.Command) (bool, error) {
 			if at, stamped := outbox.Stamp(outbox.Encode(c)); stamped {
 				w.t.Errorf("%T is stamped %s ahead", c, time.Until(at))
@@ -197,8 +196,6 @@ func TestAdvanceFence_afterErasure(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(w *world) {
 				gs, cutoff := w.withGroups(), time.Now().Add(time.Minute)
-				gs.Levels.Config = func() (uint64, error) { return model.LevelFour, nil }
-				gs.Must(0, &outbox.Raise{Level: model.LevelFour})
 				if meanwhile {
 					gs.Logs[0].Set(func(outbox.Command) (bool, error) { gs.Open(2); return false, nil })
 				}

@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"maps"
-	"math"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -85,14 +84,18 @@ func (c *fakeConfig) Resolve(account, id string) (*webhook.Destination, error) {
 	}, nil
 }
 
-func (c *fakeConfig) Account(account string) error {
+func (c *fakeConfig) ReadAccount(account string) (model.Account, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed[account] {
-		return model.Errorf(model.CodeNotFound, "no such account")
+		return model.Account{}, model.Errorf(model.CodeNotFound, "no such account")
 	}
-	return nil
+	return model.Account{}, nil
 }
+
+func (*fakeConfig) Signing(string) *webhook.Signing { return nil }
+
+func (*fakeConfig) Defaults() (model.ProfileDefaults, error) { return model.ProfileDefaults{}, nil }
 
 func (c *fakeConfig) Profile(account, id string) (model.Profile, error) {
 	c.mu.Lock()
@@ -102,10 +105,6 @@ func (c *fakeConfig) Profile(account, id string) (model.Profile, error) {
 		return p, model.Errorf(model.CodeNotFound, "no such profile")
 	}
 	return p, nil
-}
-
-func (c *fakeConfig) Alive(account, channel string, ids []string) bool {
-	return c.AliveAt(account, channel, ids, math.MaxUint64)
 }
 
 func (c *fakeConfig) AliveAt(_, _ string, ids []string, matchedAt uint64) bool {
@@ -131,6 +130,8 @@ func (c *fakeConfig) Table() model.PartitionTable {
 	defer c.mu.Unlock()
 	return c.table
 }
+
+func (c *fakeConfig) Slot(partition int) model.Assignment { return c.Table().Slots[partition] }
 
 func (c *fakeConfig) Changed() <-chan struct{} { return c.changed }
 
@@ -221,13 +222,15 @@ func newWorld(t *testing.T) *world {
 	}
 	t.Cleanup(func() { _ = w.log.Close() })
 	w.opts = DispatcherOptions{
-		ReuseRequests: true,
-		NodeID:        "n1", Outbox: w.store, Attempts: w.log, Sender: w.sender, Resolver: w.config,
-		Subscriptions: w.config, Lease: w.config, Ownership: w.config, Proposer: w.group,
+		NodeID: "n1", Groups: outbox.Single(w.store, w.group), Attempts: w.log, Sender: w.sender, Resolver: w.config,
+		Subscriptions: w.config, Lease: w.config, Ownership: w.config,
 		Jitter: func() float64 { return 0 },
 	}
 	return w
 }
+
+// proposeThrough has the dispatcher reach its event group through p. Call it before start.
+func (w *world) proposeThrough(p outbox.Proposer) { w.opts.Groups = outbox.Single(w.store, p) }
 
 // start runs the dispatcher; stop, or the end of the test, ends it.
 func (w *world) start() {

@@ -120,7 +120,7 @@ func (s *scheduler) describe(k outbox.LaneKey, now time.Time) (st event.Destinat
 	}
 	st = l.state(now)
 	if ok {
-		if a, err := s.d.readAccount(k.Account); err != nil || out.outlived(&a, now) {
+		if a, err := s.d.opts.Resolver.ReadAccount(k.Account); err != nil || out.outlived(&a, now) {
 			out.redact()
 		}
 		st.Incident = &out.Incident

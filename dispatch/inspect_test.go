@@ -65,7 +65,11 @@ func (w *world) busy(want int) {
 func TestDispatcher_destinations(t *testing.T) {
 	bubble(t, func(w *world) {
 		class, status, after := webhook.ClassTemporary, 0, 0
-		w.sender.script(func(context.Context, int, *webhook.Request) webhook.Result {
+		released := make(chan struct{})
+		w.sender.script(func(_ context.Context, n int, _ *webhook.Request) webhook.Result {
+			if n > breaker.MaxUnanswered { // the first success releases the retries, and an idle destination has no state
+				<-released
+			}
 			return webhook.Result{Class: class, StatusCode: status, Started: time.Now(), RetryAfter: time.Duration(after) * time.Second}
 		})
 		w.profile("p", func(p *model.Profile) { p.WindowSize, p.RateLimit = 7, 100 })
@@ -94,6 +98,8 @@ func TestDispatcher_destinations(t *testing.T) {
 		if s = w.state(); s == nil || s.Breaker != event.BreakerClosed || s.BreakerUntil != nil || s.Failed+s.Unanswered != 0 || s.Window < window.Initial {
 			t.Errorf("after a success the state is %+v", s)
 		}
+		close(released)
+		pass(time.Second)
 		class, status, after = webhook.ClassThrottled, 429, 30
 		w.acceptInPlace(1)
 		pass(time.Second)

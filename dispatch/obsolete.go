@@ -59,7 +59,7 @@ func (s *scheduler) obsolete(l *lane, o *outbox.Delivery) string {
 }
 
 func (d *Dispatcher) unsubscribed(o *outbox.Delivery) string {
-	if ids := o.Target.Matched(); len(ids) > 0 && !d.alive(o.Event.Account, o.Event.Channel, ids, o.ConfigIndex) {
+	if ids := o.Target.Matched(); len(ids) > 0 && !d.opts.Subscriptions.AliveAt(o.Event.Account, o.Event.Channel, ids, o.ConfigIndex) {
 		return orphanUnmatched
 	}
 	return ""
@@ -102,20 +102,8 @@ func (d *Dispatcher) dropped(ds []outbox.Delivery, epoch uint64, why string) out
 	return d.ended(ds, epoch, outbox.Settlement{Status: event.StatusDropped}, why)
 }
 
-// alive reports whether any of the subscriptions exists that an event was
-// matched with at that config index.
-func (d *Dispatcher) alive(account, channel string, ids []string, matchedAt uint64) bool {
-	if dated, ok := d.opts.Subscriptions.(DatedSubscriptions); ok {
-		return dated.AliveAt(account, channel, ids, matchedAt)
-	}
-	return d.opts.Subscriptions.Alive(account, channel, ids)
-}
-
 // tellGone reports that the webhook of a profile answered 410.
 func (d *Dispatcher) tellGone(account, profileID string, createdIndex uint64, url string) {
-	if d.opts.OnGone != nil {
-		d.opts.OnGone(account, profileID)
-	}
 	if d.opts.OnProfileGone != nil {
 		d.opts.OnProfileGone(account, profileID, createdIndex)
 	}

@@ -29,15 +29,6 @@ func (w *world) recreate(url string) {
 	}
 }
 
-// raise puts the feature level in force at which the history says why a delivery
-// ended.
-func (w *world) raise() {
-	w.t.Helper()
-	if _, _, err := w.group.Propose(w.t.Context(), outbox.Encode(&outbox.Raise{Level: model.LevelTwo})); err != nil {
-		w.t.Fatal(err)
-	}
-}
-
 // wantEnd checks how the page of the event shows the end of its delivery.
 func (w *world) wantEnd(eventID string, status event.Status, reason string) {
 	w.t.Helper()
@@ -109,7 +100,6 @@ func TestDispatcher_recreated(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			bubble(t, func(w *world) {
-				w.raise()
 				tc.before(w)
 				old := len(w.sender.requests())
 				w.sender.script(nil)
@@ -140,7 +130,6 @@ func TestDispatcher_recreated(t *testing.T) {
 // for the events of before.
 func TestDispatcher_resubscribed(t *testing.T) {
 	bubble(t, func(w *world) {
-		w.raise()
 		w.sender.script(always(webhook.ClassTemporary, 500))
 		w.profile("p", at(wrongURL))
 		w.accept("p", flatEvent(`1`))
@@ -163,7 +152,6 @@ func TestDispatcher_resubscribed(t *testing.T) {
 // What an account that is deleted was owed at a URL of a submit is not sent either.
 func TestDispatcher_closedAccount(t *testing.T) {
 	bubble(t, func(w *world) {
-		w.raise()
 		w.sender.script(always(webhook.ClassTemporary, 500))
 		w.accept("https://else.example.org/", flatEvent(`1`))
 		w.start()
@@ -186,7 +174,7 @@ func TestDispatcher_recreatedWhileInFlight(t *testing.T) {
 	bubble(t, func(w *world) {
 		t := w.t
 		var gone []uint64
-		w.opts.OnProfileGone = func(_, _ string, createdIndex uint64) { gone = append(gone, createdIndex) }
+		w.opts.OnWebhookGone = func(_, _ string, createdIndex uint64, _ string) { gone = append(gone, createdIndex) }
 		answer := make(chan struct{})
 		w.sender.script(func(_ context.Context, n int, _ *webhook.Request) webhook.Result {
 			if n > 0 {
@@ -209,10 +197,10 @@ func TestDispatcher_recreatedWhileInFlight(t *testing.T) {
 			t.Errorf("%d requests: the later profile waits because an earlier one's webhook answered 410", n)
 		}
 		if len(gone) != 1 || gone[0] != first {
-			t.Errorf("OnProfileGone for the profile created at %v, want %d", gone, first)
+			t.Errorf("OnWebhookGone for the profile created at %v, want %d", gone, first)
 		}
 		pass(time.Second)
-		w.wantEnd("e0001", event.StatusDropped, "")
+		w.wantEnd("e0001", event.StatusDropped, orphanRecreated)
 	})
 }
 

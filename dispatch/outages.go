@@ -60,23 +60,13 @@ func (h *health) observe(l *lane, group int, out *outcomeSet, s outage.Observati
 	if s.Kind == outage.Success && l.knownHealthy && profileID != "" {
 		return
 	}
-	level := groups.Store(group).Level()
-	if level < model.LevelFour {
-		return
-	}
 	s.Subject = outage.Subject{Key: outage.Key{Account: l.key.Account, ProfileID: profileID}, Created: l.settings.created}
 	run, where, recorded := outbox.OutageOf(groups, s.Key)
-	switch {
-	case level < model.LevelFive: // older nodes must store the same bytes
-		s.Delivery = (outage.DeliveryRef{})
-		if s.Kind == outage.Success {
-			s.Failure = outage.Failure{}
-		}
-	case profileID == "" && !recorded: // a run that all hosts share, from level four, ends first
+	if profileID == "" && !recorded { // a run that all hosts share, which release 0.4 has stored, ends first
 		s.Host = outage.HostOf(l.key.Destination)
 		run, where, recorded = outbox.OutageOf(groups, s.Key)
 	}
-	if level >= model.LevelFive && s.Kind != outage.Success {
+	if s.Kind != outage.Success {
 		s.Reading = h.readStopwatch(l)
 		h.disableIfAbandoned(l, run.Lasted(&s))
 	}
@@ -117,7 +107,7 @@ func (h *health) disableIfAbandoned(l *lane, lasted time.Duration) {
 	if days == 0 || profileID == "" || l.settings.state != profileActive || h.d.opts.OnAbandoned == nil {
 		return
 	}
-	defaults, err := h.d.defaults()
+	defaults, err := h.d.opts.Resolver.Defaults()
 	if err != nil || defaults.DisableAfterDays == 0 || days < defaults.DisableAfterDays { // the next failure asks again
 		return
 	}

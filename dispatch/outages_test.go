@@ -18,7 +18,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// watched is a world at feature level 5 with a profile p.
+// watched is a world with a profile p.
 type watched struct {
 	*world
 	groups *dispatchtest.Groups
@@ -27,7 +27,6 @@ type watched struct {
 
 func watch(w *world, retry *model.Retry) watched {
 	k := watched{w, dispatchtest.NewGroups(w.t, w.group), time.Now()}
-	k.groups.Must(0, &outbox.Raise{Level: model.LevelFive})
 	w.opts.Groups, w.partition = k.groups.Set, partition.Of("acme", "p:p")
 	w.profile("p", func(p *model.Profile) { p.Retry = retry })
 	return k
@@ -110,7 +109,6 @@ func TestOutages_blip(t *testing.T) {
 func TestOutages_singleAttempt(t *testing.T) {
 	bubble(t, func(w *world) {
 		k := watch(w, &model.Retry{MaxAttempts: 1})
-		w.opts.SettleSpacing = time.Second
 		w.sender.script(func(_ context.Context, _ int, r *webhook.Request) webhook.Result {
 			if strings.Contains(string(r.Body), "bad") {
 				return webhook.Result{Class: webhook.ClassTemporary, StatusCode: 500}
@@ -189,9 +187,6 @@ func TestOutages_acrossGroups(t *testing.T) {
 		w.accept("p", flatEvent(`{}`))
 		pass(time.Minute)
 		w.grow(k.groups, 4)
-		for g := range k.groups.Stores() {
-			k.groups.Must(g, &outbox.Raise{Level: model.LevelFive})
-		}
 		w.accept("p", flatEvent(`{}`))
 		pass(time.Minute)
 		k.owes(owedFailing)

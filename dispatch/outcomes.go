@@ -7,7 +7,6 @@ import (
 	"example.com/belfry/dispatch/internal/outcomes"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
-	"example.com/belfry/fsm/model"
 )
 
 // outcomeSet is the results of some deliveries, to be proposed in one Settle command.
@@ -46,10 +45,6 @@ func (d *Dispatcher) expire(ds []outbox.Delivery, epoch uint64, why string) outc
 // into ds, so the caller must not change ds afterwards.
 func (d *Dispatcher) ended(ds []outbox.Delivery, epoch uint64, s outbox.Settlement, why string) outcomeSet {
 	out := outcomeSet{settlements: settlements(ds, epoch, s, 0), ends: make([]outcomes.End, len(ds))}
-	reason := why
-	if d.opts.Outbox.Level() < model.LevelTwo { // until then nodes may be downgraded to a version that cannot read it
-		reason = ""
-	}
 	for i := range ds {
 		o := &ds[i]
 		if why == reasonErased {
@@ -58,7 +53,7 @@ func (d *Dispatcher) ended(ds []outbox.Delivery, epoch uint64, s outbox.Settleme
 			o.Target.URL = ""
 		}
 		out.ends[i] = outcomes.End{
-			Of: o, Entry: history.Entry{URL: o.Target.URL, Status: s.Status, Reason: reason},
+			Of: o, Entry: history.Entry{URL: o.Target.URL, Status: s.Status, Reason: why},
 			Why: why, Failure: s.Failure, Attempts: o.Attempt, Replaced: why == orphanRecreated,
 		}
 	}
@@ -75,11 +70,20 @@ func (d *Dispatcher) tellEnd(end *outcomes.End) {
 	}
 	if status == event.StatusDead {
 		d.report.Ended(report.DeliveriesDead, []outbox.Delivery{*end.Of}, end.Why)
-		d.tellDead(end.Of, &outbox.Settlement{Attempt: end.Attempts, Failure: end.Failure})
+		d.tellDead(end)
 	}
 }
 
-// AwaitRecords waits until the attempt log has the records of an event's deliveries whose outcomes this node
+// tellDead reports that a delivery became a dead letter, unless its event is being erased. There are no
+// notices about notices: with a dead webhook they would never end.
+func (d *Dispatcher) tellDead(end *outcomes.End) {
+	o := end.Of
+	if d.opts.OnNotice != nil && o.Event.Channel != event.ChannelOperator && !d.hidden(o) {
+		d.opts.OnNotice(report.Dead(o, end.Attempts, end.Failure))
+	}
+}
+
+// AwaitRecords waits until the history has the records of an event's deliveries whose outcomes this node
 // is proposing; another replica may have applied those already. An empty eventID stands for all events of the
 // account. Call it before reading the log.
 func (d *Dispatcher) AwaitRecords(account, eventID string) { d.recorder.Await(account, eventID) }

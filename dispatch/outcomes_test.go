@@ -32,7 +32,7 @@ func (e *endings) Record(ev *event.Event, entry history.Entry) {
 	}
 }
 
-func (*endings) Attempt(_, _, _ string, _ time.Duration) {}
+func (*endings) Confirmed(_, _ string) {}
 
 func (e *endings) Deliveries(_, _ string, status event.Status, n int) {
 	e.mu.Lock()
@@ -42,11 +42,10 @@ func (e *endings) Deliveries(_, _ string, status event.Status, n int) {
 	}
 }
 
-// booking starts a dispatcher at feature level 4, whose webhook answers after a second.
+// booking starts a dispatcher whose webhook answers after a second.
 func (w *world) booking(res webhook.Result) *endings {
 	e := &endings{Attempts: w.log}
-	w.opts.Attempts, w.opts.Figures = e, e
-	w.propose(&outbox.Raise{Level: model.LevelFour})
+	w.opts.Attempts, w.opts.Billed = e, e
 	w.profile("p", nil)
 	w.sender.script(func(context.Context, int, *webhook.Request) webhook.Result {
 		time.Sleep(time.Second)

@@ -55,7 +55,7 @@ func TestDispatcher_revokedWhileItConnects(t *testing.T) {
 }
 
 // slowCommits takes a second for each.
-type slowCommits struct{ Proposer }
+type slowCommits struct{ outbox.Proposer }
 
 func (p slowCommits) Propose(ctx context.Context, cmd []byte) (uint64, []byte, error) {
 	time.Sleep(time.Second)
@@ -66,7 +66,7 @@ func (p slowCommits) Propose(ctx context.Context, cmd []byte) (uint64, []byte, e
 func TestDispatcher_holding(t *testing.T) {
 	bubble(t, func(w *world) {
 		w.profile("p", nil)
-		w.opts.Proposer = slowCommits{w.group}
+		w.proposeThrough(slowCommits{w.group})
 		w.sender.script(func(context.Context, int, *webhook.Request) webhook.Result {
 			time.Sleep(2 * time.Second)
 			return ok200

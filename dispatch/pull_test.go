@@ -126,6 +126,7 @@ func TestPull_expiryAndReplay(t *testing.T) {
 		if d := p.shows("e0001", event.StatusDead, 0); d.Reason != reasonUnconfirmed {
 			t.Errorf("the reason is %q", d.Reason)
 		}
+		pass(groupRecheck) // the others were accepted some nanoseconds later, and expire with the next sweep
 		cursor := p.polls(event.Poll{}, young...)
 		p.replay(old[0])
 		p.confirms(cursor, 1)

@@ -8,9 +8,9 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/history/query"
-	"example.com/belfry/dispatch/internal/sleep"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/partition"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -122,12 +122,12 @@ func (p *Puller) conclude(ctx context.Context, c conclusion) (settled int, _ err
 	ctx, cancel := context.WithTimeout(ctx, concludeTimeout)
 	defer cancel()
 	for {
-		n, err := p.concludeAt(ctx, p.d.opts.Slot(pulledLane(c.Account, c.ProfileID).Partition).Owner, c)
+		n, err := p.concludeAt(ctx, p.d.opts.Ownership.Slot(pulledLane(c.Account, c.ProfileID).Partition).Owner, c)
 		settled += n
 		if code := model.CodeOf(err); code != model.CodeUnavailable && code != model.CodeUnknownOutcome {
 			return settled, err
 		}
-		if !sleep.For(ctx, claimBackoff) {
+		if !job.Sleep(ctx, claimBackoff) {
 			return settled, errUnsettled(err)
 		}
 	}

@@ -8,10 +8,10 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/breaker"
-	"example.com/belfry/dispatch/internal/sleep"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
 	"example.com/belfry/dispatch/webhook"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -131,10 +131,10 @@ func (s *scheduler) startReleases(ctx context.Context) {
 func (d *Dispatcher) releaseLane(ctx context.Context, c outbox.Hasten) {
 	var err error
 	for range releaseTries {
-		try, cancel := context.WithTimeout(ctx, DefaultProposeTimeout)
+		try, cancel := context.WithTimeout(ctx, proposeTimeout)
 		_, err = d.opts.Groups.Hasten(try, d.opts.Now, c)
 		cancel()
-		if err == nil || model.CodeOf(err) == model.CodeConflict || !sleep.For(ctx, time.Second) { // conflict: below feature level 2
+		if err == nil || !job.Sleep(ctx, time.Second) {
 			return
 		}
 	}

@@ -24,13 +24,13 @@ func (k keeper) Send(_ context.Context, r *webhook.Request) webhook.Result {
 // INV dispatch-reused-when-released.
 func TestDispatcher_reusesReleasedRequests(t *testing.T) {
 	t.Parallel()
-	for _, tt := range []struct{ option, released bool }{{true, true}, {true, false}, {false, true}} {
-		t.Run(fmt.Sprint(tt), func(t *testing.T) {
+	for _, released := range []bool{true, false} {
+		t.Run(fmt.Sprint(released), func(t *testing.T) {
 			bubble(t, func(w *world) {
 				k := keeper{ok200, make(chan *webhook.Request, 3)}
-				k.result.Released = tt.released
+				k.result.Released = released
 				w.profile("p", nil)
-				w.opts.Sender, w.opts.ReuseRequests = k, tt.option
+				w.opts.Sender = k
 				w.start()
 				for i := range cap(k.kept) {
 					w.accept("p", flatEvent(fmt.Sprintf(`{"n":%d}`, i)))
@@ -38,7 +38,7 @@ func TestDispatcher_reusesReleasedRequests(t *testing.T) {
 				}
 				for i := range cap(k.kept) {
 					r := <-k.kept
-					if intact := strings.Contains(string(r.Body), fmt.Sprint(i)) && len(r.Headers) > 0; intact == (tt.option && tt.released) {
+					if intact := strings.Contains(string(r.Body), fmt.Sprint(i)) && len(r.Headers) > 0; intact == released {
 						t.Errorf("request %d is now %+v", i, r)
 					}
 				}

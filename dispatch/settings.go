@@ -143,11 +143,11 @@ func (d *Dispatcher) readSettings(l *lane) (moved bool) {
 		return false
 	}
 	var p model.Profile // a webhook.url given with an event has the defaults, while the account exists
-	account, err := d.readAccount(l.key.Account)
+	account, err := d.opts.Resolver.ReadAccount(l.key.Account)
 	if err == nil && profileID != "" {
 		p, err = d.opts.Resolver.Profile(l.key.Account, profileID)
 	} else if err == nil {
-		p.Defaults, err = d.defaults()
+		p.Defaults, err = d.opts.Resolver.Defaults()
 	}
 	if err != nil {
 		p = model.Profile{}

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/outbox"
-	"example.com/belfry/dispatch/report"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
 )
@@ -89,13 +88,13 @@ func TestDispatcher_retryAfterAndConfig(t *testing.T) {
 			pass(time.Minute)
 			w.profile("p", at(wrongURL))
 		}, 50},
-		// What was attempted waits for its own next attempt.
-		{"the URL is corrected", func(w *world) { w.profile("p", at(rightURL)) }, 1},
+		// What was attempted at the old URL is released too.
+		{"the URL is corrected", func(w *world) { w.profile("p", at(rightURL)) }, 0},
 		{"corrected while disabled", func(w *world) {
 			w.profile("p", func(p *model.Profile) { at(rightURL)(p); p.Disabled = true })
 			pass(time.Minute)
 			w.profile("p", at(rightURL))
-		}, 1},
+		}, 0},
 		{"the profile is deleted", func(w *world) {
 			w.config.edit(func() { delete(w.config.profiles, "acme/p") })
 			w.d.ConfigChanged()
@@ -198,7 +197,7 @@ func TestDispatcher_retryAfterOfTheURLBefore(t *testing.T) {
 		w.profile("p", at(rightURL))
 		w.accept("p", flatEvent(`{}`)) // the lane looks
 		pass(30 * time.Minute)
-		w.wantPending(1)
+		w.wantPending(0)
 		if n := w.requestsTo(wrongURL); n != 1 {
 			w.t.Errorf("%d requests to the old URL, want 1", n)
 		}
@@ -251,24 +250,24 @@ func TestDispatcher_retryAfterAndOrder(t *testing.T) {
 // at once and heard of; another profile's change does not bring a probe.
 func TestDispatcher_breakerAndConfig(t *testing.T) {
 	t.Parallel()
+	const failing = "p failing(temporary 0) 0"
 	for _, tc := range []struct {
 		name    string
 		change  func(w *world)
 		pending func(n int) bool
 		told    string
 	}{
-		{"another profile is changed", func(w *world) { w.profile("q", nil) }, func(n int) bool { return n == 50 }, "destination.failing"},
-		{"the URL is corrected", func(w *world) { w.profile("p", at(rightURL)) }, func(n int) bool { return n < 20 }, "destination.recovered"},
+		{"another profile is changed", func(w *world) { w.profile("q", nil) }, func(n int) bool { return n == 50 }, failing},
+		{"the URL is corrected", func(w *world) { w.profile("p", at(rightURL)) }, func(n int) bool { return n < 20 }, failing + ", p recovered 0"},
 		{"the profile is deleted", func(w *world) {
 			w.config.edit(func() { delete(w.config.profiles, "acme/p") })
 			w.d.ConfigChanged()
-		}, func(n int) bool { return n == 0 }, "destination.failing"},
-		{"its subscription is deleted", func(w *world) { w.unsubscribe("sub-p") }, func(n int) bool { return n == 0 }, "destination.failing"},
+		}, func(n int) bool { return n == 0 }, failing},
+		{"its subscription is deleted", func(w *world) { w.unsubscribe("sub-p") }, func(n int) bool { return n == 0 }, failing},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			bubble(t, func(w *world) {
-				told := make(chan string, 100)
-				w.opts.OnNotice = func(n report.Notice) { told <- n.Name }
+				k := watch(w, nil)
 				w.sender.script(func(ctx context.Context, _ int, r *webhook.Request) webhook.Result {
 					if r.Destination.URL == wrongURL {
 						return hangs(ctx, time.Second)
@@ -285,6 +284,7 @@ func TestDispatcher_breakerAndConfig(t *testing.T) {
 						break
 					}
 				}
+				k.owes(failing)
 				before := w.requestsTo(wrongURL)
 				tc.change(w)
 				pass(2 * time.Second)
@@ -294,13 +294,8 @@ func TestDispatcher_breakerAndConfig(t *testing.T) {
 				if n := w.requestsTo(wrongURL) - before; n != 0 {
 					t.Errorf("%d requests to the old URL after the change, want none", n)
 				}
-				last := ""
-				for len(told) > 0 {
-					last = <-told
-				}
-				if last != tc.told {
-					t.Errorf("the last notice is %q, want %q", last, tc.told)
-				}
+				pass(10 * time.Minute)
+				k.owes(tc.told)
 			})
 		})
 	}

@@ -8,8 +8,8 @@ import (
 	"example.com/belfry/dispatch/internal/bufpool"
 	"example.com/belfry/dispatch/internal/outage"
 	"example.com/belfry/dispatch/internal/outcomes"
-	"example.com/belfry/dispatch/internal/sleep"
 	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -24,7 +24,7 @@ const (
 	// plus those in flight.
 	MaxSettling = 2 * MaxSettleBatch
 
-	// SettleSpacing is what a node has as DispatcherOptions.SettleSpacing. What was
+	// SettleSpacing is the least time between commands with outcomes that no request waits for. What was
 	// delivered within it is sent again if the node dies: maxLingering at most.
 	SettleSpacing = 20 * time.Millisecond
 	maxLingering  = 64
@@ -82,7 +82,7 @@ func (g *group) add(f finding) {
 
 // settler proposes outcomes and bundles. While one command is in flight the
 // next ones gather, so commands grow with the load. Outcomes that nothing waits
-// for also gather until spacing has passed since the last answer: each command is
+// for also gather until the spacing has passed since the last answer: each command is
 // a round of the log on every node. Ordered lanes do not wait for a slow commit.
 //
 // Commands in flight concern different deliveries (dispatch-taken-once), so their
@@ -94,12 +94,11 @@ func (g *group) add(f finding) {
 // an unknown outcome is safe. So is repeating a bundle: only the first proposal
 // finds the marks that it names.
 type settler struct {
-	proposer Proposer
+	proposer outbox.Proposer
 	recorder *outcomes.Recorder
 	metrics  *Metrics
 	warn     func(msg string, args ...any)
 	now      func() time.Time
-	spacing  time.Duration
 
 	in    chan finding  // the capacity covers MaxUnsettled and maxLoneObservations
 	hurry chan struct{} // in has a finding that is chained
@@ -234,8 +233,8 @@ func (s *settler) left() int {
 
 // linger adds what comes while the group can wait.
 func (s *settler) linger(g *group) {
-	wait := max(s.spacing, s.allowed) - time.Since(s.answered)
-	if s.spacing == 0 || wait <= 0 {
+	wait := max(SettleSpacing, s.allowed) - time.Since(s.answered)
+	if wait <= 0 {
 		return
 	}
 	for over := time.After(wait); !g.urgent && g.size < maxLingering; {
@@ -289,7 +288,7 @@ func (s *settler) settle(ctx context.Context, g *group) ([]outbox.Verdict, bool)
 		s.metrics.settleErrors.Inc()
 		s.warn("outcomes could not be settled, will retry",
 			"settlements", len(g.settlements), "bundles", len(g.bundles), "code", model.CodeOf(err), "error", err, "again", backoff)
-		if !sleep.For(ctx, backoff) {
+		if !job.Sleep(ctx, backoff) {
 			return nil, false
 		}
 		backoff = min(2*backoff, maxSettleBackoff)

@@ -24,7 +24,6 @@ func TestSettle_spacing(t *testing.T) {
 		t.Run(fmt.Sprint(tt.order, tt.events), func(t *testing.T) {
 			bubble(t, func(w *world) {
 				w.profile("p", func(p *model.Profile) { p.Ordering = tt.order })
-				w.opts.SettleSpacing = SettleSpacing
 				w.start()
 				w.accept("p", flatEvent(`{}`))
 				pass(time.Millisecond)
@@ -48,7 +47,6 @@ func TestSettle_spacingOfSlowWebhooks(t *testing.T) {
 		t.Run(took.String(), func(t *testing.T) {
 			bubble(t, func(w *world) {
 				w.profile("p", nil)
-				w.opts.SettleSpacing = SettleSpacing
 				w.sender.script(func(context.Context, int, *webhook.Request) webhook.Result {
 					time.Sleep(took)
 					return webhook.Result{Class: webhook.ClassOK, StatusCode: 200, Duration: took}

@@ -44,7 +44,7 @@ func (s *settlers) start(group int) {
 	d := s.d
 	st := &settler{
 		proposer: d.opts.Groups.Proposer(group), recorder: &d.recorder,
-		metrics: d.metrics, warn: d.log.Warn, now: d.opts.Now, spacing: d.opts.SettleSpacing,
+		metrics: d.metrics, warn: d.log.Warn, now: d.opts.Now,
 		in: make(chan finding, d.opts.MaxUnsettled+model.MaxMaxBucketSize+maxLoneObservations), hurry: make(chan struct{}, 1),
 		done: func(g settledGroup) {
 			g.eventGroup = group

@@ -67,7 +67,6 @@ func TestDispatcher_deletedWhereverItWaits(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			bubble(t, func(w *world) {
-				w.raise()
 				w.partition = pulledLane("acme", "p").Partition
 				w.withAccount().Store(&tc.account)
 				w.sender.script(tc.answer)

@@ -39,7 +39,7 @@ func (d *Dispatcher) Test(ctx context.Context, account, profileID, channel, name
 		ID: id, AcceptedAt: now, Target: outbox.Target{DeliveryID: id, ProfileID: profileID},
 		Event: event.Event{
 			Account: account, ID: id, Channel: channel, Name: name, OccurredAt: now, ReceivedAt: now,
-			Payload: sample.Of(catalogue, channel, name), Counted: d.opts.Groups.Levels.Due() >= model.LevelThree,
+			Payload: sample.Of(catalogue, channel, name), Counted: true,
 		},
 	}
 	if channel == event.ChannelOperator && d.opts.NoticeSample != nil {

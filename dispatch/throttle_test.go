@@ -2,23 +2,14 @@ package dispatch
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"testing"
 	"time"
 
-	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
 )
-
-func (w *world) raiseTo(level uint64) {
-	w.t.Helper()
-	if _, _, err := w.group.Propose(w.t.Context(), outbox.Encode(&outbox.Raise{Level: level})); err != nil {
-		w.t.Fatal(err)
-	}
-}
 
 // INV dispatch-throttling-spares-schedule. Another dispatcher takes over after 5 seconds.
 func TestThrottling(t *testing.T) {
@@ -29,25 +20,22 @@ func TestThrottling(t *testing.T) {
 	type answers = []webhook.Result // the last one is repeated
 	fails := webhook.Result{Class: webhook.ClassTemporary, StatusCode: 500}
 	for name, tc := range map[string]struct {
-		level   uint64
 		retry   model.Retry // its schedule is 10 s, 20 s
 		answers answers
 		want    []int // seconds
 	}{
-		"when told":               {3, model.Retry{}, answers{told(429, 2), told(429, 2), told(429, 2), ok200}, []int{0, 2, 4, 6}},
-		"the schedule is left":    {3, model.Retry{}, answers{told(429, 2), told(429, 2), told(429, 2), fails}, []int{0, 2, 4, 6, 16, 36}},
-		"within the total time":   {3, model.Retry{}, answers{told(429, 7)}, []int{0, 7, 14, 21, 28}},
-		"of which some was used":  {3, model.Retry{}, answers{fails, told(429, 7)}, []int{0, 10, 17, 24}},
-		"within maxAttempts":      {3, model.Retry{MaxAttempts: 3}, answers{told(429, 2)}, []int{0, 2, 4}},
-		"which failures count to": {3, model.Retry{MaxAttempts: 3}, answers{told(429, 2), fails}, []int{0, 2, 12}},
-		"within maxAge":           {3, model.Retry{MaxAgeSeconds: 9}, answers{told(429, 4)}, []int{0, 4, 8}},
-		"a long wait":             {3, model.Retry{}, answers{told(429, 100)}, []int{0, 100, 200}},
-		"503":                     {3, model.Retry{}, answers{told(503, 2)}, []int{0, 10, 30}},
-		"below the level":         {2, model.Retry{}, answers{told(429, 2)}, []int{0, 10, 30}},
+		"when told":               {model.Retry{}, answers{told(429, 2), told(429, 2), told(429, 2), ok200}, []int{0, 2, 4, 6}},
+		"the schedule is left":    {model.Retry{}, answers{told(429, 2), told(429, 2), told(429, 2), fails}, []int{0, 2, 4, 6, 16, 36}},
+		"within the total time":   {model.Retry{}, answers{told(429, 7)}, []int{0, 7, 14, 21, 28}},
+		"of which some was used":  {model.Retry{}, answers{fails, told(429, 7)}, []int{0, 10, 17, 24}},
+		"within maxAttempts":      {model.Retry{MaxAttempts: 3}, answers{told(429, 2)}, []int{0, 2, 4}},
+		"which failures count to": {model.Retry{MaxAttempts: 3}, answers{told(429, 2), fails}, []int{0, 2, 12}},
+		"within maxAge":           {model.Retry{MaxAgeSeconds: 9}, answers{told(429, 4)}, []int{0, 4, 8}},
+		"a long wait":             {model.Retry{}, answers{told(429, 100)}, []int{0, 100, 200}},
+		"503":                     {model.Retry{}, answers{told(503, 2)}, []int{0, 10, 30}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(w *world) {
-				w.raiseTo(tc.level)
 				w.sender.script(func(_ context.Context, n int, _ *webhook.Request) webhook.Result {
 					return tc.answers[min(n, len(tc.answers)-1)]
 				})
@@ -84,30 +72,4 @@ func TestPlan_maxThrottled(t *testing.T) {
 			t.Errorf("after %d: a wait of %v, %+v, %t", before, at.Sub(now), after, again)
 		}
 	}
-}
-
-// A request keeps its bytes when the feature level rises, and new ones have their counts.
-func TestCounts_acrossLevels(t *testing.T) {
-	bubble(t, func(w *world) {
-		inbound := func(n int) event.Event {
-			return event.Event{Channel: "SMS", Name: "INBOUND_MESSAGE", Payload: fmt.Appendf(nil, `{"n":%d}`, n)}
-		}
-		w.raiseTo(model.LevelTwo)
-		w.sender.script(always(webhook.ClassTemporary, 404))
-		w.profile("p", func(p *model.Profile) { p.ContentType = event.ContentTypeXML })
-		w.accept("p", inbound(1), inbound(2))
-		w.start()
-		pass(time.Second)
-		w.raiseTo(model.LevelThree)
-		w.accept("p", inbound(3), inbound(4))
-		pass(90 * time.Second)
-		var got []string
-		for _, r := range w.sender.requests() {
-			got = append(got, r.body)
-		}
-		old, counted := `{"results":[{"n":1},{"n":2}]}`, `{"results":[{"n":3},{"n":4}],"messageCount":2,"pendingMessageCount":0}`
-		if want := []string{old, counted, old, counted}; !slices.Equal(got, want) {
-			t.Errorf("got %q, want %q", got, want)
-		}
-	})
 }

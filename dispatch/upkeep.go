@@ -36,12 +36,9 @@ const (
 	advanceRounds = 3
 )
 
-// UpkeepOptions of NewUpkeep. Store and Proposer, or Groups, are required.
+// UpkeepOptions of NewUpkeep. Groups is required.
 type UpkeepOptions struct {
-	Store    *outbox.Store
-	Proposer Proposer
-	// Groups and the number of a Group replace them where there may be several
-	// event groups. Retention and EventIDs are then for all together.
+	// Groups are all event groups, which share Retention and EventIDs. Group is the number of the one to keep.
 	Groups *outbox.Set
 	Group  int
 	// Retention is this node's configuration; that of the leader applies.
@@ -68,6 +65,7 @@ type UpkeepOptions struct {
 // previous one was.
 type Upkeep struct {
 	opts     UpkeepOptions
+	store    *outbox.Store
 	log      hclog.Logger
 	rates    map[string]*rate.Limiter // of running jobs, by account and id
 	looked   time.Time                // last check of the retention
@@ -79,14 +77,8 @@ type Upkeep struct {
 
 // NewUpkeep checks the options. Nothing runs before Run.
 func NewUpkeep(o UpkeepOptions) (*Upkeep, error) {
-	if o.Groups != nil {
-		o.Store, o.Proposer = o.Groups.Store(o.Group), o.Groups.Proposer(o.Group)
-	}
-	if o.Store == nil || o.Proposer == nil {
-		return nil, errors.New("dispatch: UpkeepOptions lacks a collaborator")
-	}
 	if o.Groups == nil {
-		o.Groups = outbox.Single(o.Store, o.Proposer)
+		return nil, errors.New("dispatch: UpkeepOptions.Groups is required")
 	}
 	if o.Now == nil {
 		o.Now = time.Now
@@ -94,7 +86,7 @@ func NewUpkeep(o UpkeepOptions) (*Upkeep, error) {
 	if o.Logger == nil {
 		o.Logger = hclog.NewNullLogger()
 	}
-	return &Upkeep{opts: o, log: o.Logger.Named("upkeep"), rates: map[string]*rate.Limiter{}}, nil
+	return &Upkeep{opts: o, store: o.Groups.Store(o.Group), log: o.Logger.Named("upkeep"), rates: map[string]*rate.Limiter{}}, nil
 }
 
 // Name names the duty.
@@ -135,13 +127,13 @@ func (u *Upkeep) look(ctx context.Context) error {
 		}
 		u.looked, u.asked = now, retention
 	}
-	if n > 0 && n != u.opts.Store.EventIDs() && u.opts.Store.Level() >= model.LevelTwo {
+	if n > 0 && n != u.store.EventIDs() {
 		if err := u.propose(ctx, &outbox.Remember{At: u.opts.Now(), EventIDs: n}); err != nil {
 			return err
 		}
 	}
 	errs := []error{u.advanceRetries(ctx), u.purge(ctx)}
-	jobs := u.opts.Store.RunningReplays()
+	jobs := u.store.RunningReplays()
 	running := map[string]*rate.Limiter{}
 	for i := range jobs {
 		job := &jobs[i]
@@ -166,7 +158,7 @@ func (u *Upkeep) look(ctx context.Context) error {
 // retain applies the configured retention, and removes expired dead letters
 // when no other command moves log time.
 func (u *Upkeep) retain(ctx context.Context, now time.Time, r outbox.Retention) error {
-	if u.opts.Store.Retention() == r && !u.opts.Store.RetentionDue(now) {
+	if u.store.Retention() == r && !u.store.RetentionDue(now) {
 		return nil
 	}
 	return u.propose(ctx, &outbox.Retain{At: now, Retention: r})
@@ -181,10 +173,10 @@ func (u *Upkeep) advanceRetries(ctx context.Context) error {
 		u.advanced = 0
 		return nil
 	}
-	if u.advanced == advanceRounds || u.opts.Store.Level() < model.LevelTwo {
+	if u.advanced == advanceRounds {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, DefaultProposeTimeout) // the next look goes on
+	ctx, cancel := context.WithTimeout(ctx, proposeTimeout) // the next look goes on
 	defer cancel()
 	for _, k := range u.opts.Groups.DueAfter(u.opts.Group, now.Add(lead/2)) {
 		c := outbox.Hasten{Lane: k, Select: outbox.SelectAll, Spare: lead / 2, Urge: outbox.UrgeWake}
@@ -201,12 +193,12 @@ func (u *Upkeep) advanceRetries(ctx context.Context) error {
 // purge removes dead letters and replay jobs of deleted accounts, a command's worth at each look.
 func (u *Upkeep) purge(ctx context.Context) error {
 	now := u.opts.Now()
-	if u.opts.Deleted == nil || now.Sub(u.purged).Abs() < purgeInterval || u.opts.Store.Level() < model.LevelThree {
+	if u.opts.Deleted == nil || now.Sub(u.purged).Abs() < purgeInterval {
 		return nil
 	}
-	asking, cancel := context.WithTimeout(ctx, DefaultProposeTimeout)
+	asking, cancel := context.WithTimeout(ctx, proposeTimeout)
 	defer cancel()
-	deleted, err := u.opts.Deleted(asking, u.opts.Store.Keeping())
+	deleted, err := u.opts.Deleted(asking, u.store.Keeping())
 	if len(deleted) == 0 {
 		u.purged = now
 		return err
@@ -221,7 +213,7 @@ func (u *Upkeep) replay(ctx context.Context, job *event.ReplayJob, l *rate.Limit
 	if n < 1 || u.runsEarlier(job, now) {
 		return nil
 	}
-	ids, upto, done, err := u.opts.Store.ReplayBatch(*job, n)
+	ids, upto, done, err := u.store.ReplayBatch(*job, n)
 	if err != nil {
 		return err
 	}
@@ -255,7 +247,7 @@ func (u *Upkeep) splitOrphaned(ctx context.Context, job *event.ReplayJob, ids []
 		return ids, nil, nil
 	}
 	for _, id := range ids {
-		d, held, err := u.opts.Store.Delivery(id)
+		d, held, err := u.store.Delivery(id)
 		why := ""
 		if held && err == nil {
 			why, err = u.opts.Orphaned(ctx, &d)
@@ -288,8 +280,8 @@ func (u *Upkeep) runsEarlier(job *event.ReplayJob, now time.Time) bool {
 }
 
 func (u *Upkeep) propose(ctx context.Context, c outbox.Command) error {
-	ctx, cancel := context.WithTimeout(ctx, DefaultProposeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, proposeTimeout)
 	defer cancel()
-	_, _, err := u.opts.Proposer.Propose(ctx, outbox.Encode(c))
+	_, _, err := u.opts.Groups.Proposer(u.opts.Group).Propose(ctx, outbox.Encode(c))
 	return err
 }

@@ -23,10 +23,10 @@ var testRetention = outbox.Retention{Age: 24 * time.Hour, Bytes: 1 << 30, Count:
 // lead runs the upkeep as the leader of a term; the result ends the term.
 func (w *world) lead(term uint64) (resign func()) {
 	w.t.Helper()
-	u, err := NewUpkeep(UpkeepOptions{Store: w.store, Proposer: w.group, Retention: testRetention, Disabled: func(account string) bool {
+	u, err := NewUpkeep(UpkeepOptions{Groups: outbox.Single(w.store, w.group), Retention: testRetention, Disabled: func(account string) bool {
 		return w.d != nil && w.d.accountDisabled(account)
 	}, Deleted: func(_ context.Context, accounts []string) ([]string, error) {
-		return slices.DeleteFunc(accounts, func(a string) bool { return w.config.Account(a) == nil }), nil
+		return slices.DeleteFunc(accounts, func(a string) bool { _, err := w.config.ReadAccount(a); return err == nil }), nil
 	}, Orphaned: func(_ context.Context, d *outbox.Delivery) (string, error) {
 		return w.d.Orphaned(d), nil
 	}})
@@ -50,7 +50,7 @@ func (w *world) bury(profile string, n int) {
 	w.profile(profile, func(p *model.Profile) { p.Retry = &model.Retry{Policy: model.RetryCustom} })
 	w.sender.script(always(webhook.ClassTemporary, 404))
 	w.accept(profile, many(n, flatEvent(`{}`))...)
-	synctest.Wait()
+	pass(SettleSpacing)
 }
 
 func (w *world) startReplay(job event.ReplayJob) event.ReplayJob {
@@ -249,26 +249,18 @@ func TestUpkeep_retention(t *testing.T) {
 	})
 }
 
-// The leader's limit on event ids is put in force as soon as the feature level
-// allows it, and not before.
+// The leader's limit on event ids is put in force.
 func TestUpkeep_eventIDs(t *testing.T) {
 	bubble(t, func(w *world) {
 		t := w.t
 		w.start()
-		u, err := NewUpkeep(UpkeepOptions{Store: w.store, Proposer: w.group, Retention: testRetention, EventIDs: 7_000_000})
+		u, err := NewUpkeep(UpkeepOptions{Groups: outbox.Single(w.store, w.group), Retention: testRetention, EventIDs: 7_000_000})
 		if err != nil {
 			t.Fatal(err)
 		}
 		ctx, cancel := context.WithCancel(context.Background())
 		ended := make(chan error)
 		go func() { ended <- u.Run(ctx, 1) }()
-		pass(2 * idleInterval)
-		if got := w.store.EventIDs(); got != outbox.DefaultEventIDs {
-			t.Errorf("below level 2 %d ids may be remembered", got)
-		}
-		if _, _, err := w.group.Propose(ctx, outbox.Encode(&outbox.Raise{Level: model.LevelTwo})); err != nil {
-			t.Fatal(err)
-		}
 		pass(2 * idleInterval)
 		if got := w.store.EventIDs(); got != 7_000_000 {
 			t.Errorf("%d ids may be remembered", got)
@@ -289,7 +281,6 @@ func TestUpkeep_timeWentBack(t *testing.T) {
 				var off atomic.Int64
 				off.Store(int64(ahead))
 				w.opts.Now = func() time.Time { return time.Now().Add(time.Duration(off.Load())) }
-				w.propose(&outbox.Raise{Level: model.LevelFour})
 				w.start()
 				w.profile("p", nil)
 				w.sender.script(always(webhook.ClassTemporary, 503))

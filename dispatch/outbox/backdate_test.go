@@ -27,8 +27,7 @@ func TestBackdate(t *testing.T) {
 		lead    time.Duration
 		follows bool
 	}{{model.LevelFour, time.Hour, false}, {model.LevelFive, timeline.MaxLead, false}, {model.LevelFive, timeline.MaxLead + 1, true}} {
-		d, want := raised(t, Options{}), testEpoch.Add(c.lead)
-		d.apply(&Raise{Level: c.level})
+		d, want := raisedTo(t, c.level, Options{}), testEpoch.Add(c.lead)
 		d.apply(&Inherit{LogTime: want})
 		if c.follows {
 			want = testEpoch
@@ -44,8 +43,7 @@ func TestBackdate(t *testing.T) {
 func TestBackdate_replay(t *testing.T) {
 	t.Parallel()
 	for level, want := range map[uint64][]string{model.LevelFour: nil, model.LevelFive: {"1", "2"}} {
-		d := raised(t, Options{})
-		d.apply(&Raise{Level: level})
+		d := raisedTo(t, level, Options{})
 		for i, at := range []time.Time{testEpoch.Add(time.Hour), testEpoch, testEpoch} {
 			id := fmt.Sprint(i)
 			d.accept(at, received(id, at), 1, time.Hour, id)
@@ -64,7 +62,6 @@ func TestBackdate_model(t *testing.T) {
 	t.Parallel()
 	o := Options{Path: filepath.Join(t.TempDir(), "o.db"), MemoryBytes: 8 << 10, NoSync: true}
 	d, random := raised(t, o), rand.New(rand.NewPCG(1, 2))
-	d.apply(&Raise{Level: model.LevelFive})
 	var pending []string
 	dates, now := map[string]time.Time{}, testEpoch
 	for step := range 500 {

@@ -25,7 +25,7 @@ func remembering(b *testing.B, n int) string {
 	if err != nil {
 		b.Fatal(err)
 	}
-	s.Apply(&raft.Log{Index: 1, Type: raft.LogCommand, Data: Encode(&Raise{Level: model.LevelTwo})})
+	s.Apply(&raft.Log{Index: 1, Type: raft.LogCommand, Data: Encode(&Raise{Level: model.FeatureLevel})})
 	r := rand.New(rand.NewPCG(1, 1))
 	end := testEpoch.Add(24 * time.Hour).UnixNano()
 	for i := range min(n/1000, partsPerWindow) {

@@ -80,13 +80,13 @@ func TestCatchUp_eventIDs(t *testing.T) {
 // INV outbox-finished-replay-stops, outbox-level-monotonic.
 func TestCatchUp_refused(t *testing.T) {
 	t.Parallel()
-	d := raised(t, Options{})
+	d := raisedTo(t, model.LevelTwo, Options{})
 	for _, c := range []Command{startCatchUp("r"), &Resend{At: testEpoch, Account: "acme", CatchUp: time.Hour}} {
 		if code := d.refused(c); code != model.CodeConflict {
 			t.Errorf("%T below feature level 3: %q", c, code)
 		}
 	}
-	d.apply(&Raise{Level: model.LevelThree})
+	d.apply(&Raise{Level: model.FeatureLevel})
 	d.apply(startCatchUp("r"))
 	d.apply(&Resend{At: testEpoch, Account: "acme", Step: Step{JobID: "r", Stop: "why"}})
 	if j, _ := d.s.ReplayJob("acme", "r"); j.State != event.ReplayCancelled || j.Reason != "why" {

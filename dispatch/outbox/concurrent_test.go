@@ -15,7 +15,6 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/fsm/model"
 )
 
 // TestStore_concurrentReaders lets a dispatcher, lookups, flushes and the giving
@@ -197,7 +196,6 @@ func TestOpen_withoutBucket(t *testing.T) {
 	}
 	d := drive(t, s)
 	d.accept(testEpoch, given("a"), 1, time.Hour, "a1")
-	d.apply(&Raise{Level: model.LevelTwo})
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}

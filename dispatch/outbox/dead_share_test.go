@@ -32,19 +32,19 @@ func TestRetain_shares(t *testing.T) {
 		die   string
 		want  string // what is left, by its place in die
 	}{
-		{"at the count", model.LevelTwo, 4, 0, "quiet hog hog hog", "0 1 2 3"},
-		{"one above the count", model.LevelTwo, 4, 0, "quiet hog hog hog hog", "0 2 3 4"},
-		{"one that came late", model.LevelTwo, 4, 0, "hog hog hog hog quiet quiet", "2 3 4 5"},
-		{"nobody comes above another one", model.LevelTwo, 4, 0, "hog hog hog hog quiet quiet quiet", "2 3 5 6"},
-		{"of equals the one with the oldest", model.LevelTwo, 3, 0, "a b c d", "1 2 3"},
-		{"at the bytes", model.LevelTwo, 0, 4 * size, "quiet hog hog hog", "0 1 2 3"},
-		{"one above the bytes", model.LevelTwo, 0, 4 * size, "quiet hog hog hog hog", "0 2 3 4"},
-		{"few large ones", model.LevelTwo, 0, 8 * size, "quiet quiet quiet hog:1800 hog:1800", "0 1 2 4"},
-		{"one that is larger than a share", model.LevelTwo, 0, 4 * size, "a b c big:1800", "0 1 2"},
-		{"one that is larger than a share, while there is room", model.LevelTwo, 0, 8 * size, "a b c big:1800", "0 1 2 3"},
-		{"one that is larger than all may be", model.LevelTwo, 0, size, "big:1800", ""},
-		{"each bound has its own shares", model.LevelTwo, 4, 10 * size, "many many many big:2900 many", "1 2 3 4"},
-		{"each bound has its own shares, by bytes", model.LevelTwo, 4, 8 * size, "many many many big:2900", "0 1 2"},
+		{"at the count", model.FeatureLevel, 4, 0, "quiet hog hog hog", "0 1 2 3"},
+		{"one above the count", model.FeatureLevel, 4, 0, "quiet hog hog hog hog", "0 2 3 4"},
+		{"one that came late", model.FeatureLevel, 4, 0, "hog hog hog hog quiet quiet", "2 3 4 5"},
+		{"nobody comes above another one", model.FeatureLevel, 4, 0, "hog hog hog hog quiet quiet quiet", "2 3 5 6"},
+		{"of equals the one with the oldest", model.FeatureLevel, 3, 0, "a b c d", "1 2 3"},
+		{"at the bytes", model.FeatureLevel, 0, 4 * size, "quiet hog hog hog", "0 1 2 3"},
+		{"one above the bytes", model.FeatureLevel, 0, 4 * size, "quiet hog hog hog hog", "0 2 3 4"},
+		{"few large ones", model.FeatureLevel, 0, 8 * size, "quiet quiet quiet hog:1800 hog:1800", "0 1 2 4"},
+		{"one that is larger than a share", model.FeatureLevel, 0, 4 * size, "a b c big:1800", "0 1 2"},
+		{"one that is larger than a share, while there is room", model.FeatureLevel, 0, 8 * size, "a b c big:1800", "0 1 2 3"},
+		{"one that is larger than all may be", model.FeatureLevel, 0, size, "big:1800", ""},
+		{"each bound has its own shares", model.FeatureLevel, 4, 10 * size, "many many many big:2900 many", "1 2 3 4"},
+		{"each bound has its own shares, by bytes", model.FeatureLevel, 4, 8 * size, "many many many big:2900", "0 1 2"},
 		{"below feature level 2 the oldest goes", 0, 4, 0, "quiet hog hog hog hog", "1 2 3 4"},
 		{"below feature level 2 the oldest goes, by bytes", 1, 0, 4 * size, "quiet hog hog hog hog", "1 2 3 4"},
 	} {
@@ -58,12 +58,9 @@ func TestRetain_shares(t *testing.T) {
 				keep.Count = 100
 			}
 			path := filepath.Join(t.TempDir(), "outbox.db")
-			a, b := drive(t, openTest(t, Options{Path: path})), drive(t, openTest(t, Options{}))
+			a, b := driveAt(t, tc.level, openTest(t, Options{Path: path})), driveAt(t, tc.level, openTest(t, Options{}))
 			stores := []*driver{a, b}
 			for _, d := range stores {
-				if tc.level > 0 {
-					d.apply(&Raise{Level: tc.level})
-				}
 				d.apply(&Retain{At: testEpoch, Retention: keep})
 			}
 			for i, who := range strings.Fields(tc.die) {
@@ -106,7 +103,7 @@ func sortedIDs(ids []string) string { return strings.Join(slices.Sorted(slices.V
 // The level may be raised while there are as many dead letters as may be.
 func TestRetain_sharesFromTheLevelOn(t *testing.T) {
 	t.Parallel()
-	d := drive(t, openTest(t, Options{Limits: Limits{DeadLetters: 4}}))
+	d := driveAt(t, 0, openTest(t, Options{Limits: Limits{DeadLetters: 4}}))
 	die := func(account string, from, to int) {
 		for i := from; i < to; i++ {
 			d.die(testEpoch.Add(time.Duration(i)*time.Second), account, fmt.Sprint(account, i), 1, 1)
@@ -153,7 +150,7 @@ func BenchmarkRetain_accounts(b *testing.B) {
 func hogged(accounts int) *state {
 	const own = 100_000
 	st := newState(Limits{EventIDs: 1, DeadLetters: accounts + own})
-	st.apply(&Raise{Level: model.LevelTwo})
+	st.apply(&Raise{Level: model.FeatureLevel})
 	for i := range accounts {
 		st.perish(fmt.Sprint("a", i), fmt.Sprint("of", i))
 	}

@@ -17,7 +17,8 @@ import (
 // die makes a dead letter of an event of its own with a payload of n bytes.
 func (d *driver) die(at time.Time, account, id string, n, attempt int) {
 	d.t.Helper()
-	d.accept(at, event.Event{Account: account, ID: id, Channel: "SMS", Name: "DELIVERY", Payload: make([]byte, n)}, 1, 0, id)
+	// Accepting takes a nanosecond of log time.
+	d.accept(at.Add(-1), event.Event{Account: account, ID: id, Channel: "SMS", Name: "DELIVERY", Payload: make([]byte, n)}, 1, 0, id)
 	d.settle(at, Settlement{
 		DeliveryID: id, Status: event.StatusDead, Attempt: attempt, WebhookID: id,
 		Failure: event.Failure{Outcome: "client-error", StatusCode: 404, Error: "no"},
@@ -195,7 +196,7 @@ func TestStore_DeadWindow(t *testing.T) {
 			t.Errorf("with %d dead letters: %+v", i, w)
 		}
 		id := fmt.Sprint("d", i)
-		d.accept(at, given(id), 1, time.Hour, id)
+		d.accept(at.Add(-1), given(id), 1, time.Hour, id) // which takes a nanosecond of log time
 		d.settle(at, Settlement{DeliveryID: id, Status: event.StatusDead, Attempt: 1, WebhookID: id})
 		at = at.Add(time.Hour)
 	}

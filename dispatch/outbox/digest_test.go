@@ -25,7 +25,7 @@ func TestStore_digestAt(t *testing.T) {
 		d.settle(testEpoch, Settlement{DeliveryID: "a1", Status: event.StatusDelivered, Attempt: 1})
 	}
 	index, sum, err := a.DigestAt(t.Context())
-	if err != nil || index != 2 {
+	if err != nil || index != 3 {
 		t.Fatalf("the digest is of index %d, %v", index, err)
 	}
 	if other, want, err := b.DigestAt(t.Context()); err != nil || other != index || want != sum {
@@ -35,7 +35,7 @@ func TestStore_digestAt(t *testing.T) {
 		t.Errorf("the digest is %x, want %x, %v", sum, want, err)
 	}
 	drive(t, b).settle(testEpoch, Settlement{DeliveryID: "a2", Status: event.StatusDelivered, Attempt: 1})
-	if next, other, err := b.DigestAt(t.Context()); err != nil || next != 3 || other == sum {
+	if next, other, err := b.DigestAt(t.Context()); err != nil || next != 4 || other == sum {
 		t.Errorf("after a change the digest at %d is %x, %v", next, other, err)
 	}
 	cause := errors.New("it takes too long")

@@ -116,7 +116,7 @@ func (set *Set) Held(account, deliveryID string) (event.Event, bool) {
 	return d.Event, ok && err == nil
 }
 
-// LogTime returns the latest log time of all groups. From feature level 3, every event was accepted before it.
+// LogTime returns the latest log time of all groups. Every event was accepted before it.
 func (set *Set) LogTime() time.Time {
 	var at int64
 	for _, s := range set.list() {
@@ -129,15 +129,7 @@ func (set *Set) LogTime() time.Time {
 
 // Begin proposes the empty Erase command that marks the start of an account's erasure in an event group.
 func (set *Set) Begin(ctx context.Context, group int, account string, at time.Time) error {
-	level, err := set.Levels.Raise(ctx, group)
-	if err != nil {
-		return err
-	}
-	c := &Erase{At: at}
-	if level >= model.LevelFour {
-		c.Accounts = []string{account}
-	}
-	_, _, err = set.Proposer(group).Propose(ctx, Encode(c))
+	_, _, err := set.Proposer(group).Propose(ctx, Encode(&Erase{At: at, Accounts: []string{account}}))
 	return err
 }
 
@@ -152,15 +144,8 @@ func (set *Set) Reach(ctx context.Context, account string, before time.Time) err
 		if !behind {
 			continue
 		}
-		level, err := set.Levels.Raise(ctx, g)
-		switch {
-		case err != nil:
-		case level < model.LevelFour:
-			err = set.Begin(ctx, g, account, before)
-		default: // a leader would refuse the stamp of a time that the clocks have gone back from
-			_, _, err = set.Proposer(g).Propose(ctx, Encode(&Inherit{LogTime: before}))
-		}
-		if err != nil {
+		// Not an Erase: a leader would refuse the stamp of a time that the clocks have gone back from.
+		if _, _, err := set.Proposer(g).Propose(ctx, Encode(&Inherit{LogTime: before})); err != nil {
 			return err
 		}
 	}

@@ -46,7 +46,7 @@ func (d *driver) erase(before time.Time) (found []string, steps int) {
 
 func TestErase(t *testing.T) {
 	t.Parallel()
-	if err, _ := raised(t, Options{}).apply(&Erase{}).(*model.Error); err == nil || err.Code != model.CodeConflict {
+	if err, _ := raisedTo(t, model.LevelTwo, Options{}).apply(&Erase{}).(*model.Error); err == nil || err.Code != model.CodeConflict {
 		t.Errorf("at feature level 2: %v", err)
 	}
 	d := keeping(t, Options{MemoryBytes: 4 << 10}, MaxDeadLetters)
@@ -174,12 +174,12 @@ func TestErase_refusesResendsReadBefore(t *testing.T) {
 
 func TestErase_refusesOnlyResendsOfItsAccounts(t *testing.T) {
 	t.Parallel()
-	d := keeping(t, Options{}, MaxDeadLetters)
+	d := keepingAt(t, model.LevelThree, Options{}, MaxDeadLetters)
 	begin := &Erase{At: testEpoch, Accounts: []string{"acme"}}
 	if _, refused := d.apply(begin).(*model.Error); !refused {
 		t.Error("accounts are accepted below feature level 4")
 	}
-	d.apply(&Raise{Level: model.LevelFour})
+	d.apply(&Raise{Level: model.FeatureLevel})
 	d.apply(begin)
 	restored := openTest(t, Options{})
 	if err := restored.Restore(io.NopCloser(bytes.NewReader(snapshotOf(t, d.s)))); err != nil {

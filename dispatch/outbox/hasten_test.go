@@ -16,7 +16,6 @@ import (
 func postponed(t *testing.T, o Options) *driver {
 	t.Helper()
 	d := drive(t, openTest(t, o))
-	d.apply(&Raise{Level: model.LevelTwo})
 	for i, id := range []string{"a", "b", "c", "d"} {
 		e, hours := given(id), []int{3, 2, 2, 1}[i]
 		e.OrderingKey = []string{"k", "x", "y", "k"}[i]
@@ -63,12 +62,12 @@ func TestHasten(t *testing.T) {
 func TestHasten_limit(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{MaxHasten, MaxHasten + 1} {
-		d := drive(t, openTest(t, Options{}))
+		d := driveAt(t, 0, openTest(t, Options{}))
 		c := &Hasten{At: testEpoch, Lane: pLane, Select: SelectAll}
 		if _, refused := d.apply(c).(*model.Error); !refused {
 			t.Error("it was applied below feature level 2")
 		}
-		d.apply(&Raise{Level: model.LevelTwo})
+		d.apply(&Raise{Level: model.FeatureLevel})
 		for i := range n {
 			id := fmt.Sprint(i)
 			d.accept(testEpoch, given(id), 1, time.Hour, id)

@@ -16,11 +16,15 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// keeping is a store at feature level 3 with room for so many dead letters.
+// keeping is a store with room for so many dead letters.
 func keeping(t *testing.T, o Options, dead int) *driver {
 	t.Helper()
-	d := raised(t, o)
-	d.apply(&Raise{Level: model.LevelThree})
+	return keepingAt(t, model.FeatureLevel, o, dead)
+}
+
+func keepingAt(t *testing.T, level uint64, o Options, dead int) *driver {
+	t.Helper()
+	d := raisedTo(t, level, o)
 	d.apply(&Retain{At: testEpoch, Retention: Retention{Age: DefaultDeadAge, Bytes: DefaultDeadBytes, Count: dead}})
 	return d
 }

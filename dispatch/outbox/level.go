@@ -53,10 +53,18 @@ type Levels struct {
 	proposer func(group int) Proposer
 }
 
-// of returns the level of this node's replica of a group, and the level that it should have by the
+// Of returns the level of this node's replica of a group, or 0 if the group is not open yet.
+func (l *Levels) Of(group int) uint64 {
+	if stores := l.stores.list(); group < len(stores) {
+		return stores[group].Level()
+	}
+	return 0
+}
+
+// compare returns the level of this node's replica of a group, and the level that it should have by the
 // configuration.
-func (l *Levels) of(group int) (has, due uint64, err error) {
-	if has = l.stores.list()[group].Level(); has < model.FeatureLevel && l.Config != nil {
+func (l *Levels) compare(group int) (has, due uint64, err error) {
+	if has = l.Of(group); has < model.FeatureLevel && l.Config != nil {
 		due, err = l.Config()
 	}
 	return has, max(has, due), err
@@ -65,7 +73,7 @@ func (l *Levels) of(group int) (has, due uint64, err error) {
 // Due returns the feature level that applies to requests: the configuration's, or the first replica's if that
 // is higher. It does not wait for a replica to catch up.
 func (l *Levels) Due() uint64 {
-	_, due, _ := l.of(0) // an unreadable configuration leaves the replica's level
+	_, due, _ := l.compare(0) // an unreadable configuration leaves the replica's level
 	return due
 }
 
@@ -76,12 +84,40 @@ func (l *Levels) Due() uint64 {
 //
 // INV outbox-level-of-config: a node judges no request by a level below its configuration's.
 func (l *Levels) Raise(ctx context.Context, group int) (uint64, error) {
-	has, due, err := l.of(group)
+	has, due, err := l.compare(group)
 	if err == nil && has < due {
 		_, _, err = l.proposer(group).Propose(ctx, Encode(&Raise{Level: due}))
 	}
 	if err != nil { // the request itself has done nothing, whatever became of the command
-		return 0, (&model.Error{Code: model.CodeUnavailable, Message: "this server is not up to date yet: try again shortly", RetryAfter: 1}).WithCause(err)
+		return 0, errBehind().WithCause(err)
 	}
 	return due, nil
+}
+
+func errBehind() *model.Error {
+	return &model.Error{Code: model.CodeUnavailable, Message: "this server is not up to date yet: try again shortly", RetryAfter: 1}
+}
+
+// raisingProposer proposes to a group once that has reached model.MinLevel. A group that is added starts at
+// level 0, and may be used before its leader has raised it.
+//
+// INV outbox-used-from-min-level: no command but Raise is proposed to a group below model.MinLevel. Events
+// are accepted by a command, and sent only after a Claim, so neither happens by the rules of an old release.
+type raisingProposer struct {
+	levels *Levels
+	group  int
+}
+
+// Propose implements Proposer.
+func (p raisingProposer) Propose(ctx context.Context, cmd []byte) (uint64, []byte, error) {
+	if p.levels.Of(p.group) < model.LevelFive {
+		level, err := p.levels.Raise(ctx, p.group)
+		if err != nil {
+			return 0, nil, err
+		}
+		if level < model.LevelFive {
+			return 0, nil, errBehind()
+		}
+	}
+	return p.levels.proposer(p.group).Propose(ctx, cmd)
 }

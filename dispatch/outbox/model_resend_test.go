@@ -245,7 +245,7 @@ func (m *refCounts) command(r *rand.Rand, n int) (_ Command, taken bool) {
 func TestModel_counts(t *testing.T) {
 	t.Parallel()
 	o := Options{Path: filepath.Join(t.TempDir(), "outbox.db")}
-	d, r := keeping(t, o, 5), rand.New(rand.NewPCG(4, 0))
+	d, r := keepingAt(t, model.LevelThree, o, 5), rand.New(rand.NewPCG(4, 0))
 	for _, c := range []Command{&StartReplay{Job: event.ReplayJob{ID: "r", Account: "acme", Rate: 1, MayRepeat: true}}, &Resend{Step: Step{Wait: "why"}}} {
 		if code := d.refused(c); code != model.CodeConflict {
 			t.Errorf("%T below feature level 4: %q", c, code)

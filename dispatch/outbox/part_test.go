@@ -17,15 +17,18 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// raised drives a store at feature level 2 that moves ids to files early.
+// raised drives a store that moves ids to files early.
 func raised(t *testing.T, o Options) *driver {
+	t.Helper()
+	return raisedTo(t, model.FeatureLevel, o)
+}
+
+func raisedTo(t *testing.T, level uint64, o Options) *driver {
 	t.Helper()
 	if o.TableIDs == 0 {
 		o.TableIDs = 10
 	}
-	d := drive(t, openTest(t, o))
-	d.apply(&Raise{Level: model.LevelTwo})
-	return d
+	return driveAt(t, level, openTest(t, o))
 }
 
 // settled accepts events with these ids and has them delivered.
@@ -172,7 +175,7 @@ func TestRemember_bounds(t *testing.T) {
 // What is known when the cluster is raised to level 2 stays known.
 func TestEventIDs_raise(t *testing.T) {
 	t.Parallel()
-	d := drive(t, openTest(t, Options{TableIDs: 10}))
+	d := driveAt(t, 0, openTest(t, Options{TableIDs: 10}))
 	at := testEpoch
 	d.settled(at, time.Hour, "e", 0, 500)
 	d.accept(at, given("pending"), 1, time.Hour, "p1")
@@ -180,7 +183,7 @@ func TestEventIDs_raise(t *testing.T) {
 		t.Fatal(err)
 	}
 	if bytes.Contains(snapshotOf(t, d.s), metaEventIDs) {
-		t.Error("below level 2 the snapshot has what the released build does not know")
+		t.Error("below level 2 the snapshot has what release 0.1 does not know")
 	}
 	d.apply(&Raise{Level: model.LevelTwo})
 	d.s.spill()

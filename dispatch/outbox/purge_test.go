@@ -14,7 +14,7 @@ import (
 func TestPurge(t *testing.T) {
 	t.Parallel()
 	purge := &Purge{At: testEpoch, Accounts: []string{"acme", "idle", "unknown"}}
-	if err, _ := raised(t, Options{}).apply(purge).(*model.Error); err == nil || err.Code != model.CodeConflict {
+	if err, _ := raisedTo(t, model.LevelTwo, Options{}).apply(purge).(*model.Error); err == nil || err.Code != model.CodeConflict {
 		t.Errorf("at feature level 2: %v", err)
 	}
 	d := keeping(t, Options{}, MaxDeadLetters)

@@ -16,7 +16,7 @@ import (
 // letter that outlives its receipt has nothing to do with that.
 func TestReceipts_placeInUseAgain(t *testing.T) {
 	t.Parallel()
-	s := openTest(t, Options{Limits: Limits{Receipts: 1}})
+	s := openTest(t, Options{Limits: Limits{EventIDs: 1}})
 	d := drive(t, s)
 	flush := func() {
 		if err := s.Flush(); err != nil {
@@ -97,7 +97,7 @@ func TestReceipts_ofParked(t *testing.T) {
 // in memory, on disk, parked, dead, replayed, and with its receipt forgotten.
 func TestStore_findsByGivenID(t *testing.T) {
 	t.Parallel()
-	options := Options{Path: filepath.Join(t.TempDir(), "o.db"), MemoryBytes: 1, Limits: Limits{Receipts: 1}}
+	options := Options{Path: filepath.Join(t.TempDir(), "o.db"), MemoryBytes: 1, Limits: Limits{EventIDs: 1}}
 	s := openTest(t, options)
 	d := drive(t, s)
 	check := func(when string, want ...string) {

@@ -15,11 +15,11 @@ func startRecovery(id string, at time.Time) *StartReplay {
 // A recovery counts what its steps have made pending, so two of them count each event once.
 func TestRecovery_counts(t *testing.T) {
 	t.Parallel()
-	d := keeping(t, Options{}, 5)
+	d := keepingAt(t, model.LevelThree, Options{}, 5)
 	if code := d.refused(startRecovery("r1", testEpoch)); code != model.CodeConflict {
 		t.Errorf("below feature level 4: %q", code)
 	}
-	d.apply(&Raise{Level: model.LevelFour})
+	d.apply(&Raise{Level: model.FeatureLevel})
 	d.post(testEpoch, given("kept"), "dead", false)
 	others := d.s.Pending()
 	anew := func(id string) ResentEvent {
@@ -50,7 +50,6 @@ func TestRecovery_doubleClick(t *testing.T) {
 		"another range":   {func(c *StartReplay) { c.Job.Filter.From = testEpoch.Add(-time.Hour) }, "r2"},
 	} {
 		d := keeping(t, Options{}, 5)
-		d.apply(&Raise{Level: model.LevelFour})
 		d.apply(startRecovery("r1", testEpoch))
 		again := startRecovery("r2", testEpoch.Add(doubleClick))
 		tc.change(again)

@@ -91,11 +91,11 @@ func TestRevive_limit(t *testing.T) {
 	}
 }
 
-// INV outbox-event-id-remembered over a replay: the id is remembered again
+// INV outbox-event-id-remembered over a replay in a log of release 0.1: the id is remembered again
 // while the delivery is pending, and forgotten after.
 func TestRevive_receipt(t *testing.T) {
 	t.Parallel()
-	d := drive(t, openTest(t, Options{Limits: Limits{Receipts: 1}}))
+	d := driveAt(t, 0, openTest(t, Options{Limits: Limits{Receipts: 1}}))
 	dup, conflict := Result{Status: event.Duplicate, Deliveries: 1}, Result{Conflict: true}
 	d.accept(testEpoch, given("a"), 1, time.Minute, "a1")
 	d.settle(testEpoch, Settlement{DeliveryID: "a1", Status: event.StatusDead, Attempt: 1})

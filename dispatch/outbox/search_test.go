@@ -6,12 +6,14 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
 )
 
-// A Scan looks at no more than MaxScan events, but finishes an instant.
+// A Scan looks at no more than MaxScan events, but finishes an instant, which the events of
+// releases 0.1 and 0.2 share.
 func TestScan_bounded(t *testing.T) {
 	t.Parallel()
-	d := drive(t, openTest(t, Options{}))
+	d := driveAt(t, model.LevelTwo, openTest(t, Options{}))
 	add := func(n int, at time.Time) {
 		c := &Accept{At: at}
 		for i := range n {
@@ -103,7 +105,6 @@ func TestScan_deliveryIDAgain(t *testing.T) {
 func TestScan_manyResent(t *testing.T) {
 	t.Parallel()
 	set, ds := openSet(t, Options{}, 1)
-	ds[0].apply(&Raise{Level: 2})
 	made := 0
 	for _, total := range []int{MaxResentScan, MaxResentScan + 1} {
 		c := &Resend{At: testEpoch, Account: "acme"}

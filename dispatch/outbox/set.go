@@ -48,7 +48,9 @@ func sum[N int | float64](stores []*Store, of func(*Store) N) (total N) {
 }
 
 // Proposer appends a command to the log of an event group, and returns the answer once
-// this node has applied it.
+// this node has applied it. The error is a *model.Error: CodeUnavailable means that nothing was appended;
+// CodeUnknownOutcome that the command may still be applied or, with an index, that it was committed but has
+// not been applied here yet.
 type Proposer interface {
 	Propose(ctx context.Context, cmd []byte) (index uint64, resp []byte, err error)
 }
@@ -58,18 +60,17 @@ type Proposer interface {
 // never removed. It is safe for concurrent use.
 type Set struct {
 	*shared
-	Levels   Levels
-	proposer func(group int) Proposer
-	added    chan struct{}              // for Run
-	swept    [model.MaxEventGroups]bool // for GiveBack
-	erasing  erasureState
+	Levels  Levels
+	added   chan struct{}              // for Run
+	swept   [model.MaxEventGroups]bool // for GiveBack
+	erasing erasureState
 }
 
 // NewSet returns the set that begins with the store of group 0. proposer may be asked
 // for a group that this node is about to open; nil: nothing is proposed.
 func NewSet(first *Store, proposer func(group int) Proposer) *Set {
 	return &Set{
-		shared: first.shared, Levels: Levels{stores: first.shared, proposer: proposer}, proposer: proposer,
+		shared: first.shared, Levels: Levels{stores: first.shared, proposer: proposer},
 		added: make(chan struct{}, 1), erasing: erasureState{turns: model.NewTurns(1)},
 	}
 }
@@ -112,8 +113,8 @@ func (set *Set) Stores() []*Store { return set.list() }
 // Store returns the store of an open group.
 func (set *Set) Store(group int) *Store { return set.list()[group] }
 
-// Proposer returns the proposer of a group.
-func (set *Set) Proposer(group int) Proposer { return set.proposer(group) }
+// Proposer returns the proposer of a group, which first raises a group that is below model.MinLevel.
+func (set *Set) Proposer(group int) Proposer { return raisingProposer{&set.Levels, group} }
 
 // Work is Store.Work for all groups. It also gets a value when a group is added.
 func (set *Set) Work() <-chan struct{} { return set.work }

@@ -4,8 +4,6 @@ import (
 	"context"
 	"slices"
 	"time"
-
-	"example.com/belfry/fsm/model"
 )
 
 // Hasten proposes c, stamped by now, in the groups in which this node knows of pending
@@ -14,13 +12,6 @@ func (set *Set) Hasten(ctx context.Context, now func() time.Time, c Hasten) (pen
 	for g, s := range set.Of(c.Lane.Account) {
 		if !s.hasLane(c.Lane) {
 			continue
-		}
-		level, err := set.Levels.Raise(ctx, g)
-		if err != nil {
-			return pending, err
-		}
-		if level < model.LevelTwo {
-			return pending, ErrLevelTwo()
 		}
 		var h Hastened
 		for more := true; more; more = c.Select == SelectAll && h.Next > 0 {

@@ -46,7 +46,7 @@ func TestGroupOf(t *testing.T) {
 	}
 }
 
-// openSet opens groups at feature level 2, with a driver for each.
+// openSet opens groups, with a driver for each.
 func openSet(t *testing.T, o Options, count int) (set *Set, ds []*driver) {
 	t.Helper()
 	o.NoSync = true
@@ -64,9 +64,8 @@ func openSet(t *testing.T, o Options, count int) (set *Set, ds []*driver) {
 			t.Fatal(err)
 		}
 	}
-	for g, s := range set.Stores() {
+	for _, s := range set.Stores() {
 		ds = append(ds, drive(t, s))
-		ds[g].apply(&Raise{Level: model.LevelTwo})
 	}
 	return set, ds
 }
@@ -125,14 +124,15 @@ func TestFence(t *testing.T) {
 // Log time only rises, and not below feature level 4.
 func TestInherit(t *testing.T) {
 	t.Parallel()
-	set, ds := openSet(t, Options{}, 1)
+	d := raisedTo(t, model.LevelTwo, Options{})
+	set := Single(d.s, nil)
 	ahead := testEpoch.Add(time.Hour)
-	if code := ds[0].refused(&Inherit{LogTime: ahead}); code != model.CodeConflict || !set.LogTime().Before(ahead) {
+	if code := d.refused(&Inherit{LogTime: ahead}); code != model.CodeConflict || !set.LogTime().Before(ahead) {
 		t.Errorf("at level 2: %s, log time %s", code, set.LogTime())
 	}
-	ds[0].apply(&Raise{Level: model.LevelFour})
+	d.apply(&Raise{Level: model.FeatureLevel})
 	for _, at := range []time.Time{ahead, testEpoch} {
-		ds[0].apply(&Inherit{LogTime: at})
+		d.apply(&Inherit{LogTime: at})
 		if !set.LogTime().Equal(ahead) {
 			t.Errorf("after inheriting %s, log time is %s", at, set.LogTime())
 		}
@@ -163,6 +163,7 @@ func TestSet_take(t *testing.T) {
 		OrderStrict: {"a1", "waits", "waits", "a2 b2", "waits", "a1"},
 	} {
 		set, ds := openSet(t, Options{}, 2)
+		now := testEpoch.Add(time.Microsecond) // a replay is due at log time, which every event has advanced
 		var got []string
 		for _, step := range []func(){
 			func() { ds[0].put("acme", "a1", "a") },
@@ -174,10 +175,10 @@ func TestSet_take(t *testing.T) {
 		} {
 			step()
 			k, o := LaneKey{Account: "acme", Destination: "p:p"}, TakeOptions{Limit: 10, MaxBytes: 1 << 20, Order: order}
-			if b, _ := set.Take(k, testEpoch, o, 0); len(b.Deliveries) > 0 {
+			if b, _ := set.Take(k, now, o, 0); len(b.Deliveries) > 0 {
 				t.Errorf("taken without a claim: %v", ids(b.Deliveries))
 			}
-			b, err := set.Take(k, testEpoch, o, GroupMask(0).With(0).With(1))
+			b, err := set.Take(k, now, o, GroupMask(0).With(0).With(1))
 			if err != nil {
 				t.Fatal(err)
 			}

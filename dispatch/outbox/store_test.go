@@ -27,9 +27,20 @@ type driver struct {
 	index uint64
 }
 
+// drive raises a new store to the current feature level.
 func drive(t *testing.T, s *Store) *driver {
 	t.Helper()
-	return &driver{t: t, s: s, index: s.AppliedIndex()}
+	return driveAt(t, model.FeatureLevel, s)
+}
+
+// driveAt is drive for tests of the rules by which the logs of earlier releases are applied.
+func driveAt(t *testing.T, level uint64, s *Store) *driver {
+	t.Helper()
+	d := &driver{t: t, s: s, index: s.AppliedIndex()}
+	if d.index == 0 && level > 0 {
+		d.apply(&Raise{Level: level})
+	}
+	return d
 }
 
 func (d *driver) apply(c Command) any {
@@ -87,10 +98,17 @@ func take(t *testing.T, s *Store, now time.Time, limit, maxBytes int) Batch {
 // outbox-receipts-bounded at their edges.
 func TestStore_idempotencyWindow(t *testing.T) {
 	t.Parallel()
-	d := drive(t, openTest(t, Options{Limits: Limits{Receipts: 2}}))
+	t.Run("today", func(t *testing.T) { checkWindow(t, drive(t, openTest(t, Options{Limits: Limits{EventIDs: 2}}))) })
+	t.Run("release 0.1", func(t *testing.T) { checkWindow(t, driveAt(t, 0, openTest(t, Options{Limits: Limits{Receipts: 2}}))) })
+}
+
+// checkWindow takes a store that remembers two settled ids.
+func checkWindow(t *testing.T, d *driver) {
+	t.Helper()
 	first, dup := Result{Status: event.Accepted, Deliveries: 1}, Result{Status: event.Duplicate, Deliveries: 1}
 	check := func(what string, got, want Result) {
 		t.Helper()
+		got.At = time.Time{}
 		if got != want {
 			t.Errorf("%s: got %+v, want %+v", what, got, want)
 		}
@@ -233,7 +251,7 @@ func TestStore_failedFlushIsRepeated(t *testing.T) {
 		t.Fatal(err)
 	}
 	again := openTest(t, Options{Path: path})
-	if diff := cmp.Diff([]string{"a2"}, ids(content(t, again))); diff != "" || again.AppliedIndex() != 2 {
+	if diff := cmp.Diff([]string{"a2"}, ids(content(t, again))); diff != "" || again.AppliedIndex() != d.index {
 		t.Errorf("at index %d (-want +got):\n%s", again.AppliedIndex(), diff)
 	}
 }
@@ -249,8 +267,8 @@ func TestStore_runFlushes(t *testing.T) {
 		d.accept(testEpoch, given("a"), 1, time.Hour, "a1")
 		time.Sleep(DefaultFlushInterval + time.Millisecond)
 		synctest.Wait()
-		if got := s.Stats().FlushedIndex; got != 1 {
-			t.Errorf("flushed after an interval: got index %d, want 1", got)
+		if got := s.Stats().FlushedIndex; got != 2 {
+			t.Errorf("flushed after an interval: got index %d, want 2", got)
 		}
 		for _, n := range []int{flushRows - 1, 1} {
 			many := make([]string, n)
@@ -260,7 +278,7 @@ func TestStore_runFlushes(t *testing.T) {
 			d.accept(testEpoch, given(many[0]), 1, time.Hour, many...)
 			time.Sleep(DefaultFlushInterval / ticksPerFlush)
 			synctest.Wait()
-			if got := s.Stats().FlushedIndex; (got == 3) != (n == 1) || got == 2 {
+			if got := s.Stats().FlushedIndex; (got == 4) != (n == 1) || got == 3 {
 				t.Errorf("flushed a tick after %d more deliveries: got index %d", n, got)
 			}
 		}
@@ -269,8 +287,8 @@ func TestStore_runFlushes(t *testing.T) {
 		if err := <-ended; err != nil {
 			t.Error(err)
 		}
-		if got := s.Stats().FlushedIndex; got != 4 {
-			t.Errorf("flushed at the end: got index %d, want 4", got)
+		if got := s.Stats().FlushedIndex; got != 5 {
+			t.Errorf("flushed at the end: got index %d, want 5", got)
 		}
 	})
 }
@@ -288,7 +306,7 @@ func TestStore_runFlushesAfterOthers(t *testing.T) {
 		time.Sleep(DefaultFlushInterval - time.Millisecond)
 		err := s.Flush()
 		d.accept(testEpoch, given("b"), 1, time.Hour, "b1")
-		for _, want := range []uint64{1, 2} {
+		for _, want := range []uint64{2, 3} {
 			time.Sleep(DefaultFlushInterval / 2)
 			if s.Stats().FlushedIndex != want {
 				t.Errorf("flushed up to %d, want %d", s.Stats().FlushedIndex, want)
@@ -425,8 +443,8 @@ func TestStore_snapshotIsChecked(t *testing.T) {
 		t.Fatal(err)
 	}
 	sameDigest(t, src.s, dst)
-	if dst.AppliedIndex() != 20 {
-		t.Errorf("index: got %d, want 20", dst.AppliedIndex())
+	if dst.AppliedIndex() != src.index {
+		t.Errorf("index: got %d, want %d", dst.AppliedIndex(), src.index)
 	}
 }
 

@@ -32,7 +32,6 @@ func TestThrottling(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "outbox.db")
 	d := drive(t, openTest(t, Options{Path: path}))
-	d.apply(&Raise{Level: model.LevelThree})
 	d.accept(testEpoch, given("e"), 1, time.Hour, "d")
 	want := Throttling{Attempts: 2, Start: testEpoch}
 	d.settle(testEpoch, Settlement{DeliveryID: "d", Status: event.StatusRetrying, Attempt: 3, NextAt: testEpoch, Throttled: want})
@@ -54,7 +53,7 @@ func TestThrottling(t *testing.T) {
 func TestAccept_levelThree(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "outbox.db")
-	d := drive(t, openTest(t, Options{Path: path}))
+	d := driveAt(t, 0, openTest(t, Options{Path: path}))
 	accept := func(id, name string, at time.Time) {
 		e := given(id)
 		e.Name = name

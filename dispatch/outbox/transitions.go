@@ -14,8 +14,6 @@ import (
 type Transitions struct {
 	Accepted []Acceptance
 	Ends     []Ended // in the order of the command
-	// Billed reports whether the transitions are counted in Set.Usage.
-	Billed bool
 }
 
 // Acceptance is a number of new events of an account.
@@ -138,7 +136,7 @@ func (s *Store) applyAndNotify(c Command, sum uint64) any {
 	if c, ok := c.(*Claim); ok && s.hasWitness() {
 		w.Claimed(s, st.claims[c.Partition].Owner)
 	}
-	st.journal = journal{Transitions: Transitions{Billed: st.level >= model.LevelFour}}
+	st.journal = journal{}
 	switch c := c.(type) {
 	case *Accept:
 		st.journal.Accepted = make([]Acceptance, 0, min(len(c.Events), maxAhead))

@@ -123,7 +123,7 @@ func TestUsage_model(t *testing.T) {
 			return nil
 		}}}
 		m := &meter{t: t, r: rand.New(rand.NewPCG(seed, 0)), s: openTest(t, o), now: testEpoch, pending: map[string]string{}, want: map[string][]event.UsageDay{}}
-		m.apply(&Raise{Level: model.LevelFour})
+		m.apply(&Raise{Level: model.FeatureLevel})
 		for range 400 {
 			m.step(o)
 			m.check(m.s, m.now.AddDate(0, 0, -event.UsageDays))
@@ -163,7 +163,6 @@ func (m *meter) check(s *Store, first time.Time) {
 func TestUsage_days(t *testing.T) {
 	t.Parallel()
 	d := keeping(t, Options{}, MaxDeadLetters)
-	d.apply(&Raise{Level: model.LevelFour})
 	post := func(day int) {
 		d.accept(testEpoch.AddDate(0, 0, day), given(fmt.Sprint(day)), 0, time.Hour, fmt.Sprint(day))
 	}
@@ -183,7 +182,7 @@ func TestUsage_days(t *testing.T) {
 
 func TestUsage_beginsAtLevelFour(t *testing.T) {
 	t.Parallel()
-	d := keeping(t, Options{}, MaxDeadLetters)
+	d := keepingAt(t, model.LevelThree, Options{}, MaxDeadLetters)
 	d.accept(testEpoch, given("e"), 0, time.Hour, "d")
 	if _, refused := d.apply(&Tally{Number: 1}).(*model.Error); !refused {
 		t.Error("a Tally is applied")

@@ -1,7 +1,6 @@
 package publish
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -9,7 +8,6 @@ import (
 	"testing"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
 
@@ -43,9 +41,9 @@ func (d *desk) subscribeIn(account, id, profile string) {
 // What is known, counted and shown of a request goes by the accounts of its
 // events; it is taken whole or not at all.
 func TestPublish_severalAccounts(t *testing.T) {
-	taken, tail := map[string]int{}, &follows{accounts: []string{"bank"}}
+	taken, tail := billed{}, &follows{accounts: []string{"bank"}}
 	atDesk(t, func(d *desk) {
-		d.opts.Accepted = func(account string, n int) { taken[account] += n }
+		d.opts.Billed = taken
 		d.opts.Tail = tail
 		d.subscribeIn("acme", "s1", "p1")
 		d.subscribeIn("bank", "s2", "p1")
@@ -95,9 +93,6 @@ func TestPublish_overflowOfOneAccount(t *testing.T) {
 		d.opts.Admission.MaxAccountBacklog = 3
 		d.subscribeIn("acme", "down", "p")
 		d.subscribeIn("bank", "fine", "p")
-		if _, _, err := d.group.Propose(context.Background(), outbox.Encode(&outbox.Raise{Level: model.LevelTwo})); err != nil {
-			d.t.Fatal(err)
-		}
 	}, func(d *desk) {
 		t := d.t
 		full := func() *event.Event { return sms("DELIVERY", "", `{}`) }

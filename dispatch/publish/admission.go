@@ -101,13 +101,12 @@ func newAdmission(a Admission, b backlog) *admission {
 }
 
 // admit returns nil, or why a request is refused now. Its events may belong to
-// several accounts and are admitted together or not at all. strict: at its
-// limit an account, or the cluster, is full as a whole; otherwise spill
-// decides.
+// several accounts and are admitted together or not at all. Below the reserve of
+// the backlog, spill decides which destinations are full.
 //
 // INV publish-refusal-takes-nothing: a request over a limit is refused as a
 // whole, with the time after which to try again.
-func (g *admission) admit(es []*event.Event, strict bool) error {
+func (g *admission) admit(es []*event.Event) error {
 	if len(es) == 0 {
 		return nil
 	}
@@ -120,7 +119,7 @@ func (g *admission) admit(es []*event.Event, strict bool) error {
 	parts := partsOf(len(es), func(i int) string { return es[i].Account })
 	counted := make([]*rate.Reservation, 0, len(parts))
 	for _, p := range parts {
-		r, err := g.admitPart(now, p, strict, len(parts) > 1)
+		r, err := g.admitPart(now, p, len(parts) > 1)
 		if err == nil {
 			counted = append(counted, r)
 			continue
@@ -137,11 +136,8 @@ func (g *admission) admit(es []*event.Event, strict bool) error {
 }
 
 // admitPart counts the events of one account against its rate. shared: the request has other accounts too.
-func (g *admission) admitPart(now time.Time, p part, strict, shared bool) (*rate.Reservation, *model.Error) {
-	switch own, all := g.backlog.Backlog(p.account); {
-	case strict && own >= g.MaxAccountBacklog:
-		return nil, refuse(backlogWait, "%d deliveries are pending for this account; the limit is %d", own, g.MaxAccountBacklog)
-	case strict && all >= g.MaxBacklog, all >= g.MaxBacklog+g.MaxBacklog/backlogReserve:
+func (g *admission) admitPart(now time.Time, p part, shared bool) (*rate.Reservation, *model.Error) {
+	if _, all := g.backlog.Backlog(p.account); all >= g.MaxBacklog+g.MaxBacklog/backlogReserve {
 		// No figures: they would reveal the backlog of other accounts.
 		// Operators have the metrics.
 		return nil, refuse(backlogWait, "the service has reached its limit of pending deliveries")

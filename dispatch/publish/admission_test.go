@@ -47,18 +47,15 @@ func TestAdmission_limits(t *testing.T) {
 		events  int
 		want    model.Code
 		after   int
-		shared  bool // feature level 2
 	}{
 		{name: "nothing pending", events: 1},
 		{name: "own backlog below", backlog: fakeBacklog{"acme": 9}, events: 1000},
-		{name: "own backlog at the limit", backlog: fakeBacklog{"acme": 10}, events: 1, want: model.CodeLimit, after: backlogWait},
-		{name: "own backlog is decided later", backlog: fakeBacklog{"acme": 10}, events: 1, shared: true},
+		{name: "own backlog is decided later", backlog: fakeBacklog{"acme": 10}, events: 1},
 		{name: "all below", backlog: fakeBacklog{"acme": 9, "b": 5, "c": 5}, events: 1},
-		{name: "all at the limit", backlog: fakeBacklog{"acme": 9, "b": 5, "c": 6}, events: 1, want: model.CodeLimit, after: backlogWait},
 		{name: "another's backlog", backlog: fakeBacklog{"b": 11}, events: 1},
-		{name: "all at the limit is decided later", backlog: fakeBacklog{"b": 20}, events: 1, shared: true},
-		{name: "all one below the end of the reserve", backlog: fakeBacklog{"b": 29}, events: 1, shared: true},
-		{name: "all at the end of the reserve", backlog: fakeBacklog{"b": 30}, events: 1, want: model.CodeLimit, after: backlogWait, shared: true},
+		{name: "all at the limit is decided later", backlog: fakeBacklog{"b": 20}, events: 1},
+		{name: "all one below the end of the reserve", backlog: fakeBacklog{"b": 29}, events: 1},
+		{name: "all at the end of the reserve", backlog: fakeBacklog{"b": 30}, events: 1, want: model.CodeLimit, after: backlogWait},
 		{name: "disk", a: Admission{Disk: func() error { return full }}, events: 1, want: model.CodeUnavailable},
 		{name: "the largest request is within any rate", a: Admission{AccountRate: 5}, events: event.MaxBatchEvents},
 		{name: "one above", a: Admission{AccountRate: 5}, events: event.MaxBatchEvents + 1, want: model.CodeLimit, after: 1},
@@ -67,7 +64,7 @@ func TestAdmission_limits(t *testing.T) {
 			t.Parallel()
 			tc.a.MaxAccountBacklog, tc.a.MaxBacklog = 10, 20
 			tc.a.AccountRate = max(tc.a.AccountRate, 1)
-			err := newAdmission(tc.a, tc.backlog).admit(eventsOf("acme", tc.events), !tc.shared)
+			err := newAdmission(tc.a, tc.backlog).admit(eventsOf("acme", tc.events))
 			if code := model.CodeOf(err); code != tc.want {
 				t.Fatalf("got %v, want code %q", err, tc.want)
 			}
@@ -85,7 +82,7 @@ func TestAdmission_rate(t *testing.T) {
 		must := func(account string, n int, want string) {
 			t.Helper()
 			got := ""
-			if e, ok := errors.AsType[*model.Error](g.admit(eventsOf(account, n), true)); ok {
+			if e, ok := errors.AsType[*model.Error](g.admit(eventsOf(account, n))); ok {
 				got = fmt.Sprint(e.Code, " ", e.RetryAfter)
 			}
 			if got != want {
@@ -112,8 +109,8 @@ func TestAdmission_rate(t *testing.T) {
 // What the accounts of others have waiting is not told.
 func TestAdmission_noFigures(t *testing.T) {
 	t.Parallel()
-	g := newAdmission(Admission{AccountRate: 2000, MaxAccountBacklog: 100, MaxBacklog: 7}, fakeBacklog{"a": 1, "b": 6})
-	if err := g.admit(eventsOf("a", 1), true); model.CodeOf(err) != model.CodeLimit || strings.ContainsAny(err.Error(), "0123456789") {
+	g := newAdmission(Admission{AccountRate: 2000, MaxAccountBacklog: 100, MaxBacklog: 7}, fakeBacklog{"a": 1, "b": 9})
+	if err := g.admit(eventsOf("a", 1)); model.CodeOf(err) != model.CodeLimit || strings.ContainsAny(err.Error(), "0123456789") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -135,7 +132,7 @@ func TestAdmission_severalAccounts(t *testing.T) {
 		admit := func(want string, parts ...[]*event.Event) {
 			t.Helper()
 			got := ""
-			if e, ok := errors.AsType[*model.Error](g.admit(slices.Concat(parts...), true)); ok {
+			if e, ok := errors.AsType[*model.Error](g.admit(slices.Concat(parts...))); ok {
 				got = fmt.Sprint(e.Code, " ", e.Field)
 			}
 			if got != want {
@@ -159,10 +156,10 @@ func TestAdmission_batchBesideFloods(t *testing.T) {
 		began, taken := time.Now(), 0
 		flood := func(d time.Duration) {
 			for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
-				for g.admit(eventsOf("a", 1), true) == nil {
+				for g.admit(eventsOf("a", 1)) == nil {
 					taken++
 				}
-				for g.admit(eventsOf("b", 1), true) == nil {
+				for g.admit(eventsOf("b", 1)) == nil {
 					continue
 				}
 			}
@@ -170,7 +167,7 @@ func TestAdmission_batchBesideFloods(t *testing.T) {
 		flood(time.Second)
 		batch := slices.Concat(eventsOf("quiet", 5), eventsOf("a", 150), eventsOf("b", 20))
 		for tries := 0; ; tries++ {
-			e, refused := errors.AsType[*model.Error](g.admit(batch, true))
+			e, refused := errors.AsType[*model.Error](g.admit(batch))
 			if !refused {
 				break
 			}

@@ -7,14 +7,12 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/outbox"
-	"example.com/belfry/fsm/model"
 )
 
 // INV publish-backdated-not-erased. All other events follow a clock that has gone back, in the order of their request.
 func TestPublish_backdated(t *testing.T) {
 	dates := map[string]time.Time{}
 	atDesk(t, func(d *desk) {
-		d.raise(model.LevelFive)
 		d.subscribe("s1", "p1")
 		d.opts.Unmatched = func(e *event.Event) { dates[e.ID] = e.ReceivedAt }
 	}, func(d *desk) {

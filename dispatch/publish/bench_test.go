@@ -16,9 +16,9 @@ func BenchmarkPublish(b *testing.B) {
 		for _, clients := range []int{1, 64, 512} {
 			b.Run(fmt.Sprintf("delay=%v/clients=%d", delay, clients), func(b *testing.B) {
 				d := newDesk(b)
-				d.opts.Proposer = d.group
+				d.proposeThrough(d.group)
 				if delay > 0 {
-					d.opts.Proposer = dispatchtest.Slow{Proposer: d.group, Delay: delay}
+					d.proposeThrough(dispatchtest.Slow{Proposer: d.group, Delay: delay})
 				}
 				d.subscribe("s1", "p1")
 				d.start()

@@ -48,9 +48,9 @@ func (p *Publisher) foreseeConflicts(ctx context.Context, q *matched, whole *pro
 // is to be proposed again to next.
 //
 // A group refuses a request whole if an id is known with another digest, and
-// names the events. But digests may differ where events do not: the released
-// build, and all nodes below feature level 2, make them of the payload as it was
-// spelled. So this node, whose outbox has the digest by now, looks whether it
+// names the events. But digests may differ where events do not: release 0.1
+// made them of the payload as it was spelled, and an outbox may still have those.
+// So this node, whose outbox has the digest by now, looks whether it
 // may be one of the same event and proposes the request again: with that digest,
 // and without the events that are in conflict, unless those fail the request.
 func (p *Publisher) reconsider(ctx context.Context, q *matched, s *proposal, results []outbox.Result, next *proposal) error {

@@ -16,8 +16,7 @@ import (
 )
 
 // INV publish-request-atomic: an event comes again in another spelling and at
-// another time. It is the same one at every feature level, also when the released
-// build remembered it.
+// another time. It is the same one also when release 0.1 remembered it.
 func TestPublish_sameEvent(t *testing.T) { //nolint:tparallel // atDesk does
 	at := func(e *event.Event, second int64) *event.Event {
 		e.OccurredAt = time.Unix(second, 0).UTC()
@@ -26,12 +25,13 @@ func TestPublish_sameEvent(t *testing.T) { //nolint:tparallel // atDesk does
 	first := func() *event.Event { return at(sms("DELIVERY", "a", `{"b":{"x/y":1.0,"é":[100]},"a":1}`), 1) }
 	again := func() *event.Event { return at(sms("DELIVERY", "a", `{"a":1e0,"b":{"\u00e9":[1E2],"x\/y":1}}`), 2) }
 	another := func() *event.Event { return at(sms("DELIVERY", "a", `{"a":2,"b":{"x/y":1,"é":[100]}}`), 1) }
-	for name, c := range map[string]struct {
-		early, late bool // raised before or after the first event
-	}{"level 2": {early: true}, "released, upgraded since": {late: true}, "mixed cluster": {}} {
+	for name, old := range map[string]bool{"accepted now": false, "accepted by release 0.1": true} {
 		t.Run(name, func(t *testing.T) {
 			known, lookups := true, 0
 			atDesk(t, func(d *desk) {
+				if old {
+					d.acceptedByFirstRelease(first())
+				}
 				d.subscribe("s1", "p1")
 				d.opts.First = func(context.Context, string, string) (event.Record, error) {
 					lookups++
@@ -41,23 +41,15 @@ func TestPublish_sameEvent(t *testing.T) { //nolint:tparallel // atDesk does
 					return event.Record{Event: *first()}, nil
 				}
 			}, func(d *desk) {
-				raise := func(now bool) {
-					if !now {
-						return
-					}
-					if _, _, err := d.group.Propose(d.t.Context(), outbox.Encode(&outbox.Raise{Level: model.LevelTwo})); err != nil {
-						d.t.Fatal(err)
-					}
-				}
-				raise(c.early)
 				check := func(want string, es ...*event.Event) {
 					d.t.Helper()
 					if got := d.leniently(es...); got != want {
 						d.t.Errorf("%s, want %s", got, want)
 					}
 				}
-				check("ACCEPTED/1", first())
-				raise(c.late)
+				if !old {
+					check("ACCEPTED/1", first())
+				}
 				check("DUPLICATE/1", first())
 				if lookups != 0 {
 					d.t.Error("the same spelling needed the first event")
@@ -66,17 +58,17 @@ func TestPublish_sameEvent(t *testing.T) { //nolint:tparallel // atDesk does
 				check("DUPLICATE/1! ACCEPTED/1", another(), sms("DELIVERY", "c", `{}`))
 				check("DUPLICATE/1! DUPLICATE/1! DUPLICATE/1 DUPLICATE/1! DUPLICATE/1", another(), another(), first(), sms("CLICK", "a", `{}`), again())
 				check("DUPLICATE/1 DUPLICATE/1! DUPLICATE/1!", first(), another(), another())
-				if c.early != (lookups == 0) {
+				if old == (lookups == 0) {
 					d.t.Errorf("the first event was asked for %d times", lookups)
 				}
 				known = false
-				if !c.early {
+				if old {
 					check("DUPLICATE/1! DUPLICATE/1", again(), first())
 				}
 				d.p.opts.First = func(context.Context, string, string) (event.Record, error) {
 					return event.Record{}, errors.New("no answer")
 				}
-				if !c.early {
+				if old {
 					_, err := d.publish(again())
 					d.wantError(err, model.CodeUnavailable)
 				}
@@ -85,11 +77,18 @@ func TestPublish_sameEvent(t *testing.T) { //nolint:tparallel // atDesk does
 	}
 }
 
+// acceptedByFirstRelease gives the desk an outbox in which release 0.1 has accepted e, with the digest of its spelling.
+func (d *desk) acceptedByFirstRelease(e *event.Event) {
+	d.beginAt(0)
+	d.opts.Groups.Levels.Config = func() (uint64, error) { return model.FeatureLevel, nil }
+	a := outbox.AcceptedEvent{Event: *e, Digest: event.Digest(e), ForgetAt: time.Now().Add(time.Hour), Targets: []outbox.Target{{DeliveryID: "d", ProfileID: "p1"}}}
+	if _, _, err := d.group.Propose(d.t.Context(), outbox.Encode(&outbox.Accept{At: time.Now(), Events: []outbox.AcceptedEvent{a}})); err != nil {
+		d.t.Fatal(err)
+	}
+}
+
 func TestPublisher_Repeats(t *testing.T) {
 	atDesk(t, func(d *desk) { d.subscribe("s1", "p1") }, func(d *desk) {
-		if _, _, err := d.group.Propose(d.t.Context(), outbox.Encode(&outbox.Raise{Level: model.LevelThree})); err != nil {
-			d.t.Fatal(err)
-		}
 		d.must(sms("DELIVERY", "a", `{"n":1}`))
 		foreign := sms("DELIVERY", "a", `{"n":1}`)
 		foreign.Account = "another"
@@ -122,10 +121,10 @@ func (d *desk) wantConflict(at string, es ...*event.Event) {
 
 // INV publish-request-atomic: a conflict fails the other events too, however often the request is repeated.
 func TestPublish_conflictAcceptsNothing(t *testing.T) {
-	accepted := 0
+	accepted := billed{}
 	atDesk(t, func(d *desk) {
 		d.subscribe("s1", "p1")
-		d.opts.Accepted = func(_ string, n int) { accepted += n }
+		d.opts.Billed = accepted
 	}, func(d *desk) {
 		d.must(sms("DELIVERY", "a", `1`), sms("DELIVERY", "b", `1`))
 		for range 2 {
@@ -133,8 +132,8 @@ func TestPublish_conflictAcceptsNothing(t *testing.T) {
 		}
 		d.wantConflict("/1/eventId", sms("DELIVERY", "x", `1`), sms("DELIVERY", "x", `2`))
 		d.wantConflict("/1/eventId", sms("SEEN", "x", `1`), sms("SEEN", "x", `2`))
-		if n := d.store.Stats().Pending; n != 2 || accepted != 2 {
-			d.t.Errorf("%d deliveries are pending and %d events accepted, want 2 and 2", n, accepted)
+		if n := d.store.Stats().Pending; n != 2 || accepted["acme"] != 2 {
+			d.t.Errorf("%d deliveries are pending and %d events accepted, want 2 and 2", n, accepted["acme"])
 		}
 		if n := testutil.ToFloat64(d.p.metrics.events.WithLabelValues(outcomeConflict)); n != 6 {
 			d.t.Errorf("counted %v conflicts, want 6", n)

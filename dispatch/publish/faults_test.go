@@ -56,7 +56,7 @@ func TestPublish_failedProposals(t *testing.T) {
 }
 
 // shortAnswer leaves out what the event group answered.
-type shortAnswer struct{ Proposer }
+type shortAnswer struct{ outbox.Proposer }
 
 func (p shortAnswer) Propose(ctx context.Context, cmd []byte) (uint64, []byte, error) {
 	index, _, err := p.Proposer.Propose(ctx, cmd)
@@ -66,7 +66,7 @@ func (p shortAnswer) Propose(ctx context.Context, cmd []byte) (uint64, []byte, e
 func TestPublish_answerDoesNotFit(t *testing.T) {
 	atDesk(t, func(d *desk) {
 		d.subscribe("s1", "p1")
-		d.opts.Proposer = shortAnswer{d}
+		d.proposeThrough(shortAnswer{d})
 	}, func(d *desk) {
 		_, err := d.publish(sms("DELIVERY", "a", `1`))
 		d.wantError(err, model.CodeUnknownOutcome)
@@ -75,7 +75,7 @@ func TestPublish_answerDoesNotFit(t *testing.T) {
 
 // gate lets proposals wait until it is opened or their context ends.
 type gate struct {
-	Proposer
+	outbox.Proposer
 	open chan struct{}
 }
 
@@ -105,7 +105,7 @@ func atGate(t *testing.T, f func(d *desk, open func())) {
 	var g gate
 	atDesk(t, func(d *desk) {
 		g = gate{d, make(chan struct{})}
-		d.opts.Proposer = g
+		d.proposeThrough(g)
 		d.opts.MaxGroups = 1
 		d.subscribe("s1", "p1")
 	}, func(d *desk) {
@@ -247,7 +247,7 @@ func TestPublish_queueLimit(t *testing.T) { //nolint:tparallel // atGate does
 	t.Run("bytes", func(t *testing.T) {
 		atGate(t, func(d *desk, open func()) {
 			one := batch(1)
-			q, err := d.p.match(new(d.p.sift(context.Background(), one)), model.LevelTwo)
+			q, err := d.p.match(new(d.p.sift(context.Background(), one)))
 			if err != nil {
 				d.t.Fatal(err)
 			}
@@ -315,7 +315,7 @@ func TestPublish_groups(t *testing.T) { //nolint:tparallel // atGate does
 func TestPublish_delay(t *testing.T) {
 	atDesk(t, func(d *desk) {
 		d.subscribe("s1", "p1")
-		d.opts.Proposer = dispatchtest.Slow{Proposer: d, Delay: 100 * time.Millisecond}
+		d.proposeThrough(dispatchtest.Slow{Proposer: d, Delay: 100 * time.Millisecond})
 		d.opts.MaxGroups = 3
 		d.opts.MaxGroupEvents = 2
 	}, func(d *desk) {
@@ -374,7 +374,7 @@ func TestPublish_requestLimits(t *testing.T) {
 	t.Run("bytes", func(t *testing.T) {
 		atDesk(t, func(d *desk) { d.subscribe("s1", "p1") }, func(d *desk) {
 			e := sms("DELIVERY", "", ``)
-			q, err := d.p.match(new(d.p.sift(context.Background(), []*event.Event{e})), model.LevelTwo)
+			q, err := d.p.match(new(d.p.sift(context.Background(), []*event.Event{e})))
 			if err != nil {
 				d.t.Fatal(err)
 			}

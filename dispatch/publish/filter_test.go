@@ -46,7 +46,7 @@ func (d *desk) wantPendingOf(account string, want int) {
 
 // INV publish-filters-cost-their-account.
 func TestPublish_costOfFilters(t *testing.T) {
-	atDesk(t, func(d *desk) { d.raise(model.LevelSix) }, func(d *desk) {
+	atDesk(t, nil, func(d *desk) {
 		const dear = `payload.s.replace("a", payload.s) == ""` // fails at its limit
 		d.filter("big", dear, expr.MaxEventCost/expr.MaxFilterCost)
 		d.filter("large", dear, expr.MaxEventCost/expr.MaxFilterCost)

@@ -228,14 +228,12 @@ func (p *Publisher) propose(ctx context.Context, group []*proposal) (late *outbo
 	}
 	p.metrics.group.Observe(float64(len(c.Events)))
 	eventGroup := group[0].eventGroup
-	if p.opts.Groups.Store(eventGroup).Level() < model.LevelSix {
+	if p.opts.Groups.Levels.Of(eventGroup) < model.LevelSix {
 		c.UndecidedAsOverflow()
 	}
 	f := p.opts.Groups.Follow(func(t outbox.Transitions) { p.recordAccept(eventGroup, t) })
-	if p.opts.SharePayloads {
-		f.Share(c)
-		defer f.Share(nil)
-	}
+	f.Share(c)
+	defer f.Share(nil)
 	resp, repeated, err := p.decide(ctx, p.opts.Groups.Proposer(eventGroup), c, f.Encode)
 	if model.CodeOf(err) == model.CodeUnknownOutcome {
 		late = f
@@ -274,7 +272,7 @@ func (p *Publisher) propose(ctx context.Context, group []*proposal) (late *outbo
 // twice, while others would be if they were delivered meanwhile. An unknown
 // outcome with an index means that the group was committed and only the answer
 // is missing.
-func (p *Publisher) decide(ctx context.Context, to Proposer, c *outbox.Accept, encode func(outbox.Command) []byte) (resp []byte, repeated bool, err error) {
+func (p *Publisher) decide(ctx context.Context, to outbox.Proposer, c *outbox.Accept, encode func(outbox.Command) []byte) (resp []byte, repeated bool, err error) {
 	//mutant:ack-before-commit
 	index, resp, err := to.Propose(ctx, encode(c))
 	//mutant:unknown-not-repeated

@@ -14,7 +14,7 @@ func TestPublish_callersFallInStep(t *testing.T) {
 	const round, think, posts = time.Millisecond, 100 * time.Microsecond, 50
 	atDesk(t, func(d *desk) {
 		d.subscribe("s1", "p1")
-		d.opts.Proposer = dispatchtest.Slow{Proposer: d, Delay: round}
+		d.proposeThrough(dispatchtest.Slow{Proposer: d, Delay: round})
 	}, func(d *desk) {
 		caller := func() {
 			for range posts {

@@ -48,7 +48,7 @@ func partlyAccepted(cause error) error {
 // that have to be proposed again; nil: none.
 func (p *Publisher) round(ctx context.Context, q *matched, whole *proposal) (rest *proposal, err error) {
 	parts := []*proposal{whole}
-	if p.opts.Outbox.Fenced() > 0 {
+	if p.opts.Groups.Store(0).Fenced() > 0 {
 		if parts, err = p.route(ctx, q, whole); err != nil {
 			return nil, err
 		}

@@ -133,3 +133,34 @@ func TestPublish_partOfARequestFails(t *testing.T) {
 		}
 	})
 }
+
+// INV outbox-used-from-min-level: events that move to a new group are accepted by today's rules, although its
+// leader has not raised it, and this node opens it only when the proposal comes.
+func TestPublish_groupNotOpenYet(t *testing.T) {
+	atDesk(t, func(d *desk) {
+		d.subscribeIn("acme", "s", "p")
+		second := sync.OnceValue(func() *dispatchtest.Group {
+			s, err := d.opts.Groups.Add()
+			if err != nil {
+				d.t.Error(err)
+			}
+			return &dispatchtest.Group{Stores: []*outbox.Store{s}}
+		})
+		d.opts.Groups = outbox.NewSet(d.store, func(g int) outbox.Proposer {
+			if g == 0 {
+				return d
+			}
+			return second()
+		})
+		d.opts.Groups.Levels.Config = func() (uint64, error) { return model.FeatureLevel, nil }
+		d.t.Cleanup(func() { _ = d.opts.Groups.Close() })
+	}, func(d *desk) {
+		if _, _, err := d.group.Propose(d.t.Context(), outbox.Encode(&outbox.Fence{Count: 2})); err != nil {
+			d.t.Fatal(err)
+		}
+		d.wantReceipts("ACCEPTED/1", delivery("acme", "1"))
+		if s := d.opts.Groups.Store(1); s.Level() != model.FeatureLevel || s.Pending() != 1 {
+			d.t.Errorf("the new group has level %d and %d deliveries", s.Level(), s.Pending())
+		}
+	})
+}

@@ -12,23 +12,17 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// address gives an event the targets that it matched. Below feature level 3 profiles that belfry has
-// disabled get none, and below level 2 neither do those whose filters have failed.
+// address gives an event the targets that it matched.
 //
 // INV publish-failed-filter-sends-nothing: the delivery of a failed filter is a dead letter from the start.
-func address(a *outbox.AcceptedEvent, table *index.Table, found []index.Target, level uint64) {
+func address(a *outbox.AcceptedEvent, table *index.Table, found []index.Target) {
 	a.Targets = make([]outbox.Target, 0, len(found))
 	for _, t := range found {
-		switch keeps := table.Keeps(a.Event.Account, t.ProfileID); {
-		case t.Undecided != nil && level < model.LevelTwo, keeps && level < model.LevelThree:
-			continue
+		switch {
 		case t.Undecided != nil:
 			a.Undecided = append(a.Undecided, outbox.Undecided{Target: len(a.Targets), Error: event.FilterFailed + expr.Unquoted(t.Undecided)})
-		case keeps:
+		case table.Keeps(a.Event.Account, t.ProfileID):
 			a.Kept = append(a.Kept, len(a.Targets))
-		}
-		if level < model.LevelFive {
-			t.Outranked, t.Groups = nil, nil
 		}
 		to := outbox.Target{ProfileID: t.ProfileID, SubscriptionIDs: t.SubscriptionIDs, Outranked: t.Outranked, Groups: t.Groups}
 		a.Targets = append(a.Targets, newTarget(&a.Event, to))
@@ -55,10 +49,7 @@ func (p *Publisher) makeUp(ctx context.Context, q *matched) error {
 				owed.Targets, group = append(owed.Targets, t), g
 			}
 		}
-		if len(owed.Targets) == 0 {
-			continue
-		}
-		if p.opts.Groups.Store(group).Level() >= model.LevelFour && !p.resume(ctx, &owed) {
+		if len(owed.Targets) == 0 || !p.resume(ctx, &owed) {
 			continue
 		}
 		i := slices.IndexFunc(parts, func(s *proposal) bool { return s.eventGroup == group })

@@ -31,13 +31,6 @@ func (d *desk) switchTo(id string, p model.Profile) {
 	d.index.Committed(oneProfile{p: p}, model.ChangeSet{Index: d.config.index, Changes: []model.Change{{Entity: model.EntityProfile, Account: "acme", ID: id}}})
 }
 
-func (d *desk) raise(level uint64) {
-	d.t.Helper()
-	if _, _, err := d.group.Propose(context.Background(), outbox.Encode(&outbox.Raise{Level: level})); err != nil {
-		d.t.Fatal(err)
-	}
-}
-
 func (d *desk) wantOutbox(pending, dead int) {
 	d.t.Helper()
 	if n := d.store.Stats(); n.Pending != pending || n.DeadLetters != dead {
@@ -51,7 +44,6 @@ func TestPublish_kept(t *testing.T) {
 		d.opts.OnNotice = func(n report.Notice) { d.t.Errorf("a notice: %+v", n) }
 		d.subscribe("a", "audit")
 		d.subscribe("s", "shop")
-		d.raise(model.LevelThree)
 		d.switchTo("shop", gone)
 	}, func(d *desk) {
 		one, two := sms("DELIVERY", "1", `{}`), sms("DELIVERY", "2", `{}`)
@@ -82,7 +74,6 @@ func TestPublish_keptAndErased(t *testing.T) {
 		}
 		d.opts.ErasedOnRequest = func(account string, rec *event.Record) bool { return account == "acme" && rec.ID == "erased" }
 		d.subscribe("s", "shop")
-		d.raise(model.LevelFour)
 		d.switchTo("shop", gone)
 	}, func(d *desk) {
 		lastOnly := outbox.Encode(&outbox.Retain{Retention: outbox.Retention{Age: time.Hour, Bytes: 1 << 20, Count: 1}})
@@ -101,14 +92,14 @@ func TestPublish_keptAndErased(t *testing.T) {
 // A power failure has taken the level from the replica's file, and the log is not applied yet.
 func TestPublish_replicaBelowLevel(t *testing.T) {
 	atDesk(t, func(d *desk) {
-		d.opts.Groups = outbox.Single(d.store, d)
-		d.opts.Groups.Levels.Config = func() (uint64, error) { return model.LevelThree, nil }
+		d.beginAt(0)
+		d.opts.Groups.Levels.Config = func() (uint64, error) { return model.FeatureLevel, nil }
+		d.group.Set(func(outbox.Command) (bool, error) { return false, unavailable("no leader") })
 		d.subscribe("s", "shop")
 		d.switchTo("shop", gone)
 	}, func(d *desk) {
 		e := sms("DELIVERY", "1", `{}`)
 		e.CloudEventID = "order-7"
-		d.group.Set(func(outbox.Command) (bool, error) { return false, unavailable("no leader") })
 		_, err := d.publish(e)
 		d.wantError(err, model.CodeUnavailable)
 		d.group.Set(nil)
@@ -123,21 +114,18 @@ func TestPublish_replicaBelowLevel(t *testing.T) {
 func TestPublish_intake(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		level         uint64
 		profile       model.Profile
 		pending, dead int
 	}{
-		"disabled by belfry":             {model.LevelThree, gone, 0, 1},
-		"the same below feature level 3": {model.LevelTwo, gone, 0, 0},
-		"disabled by a person":           {model.LevelThree, model.Profile{Disabled: true}, 0, 0},
-		"and paused":                     {model.LevelThree, model.Profile{Disabled: true, Paused: true}, 0, 0},
-		"paused":                         {model.LevelThree, model.Profile{Paused: true}, 1, 0},
-		"paused, and disabled by belfry": {model.LevelThree, model.Profile{Paused: true, Disabled: true, DisabledReason: model.ReasonGone}, 1, 0},
+		"disabled by belfry":             {gone, 0, 1},
+		"disabled by a person":           {model.Profile{Disabled: true}, 0, 0},
+		"and paused":                     {model.Profile{Disabled: true, Paused: true}, 0, 0},
+		"paused":                         {model.Profile{Paused: true}, 1, 0},
+		"paused, and disabled by belfry": {model.Profile{Paused: true, Disabled: true, DisabledReason: model.ReasonGone}, 1, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			atDesk(t, nil, func(d *desk) {
 				d.subscribe("s", "shop")
-				d.raise(c.level)
 				d.switchTo("shop", c.profile)
 				d.must(sms("DELIVERY", "1", `{}`))
 				d.wantOutbox(c.pending, c.dead)
@@ -155,7 +143,6 @@ func TestPublish_keptBesideFullBacklog(t *testing.T) {
 		d.opts.Admission.MaxAccountBacklog = 2
 		d.subscribeTo("shop", "SEEN", "shop")
 		d.subscribeTo("down", "DELIVERY", "down")
-		d.raise(model.LevelThree)
 	}, func(d *desk) {
 		d.must(sms("SEEN", "", `{}`), sms("SEEN", "", `{}`), sms("DELIVERY", "", `{}`), sms("DELIVERY", "", `{}`))
 		d.switchTo("shop", gone)
@@ -171,7 +158,6 @@ func TestPublish_keptBesideFullBacklog(t *testing.T) {
 
 func TestPublish_keptInAnEarlierGroup(t *testing.T) {
 	inGroups(t, func(d *desk, gs *dispatchtest.Groups) {
-		d.raise(model.LevelThree)
 		d.switchTo("p", gone)
 		d.must(delivery("acme", "1"))
 		gs.Grow(2)
@@ -186,15 +172,12 @@ func TestPublish_keptInAnEarlierGroup(t *testing.T) {
 	})
 }
 
-// A node of release 0.4 would take outranked subscriptions and groups for winners.
-func TestAddress_outrankedNeedsLevelFive(t *testing.T) {
+func TestAddress_outranked(t *testing.T) {
 	t.Parallel()
 	found := []index.Target{{ProfileID: "p", SubscriptionIDs: []string{"shop"}, Outranked: []string{"rest"}, Groups: []string{"g"}}}
-	for level, want := range map[uint64]string{model.LevelFour: "shop", model.LevelFive: "shop rest g"} {
-		var a outbox.AcceptedEvent
-		address(&a, index.New().Snapshot(), found, level)
-		if got := strings.Join(append(a.Targets[0].Matched(), a.Targets[0].Groups...), " "); got != want {
-			t.Errorf("level %d: %q, want %q", level, got, want)
-		}
+	var a outbox.AcceptedEvent
+	address(&a, index.New().Snapshot(), found)
+	if got := strings.Join(append(a.Targets[0].Matched(), a.Targets[0].Groups...), " "); got != "shop rest g" {
+		t.Errorf("the target has %q", got)
 	}
 }

@@ -34,7 +34,7 @@ type matched struct {
 // are proposed with come from one snapshot of the index. INV
 // publish-one-delivery-per-profile: one delivery per distinct profile, which
 // names all subscriptions that matched.
-func (p *Publisher) match(s *sifted, level uint64) (*matched, error) {
+func (p *Publisher) match(s *sifted) (*matched, error) {
 	es, table := s.events, s.table
 	now := time.Now()
 	q := &matched{
@@ -46,15 +46,10 @@ func (p *Publisher) match(s *sifted, level uint64) (*matched, error) {
 	targets := 0
 	for i, e := range es {
 		q.receipts[i] = event.Receipt{EventID: e.ID, Status: event.Accepted}
-		if level >= model.LevelFour {
-			e.ConfigIndex = table.ConfigIndex()
-		}
+		e.ConfigIndex = table.ConfigIndex()
 		a := outbox.AcceptedEvent{Event: *e}
 		if s.setBack && p.covered(e) {
 			a.Event.ReceivedAt = s.logged
-		}
-		if level < model.LevelTwo {
-			a.Event.Trace = event.Trace{} // not every node could read it
 		}
 		if e.GivenID {
 			identity := event.Identity(e)
@@ -63,9 +58,6 @@ func (p *Publisher) match(s *sifted, level uint64) (*matched, error) {
 				continue
 			}
 			a.Digest = identity
-			if level < model.LevelTwo {
-				a.Digest = event.Digest(e)
-			}
 		}
 		switch {
 		case e.Suppressed():
@@ -76,12 +68,10 @@ func (p *Publisher) match(s *sifted, level uint64) (*matched, error) {
 			if targets+len(found) > MaxTargets {
 				return nil, tooLarge("the events of this request create more than %d deliveries", MaxTargets)
 			}
-			address(&a, table, found, level)
+			address(&a, table, found)
 		}
 		targets += len(a.Targets)
-		if level >= model.LevelThree { // see keepUnmatched
-			a.Event.ReceivedAt = a.Event.ReceivedAt.Add(time.Duration(len(q.unmatched)))
-		}
+		a.Event.ReceivedAt = a.Event.ReceivedAt.Add(time.Duration(len(q.unmatched))) // see keepUnmatched
 		// An event without deliveries is not written, unless its id is known:
 		// then it is a repetition or a conflict, which the event group decides.
 		if len(a.Targets) == 0 && (!e.GivenID || !p.opts.Groups.Knows(e.Account, e.ID)) {

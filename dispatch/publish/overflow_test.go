@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus/testutil"
@@ -101,7 +100,7 @@ func TestAdmission_spill(t *testing.T) {
 		for to := range strings.FieldsSeq(tc.to) {
 			s.events[0].Targets = append(s.events[0].Targets, outbox.Target{ProfileID: to})
 		}
-		err := g.admit([]*event.Event{&s.events[0].Event}, false)
+		err := g.admit([]*event.Event{&s.events[0].Event})
 		if err == nil {
 			err = g.spill(s, tc.waiting, nil)
 		}
@@ -117,21 +116,10 @@ func TestAdmission_spill(t *testing.T) {
 // INV publish-fair-backlog, over a publisher: one account fills what all may
 // have waiting, and another one does not notice.
 func TestPublish_sharedBacklog(t *testing.T) {
-	t.Run("from feature level 2 on", func(t *testing.T) { publishBeside(t, model.LevelTwo, 3) })
-	t.Run("below it", func(t *testing.T) { publishBeside(t, 0, 0) })
-}
-
-// publishBeside counts how many events are taken of an account while another one
-// has as many deliveries waiting as all may have.
-func publishBeside(t *testing.T, level uint64, want int) {
-	t.Helper()
 	atDesk(t, func(d *desk) {
 		d.opts.Admission.MaxBacklog = 10
 		d.subscribeIn("hog", "s1", "down")
 		d.subscribeIn("quiet", "s2", "fine")
-		if _, _, err := d.group.Propose(context.Background(), outbox.Encode(&outbox.Raise{Level: level})); err != nil {
-			d.t.Fatal(err)
-		}
 	}, func(d *desk) {
 		for range 10 {
 			d.must(of("hog", sms("DELIVERY", "", `{}`)))
@@ -145,8 +133,8 @@ func publishBeside(t *testing.T, level uint64, want int) {
 			}
 		}
 		d.wantError(err, model.CodeLimit)
-		if taken != want {
-			d.t.Errorf("%d events of the other account were taken, want %d", taken, want)
+		if taken != 3 {
+			d.t.Errorf("%d events of the other account were taken, want 3", taken)
 		}
 	})
 }
@@ -161,9 +149,6 @@ func TestPublish_overflow(t *testing.T) {
 		d.subscribeTo("fine", "DELIVERY", "fine")
 		d.subscribeTo("down-too", "DELETED", "down")
 		d.subscribeTo("fine-too", "DELETED", "fine")
-		if _, _, err := d.group.Propose(context.Background(), outbox.Encode(&outbox.Raise{Level: model.LevelTwo})); err != nil {
-			d.t.Fatal(err)
-		}
 	}, func(d *desk) {
 		t := d.t
 		for range 10 {
@@ -207,25 +192,6 @@ func TestPublish_overflow(t *testing.T) {
 		resp := d.revive(dead.DeliveryID)
 		if len(resp) != 1 || resp[0] != outbox.Settled || d.store.Stats().Pending != 14 {
 			t.Errorf("replayed: %v, %d are pending", resp, d.store.Stats().Pending)
-		}
-	})
-}
-
-// Below feature level 2 no command has what the released build does not know.
-func TestPublish_overflowBelowItsLevel(t *testing.T) {
-	atDesk(t, func(d *desk) {
-		d.opts.Admission.MaxAccountBacklog = 10
-		d.subscribeTo("down", "SEEN", "down")
-		d.subscribeTo("fine", "DELIVERY", "fine")
-	}, func(d *desk) {
-		for range 10 {
-			d.must(sms("SEEN", "", `{}`))
-		}
-		_, err := d.publish(sms("DELIVERY", "", `{}`))
-		d.wantError(err, model.CodeLimit)
-		synctest.Wait()
-		if n := d.store.Stats(); n.Pending != 10 || n.DeadLetters != 0 {
-			d.t.Errorf("%d deliveries are pending and %d dead, want 10 and none", n.Pending, n.DeadLetters)
 		}
 	})
 }

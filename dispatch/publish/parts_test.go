@@ -75,7 +75,6 @@ func TestPublishInParts_laterPartFails(t *testing.T) {
 			return nil
 		}
 	}, func(d *desk) {
-		d.raise(model.LevelFour)
 		_, err := d.p.PublishInParts(d.t.Context(), numbered(tooMany))
 		d.wantError(err, model.CodeUnknownOutcome)
 		d.wantCounted(outcomeAccepted, tooMany/2)
@@ -86,7 +85,6 @@ func TestPublishInParts_laterPartFails(t *testing.T) {
 // INV publish-parts-share-backlog: else each repeat would deliver the first part again, and fail again.
 func TestPublishInParts_backlog(t *testing.T) {
 	atDesk(t, func(d *desk) { d.fanOut(); d.opts.Admission.MaxAccountBacklog = 100 }, func(d *desk) {
-		d.raise(model.LevelFour)
 		d.subscribeIn("other", "s", "p")
 		full := slices.Repeat([]*event.Event{sms("DELIVERY", "", `{}`)}, tooMany)
 		if _, err := d.p.PublishInParts(d.t.Context(), full); err != nil {
@@ -142,7 +140,7 @@ func publishBesideFilters(t *testing.T, id string, code model.Code, pending int)
 
 // The other account's event has no id, so only its one acceptance keeps it from being delivered twice.
 func TestPublishInParts_costOfFilters(t *testing.T) {
-	atDesk(t, func(d *desk) { d.raise(model.LevelSix) }, func(d *desk) {
+	atDesk(t, nil, func(d *desk) {
 		d.filter("big", `payload.s.replace("a", payload.s) == ""`, expr.MaxEventCost/expr.MaxFilterCost)
 		d.filter("small", `payload.s == "a"`, 1)
 		const n = MaxFilterCost/expr.MaxEventCost + 1

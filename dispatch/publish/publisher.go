@@ -51,15 +51,6 @@ type Tables interface {
 	Snapshot() *index.Table
 }
 
-// Proposer appends a command to the log of the event group. It returns the
-// state machine's answer once this node has applied the command. The error is a
-// *model.Error: CodeUnavailable means that nothing was appended;
-// CodeUnknownOutcome that the command may still be applied or, with an index,
-// that it was committed but has not been applied here yet.
-type Proposer interface {
-	Propose(ctx context.Context, cmd []byte) (index uint64, resp []byte, err error)
-}
-
 // Tail is the live view of events. It is a tail.Ring. Neither method blocks.
 type Tail interface {
 	// Wanted reports whether anybody follows the account; if not, entries can
@@ -68,26 +59,15 @@ type Tail interface {
 	Append(account string, e event.TailEntry)
 }
 
-// Figures counts resolved deliveries. It is a stats.Recorder.
-type Figures interface {
-	Deliveries(account, profileID string, status event.Status, n int)
-}
-
-// Options of NewPublisher. NodeID, Index, Proposer and Outbox are
-// required.
+// Options of New. NodeID, Index and Groups are required.
 type Options struct {
-	NodeID   string
-	Index    Tables
-	Proposer Proposer
-	// Outbox is the local replica. It knows the event ids that were used
-	// before.
-	Outbox *outbox.Store
-	// Groups replaces Outbox and Proposer where there may be several event groups.
+	NodeID string
+	Index  Tables
+	// Groups are the local replicas, which know the event ids that were used before.
 	Groups *outbox.Set
 	// First returns an earlier event, with its payload; CodeNotFound: it is not
-	// known any more. It is asked when an id was remembered by the released build,
-	// or below feature level 2, and the event comes in another spelling. nil:
-	// such an event is in conflict.
+	// known any more. It is asked when an id was remembered by release 0.1, and the event comes in another
+	// spelling. nil: such an event is in conflict.
 	First func(ctx context.Context, account, eventID string) (event.Record, error)
 	// ErasedOnRequest reports whether an erasure has removed the payload of a record that First
 	// has returned. Posting such an event again delivers nothing. nil: there are no erasures.
@@ -106,24 +86,19 @@ type Options struct {
 
 	Admission Admission
 	Tail      Tail // nil: none
-	// Accepted is called with the number of new events accepted for an account;
-	// repeated ones do not count. nil: not reported.
-	Accepted func(account string, n int)
 	// Unmatched is called with each accepted event that has no deliveries, and must
 	// not block. nil: they are forgotten.
 	Unmatched func(e *event.Event)
 	// Censors reports whether the history would erase a new event with that date. nil: it would not.
 	Censors func(e *event.Event, acceptedAt time.Time) bool
-	// History, Figures and OnNotice report deliveries that are dead letters from the start, as the
+	// History and OnNotice report deliveries that are dead letters from the start, as the
 	// Dispatcher reports others. nil: not reported.
 	History  History
-	Figures  Figures
 	OnNotice func(n report.Notice)
-	// Billed, unless nil, takes the place of Accepted and Figures from feature level 4 on.
+	// Billed is told of new events and of those dead letters; repeated events do not count. nil: not reported.
 	Billed Billed
 
-	// SharePayloads says that callers never change the bytes of a payload that they have published.
-	// The local outbox then keeps those instead of a copy.
+	// SharePayloads has no effect.
 	SharePayloads bool
 
 	// Now is the cluster's time; nil: time.Now.
@@ -143,13 +118,10 @@ type Options struct {
 }
 
 func (o *Options) validate() error {
-	if o.Groups != nil {
-		o.Outbox, o.Proposer = o.Groups.Store(0), o.Groups.Proposer(0)
-	}
 	switch {
 	case o.NodeID == "":
 		return errors.New("publish: Options.NodeID is required")
-	case o.Index == nil, o.Proposer == nil, o.Outbox == nil:
+	case o.Index == nil, o.Groups == nil:
 		return errors.New("publish: Options lacks a collaborator")
 	}
 	a := &o.Admission
@@ -172,9 +144,6 @@ func (o *Options) validate() error {
 	a.MaxBacklog = cmp.Or(a.MaxBacklog, DefaultMaxBacklog)
 	if o.MaxQueuedEvents < event.MaxBatchEvents || o.MaxQueuedBytes < MaxRequestBytes {
 		return errors.New("publish: Options.MaxQueuedEvents and MaxQueuedBytes must have room for one request")
-	}
-	if o.Groups == nil {
-		o.Groups = outbox.Single(o.Outbox, o.Proposer)
 	}
 	if o.Now == nil {
 		o.Now = time.Now
@@ -269,7 +238,7 @@ func New(o Options) (*Publisher, error) {
 		opts: o, log: log, report: report.NewLog(log), metrics: newMetrics(o.Registerer),
 		admission: newAdmission(o.Admission, o.Groups), of: map[string]load{},
 	}
-	p.recorder = outcomes.Recorder{History: o.History, Figures: o.Figures, Billed: o.Billed, Ended: p.reportDead}
+	p.recorder = outcomes.Recorder{History: o.History, Figures: o.Billed, Ended: p.reportDead}
 	p.tally = tally{node: o.NodeID, groups: o.Groups, now: o.Now, more: make(chan struct{}, 1), begun: make(chan struct{}), stopped: make(chan struct{})}
 	for i := range p.lines {
 		p.lines[i].more = make(chan struct{}, 1)
@@ -277,7 +246,8 @@ func New(o Options) (*Publisher, error) {
 	return p, nil
 }
 
-// Publish accepts all events or none. They may belong to several accounts. It returns receipts in
+// Publish accepts all events or none. They may belong to several accounts. The local outbox keeps their
+// payloads instead of copies, so the caller must not change those afterwards. It returns receipts in
 // the order of es, once the deliveries are on the disks of a quorum. Errors are
 // *model.Error. CodeConflict: an id given by the client belongs to another event of its account, known
 // or earlier in es; the violations name each "/<i>/eventId", and only those events are counted.
@@ -376,7 +346,7 @@ func (p *Publisher) publishPart(ctx context.Context, es []*event.Event, of *part
 // erasure does cover.
 //
 // INV publish-unmatched-in-order: each gets an instant of its own, in the order of its request.
-// INV publish-unmatched-before-log-time: from level 4, no clock dates one after the log time of its count.
+// INV publish-unmatched-before-log-time: no clock dates one after the log time of its count.
 func (p *Publisher) keepUnmatched(s *sifted, receipts []event.Receipt) {
 	if p.opts.Unmatched == nil {
 		return
@@ -450,18 +420,11 @@ func (p *Publisher) publish(ctx context.Context, s *sifted, of *parts) ([]event.
 			return nil, 0, err
 		}
 	}
-	level, err := p.opts.Groups.Levels.Raise(ctx, 0)
-	if err != nil {
+	if _, err := p.opts.Groups.Levels.Raise(ctx, 0); err != nil {
 		return nil, 0, err
 	}
-	strict := level < model.LevelTwo
-	for _, e := range s.events {
-		if e.CloudEventID != "" && level < model.LevelThree {
-			e.CloudEventID = "" // not every node could read it, nor this one after a downgrade
-		}
-	}
 	if !of.divided() {
-		if err := p.admission.admit(s.events, strict); err != nil {
+		if err := p.admission.admit(s.events); err != nil {
 			return nil, 0, err
 		}
 	}
@@ -470,10 +433,10 @@ func (p *Publisher) publish(ctx context.Context, s *sifted, of *parts) ([]event.
 		return nil, 0, why
 	}
 	s.logged = p.opts.Groups.LogTime()
-	s.setBack = level >= model.LevelFive && timeline.Leads(s.logged, p.opts.Now())
+	s.setBack = timeline.Leads(s.logged, p.opts.Now())
 	ctx, cancel := s.extend(ctx)
 	defer cancel()
-	q, err := p.match(s, level)
+	q, err := p.match(s)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -481,14 +444,14 @@ func (p *Publisher) publish(ctx context.Context, s *sifted, of *parts) ([]event.
 	if err := q.conflict(); err != nil { // among its own events
 		return nil, 0, err
 	}
-	if !strict && len(q.propose.events) > 0 {
+	if len(q.propose.events) > 0 {
 		if err := p.admission.spill(q.propose, p.opts.Groups, of); err != nil {
 			return nil, 0, err
 		}
 	}
 	// INV publish-receipt-after-commit: receipts are returned only after the
 	// event group has answered, which is after a quorum has the events on disk.
-	if err := p.commit(ctx, q, level); err != nil {
+	if err := p.commit(ctx, q); err != nil {
 		return nil, 0, err
 	}
 	p.requestEvents.Put(q.propose.events) // not after an error, when they may still be proposed
@@ -496,7 +459,7 @@ func (p *Publisher) publish(ctx context.Context, s *sifted, of *parts) ([]event.
 		return nil, 0, partlyAccepted(err)
 	}
 	s.instants = q.instants
-	if len(q.unmatched) > 0 && level >= model.LevelFour {
+	if len(q.unmatched) > 0 {
 		s.counted = p.opts.Groups.LogTime().Add(-time.Duration(len(q.unmatched)))
 	}
 	return q.receipts, q.deliveries, nil

@@ -74,13 +74,29 @@ type desk struct {
 
 func newDesk(tb testing.TB) *desk {
 	tb.Helper()
-	d := &desk{t: tb, group: &dispatchtest.Group{}, config: &subscriptions{byID: map[string]model.Subscription{}}, index: index.New()}
-	d.store = dispatchtest.OpenOutbox(tb)
-	d.group.Stores = []*outbox.Store{d.store}
+	d := &desk{t: tb, config: &subscriptions{byID: map[string]model.Subscription{}}, index: index.New()}
 	d.reg = prometheus.NewPedanticRegistry()
-	d.opts = Options{NodeID: "n1", Index: d.index, Proposer: d, Outbox: d.store, Registerer: d.reg}
+	d.opts = Options{NodeID: "n1", Index: d.index, Registerer: d.reg}
+	d.beginAt(model.FeatureLevel)
 	return d
 }
+
+// beginAt gives the desk a new event group at a feature level. Call it before start.
+func (d *desk) beginAt(level uint64) {
+	d.store = dispatchtest.OpenOutboxAt(d.t, level)
+	d.group = &dispatchtest.Group{Stores: []*outbox.Store{d.store}}
+	d.proposeThrough(d)
+}
+
+// proposeThrough has the publisher reach its event group through p. Call it before start.
+func (d *desk) proposeThrough(p outbox.Proposer) { d.opts.Groups = outbox.Single(d.store, p) }
+
+// billed is a Billed that counts the events of each account.
+type billed map[string]int
+
+func (b billed) Accepted(account string, n int) { b[account] += n }
+
+func (billed) Deliveries(string, string, event.Status, int) {}
 
 // Propose notes what is proposed.
 func (d *desk) Propose(ctx context.Context, cmd []byte) (uint64, []byte, error) {
@@ -142,6 +158,7 @@ func atDesk(t *testing.T, prepare, f func(d *desk)) {
 		}
 		d.start()
 		defer func() { d.stop() }()
+		synctest.Wait() // for the Tally that announces the process
 		f(d)
 	})
 }
@@ -209,7 +226,7 @@ func TestNewPublisher_options(t *testing.T) {
 	for name, edit := range map[string]func(o *Options){
 		"":                               func(*Options) {},
 		"NodeID is required":             func(o *Options) { o.NodeID = "" },
-		"lacks a collaborator":           func(o *Options) { o.Outbox = nil },
+		"lacks a collaborator":           func(o *Options) { o.Groups = nil },
 		"must not be negative":           func(o *Options) { o.GroupDelay = -1 },
 		"Options must not be nega":       func(o *Options) { o.MaxGroups = -1 },
 		"must have room for one request": func(o *Options) { o.MaxQueuedEvents = event.MaxBatchEvents - 1 },
@@ -300,10 +317,10 @@ func TestPublish_unmatched(t *testing.T) {
 }
 
 func TestPublish_duplicates(t *testing.T) {
-	told := map[string]int{}
+	told := billed{}
 	atDesk(t, func(d *desk) {
 		d.subscribe("s1", "p1")
-		d.opts.Accepted = func(account string, n int) { told[account] += n }
+		d.opts.Billed = told
 	}, func(d *desk) {
 		t := d.t
 		a, b := sms("DELIVERY", "a", `1`), sms("DELIVERY", "b", `1`)
@@ -426,21 +443,14 @@ func TestPublish_commandSize(t *testing.T) {
 	}
 }
 
-// Nodes of c3ac03b cannot read an event with a trace.
-func TestPublish_traceNeedsLevelTwo(t *testing.T) {
+func TestPublish_keepsTraceAndCloudEventID(t *testing.T) {
 	atDesk(t, nil, func(d *desk) {
 		d.subscribe("s", "p")
 		e := sms("DELIVERY", "", "{}")
-		e.Trace = event.Trace{Parent: "parent", State: "a=1"}
+		e.Trace, e.CloudEventID = event.Trace{Parent: "parent", State: "a=1"}, "order-7"
 		d.must(e)
-		if _, _, err := d.group.Propose(d.t.Context(), outbox.Encode(&outbox.Raise{Level: model.LevelTwo})); err != nil {
-			d.t.Fatal(err)
-		}
-		d.must(e)
-		for i, want := range []event.Trace{{}, e.Trace} {
-			if got := d.proposed()[i].Events[0].Event.Trace; got != want {
-				d.t.Errorf("proposal %d has the trace %v, want %v", i, got, want)
-			}
+		if got := d.proposed()[0].Events[0].Event; got.Trace != e.Trace || got.CloudEventID != "order-7" {
+			d.t.Errorf("proposed %+v", got)
 		}
 	})
 }

@@ -9,7 +9,6 @@ import (
 	"example.com/belfry/dispatch/internal/outcomes"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
-	"example.com/belfry/fsm/model"
 )
 
 // lateWait is how long a node waits for an Accept with an unknown outcome. If the command is applied
@@ -24,7 +23,7 @@ type History interface {
 // Billed counts the events and deliveries that the outbox already has in its usage. stats.Billed
 // implements it.
 type Billed interface {
-	Figures
+	outcomes.Figures
 	Accepted(account string, n int)
 }
 
@@ -41,27 +40,22 @@ func awaitLate(ctx context.Context, f *outbox.Following) {
 
 // recordAccept counts the events of an applied Accept, and records its dead letters.
 func (p *Publisher) recordAccept(group int, t outbox.Transitions) {
-	p.accepted(t.Accepted, t.Billed)
+	p.accepted(t.Accepted)
 	ends := make([]outcomes.End, len(t.Ends))
 	for i := range ends {
-		s := p.opts.Groups.Store(group)
-		o, _ := t.Ends[i].Delivery(s) // it was in memory
-		ends[i] = outcomes.End{Of: &o, Entry: history.Entry{URL: o.Target.URL, Status: o.Status}, Failure: o.Failure}
-		if s.Level() >= model.LevelTwo { // until then nodes may be downgraded to a version that cannot read it
-			ends[i].Entry.Reason = o.Failure.Error
-		}
+		o, _ := t.Ends[i].Delivery(p.opts.Groups.Store(group)) // it was in memory
+		ends[i] = outcomes.End{Of: &o, Entry: history.Entry{URL: o.Target.URL, Status: o.Status, Reason: o.Failure.Error}, Failure: o.Failure}
 	}
 	p.recorder.RecordEnds(ends, t)
 }
 
 // accepted counts new events in the figures.
-func (p *Publisher) accepted(list []outbox.Acceptance, billed bool) {
-	count := p.opts.Accepted
-	if billed && p.opts.Billed != nil {
-		count = p.opts.Billed.Accepted
+func (p *Publisher) accepted(list []outbox.Acceptance) {
+	if p.opts.Billed == nil {
+		return
 	}
-	for i := 0; count != nil && i < len(list); i++ {
-		count(list[i].Account, list[i].Events)
+	for _, a := range list {
+		p.opts.Billed.Accepted(a.Account, a.Events)
 	}
 }
 

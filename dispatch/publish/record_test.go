@@ -48,11 +48,10 @@ func (l *recorder) String() string {
 	return fmt.Sprintf("%d accepted, %d dead, %d records", l.accepted, l.dead, len(l.entries))
 }
 
-func recorded(l *recorder, level uint64) func(*desk) {
+func recorded(l *recorder) func(*desk) {
 	return func(d *desk) {
-		d.opts.Accepted, d.opts.Figures, d.opts.History = l.Accepted, l, l
+		d.opts.Billed, d.opts.History = l, l
 		d.subscribe("s", "shop")
-		d.raise(level)
 	}
 }
 
@@ -71,7 +70,7 @@ func noAnswer(outbox.Command) (bool, error) {
 
 func TestPublish_booksWhatWasAppliedWithoutAnswer(t *testing.T) {
 	l := &recorder{}
-	atDesk(t, recorded(l, model.LevelThree), func(d *desk) {
+	atDesk(t, recorded(l), func(d *desk) {
 		d.switchTo("shop", gone)
 		one := sms("DELIVERY", "1", `{}`)
 		d.group.Set(noAnswer)
@@ -79,7 +78,7 @@ func TestPublish_booksWhatWasAppliedWithoutAnswer(t *testing.T) {
 		d.wantError(err, model.CodeUnknownOutcome)
 		d.group.Set(nil)
 		d.wantReceipts("DUPLICATE/1", one)
-		d.wantRecorded(l, "1 accepted, 1 dead, 1 records", 0)
+		d.wantRecorded(l, "1 accepted, 1 dead, 1 records", 1)
 		ds, err := d.store.Event("acme", "1")
 		if e := l.entries[0]; err != nil || e.DeliveryID != ds[0].ID || !e.AcceptedAt.Equal(ds[0].AcceptedAt) || e.Status != event.StatusDead || e.Reason == "" {
 			d.t.Errorf("recorded %+v of %+v, %v", e, ds, err)
@@ -104,8 +103,8 @@ func TestPublish_booksWhatIsAppliedLate(t *testing.T) {
 		t.Run(delay.String(), func(t *testing.T) {
 			l := &recorder{}
 			atDesk(t, func(d *desk) {
-				recorded(l, model.LevelFour)(d)
-				d.opts.Proposer = lateProposer{d, delay}
+				recorded(l)(d)
+				d.proposeThrough(lateProposer{d, delay})
 			}, func(d *desk) {
 				_, err := d.publish(sms("DELIVERY", "1", `{}`))
 				d.wantError(err, model.CodeUnknownOutcome)
@@ -119,7 +118,7 @@ func TestPublish_booksWhatIsAppliedLate(t *testing.T) {
 // INV publish-unmatched-counted.
 func TestPublish_countsUnmatchedEvents(t *testing.T) {
 	l := &recorder{}
-	atDesk(t, recorded(l, model.LevelFour), func(d *desk) {
+	atDesk(t, recorded(l), func(d *desk) {
 		matched, unmatched := sms("DELIVERY", "1", `{}`), sms("SEEN", "2", `{}`)
 		d.wantReceipts("ACCEPTED/0 DUPLICATE/0", unmatched, unmatched)
 		d.wantRecorded(l, "1 accepted, 0 dead, 0 records", 1)
@@ -138,7 +137,7 @@ func TestPublish_countsUnmatchedEvents(t *testing.T) {
 // A request whose other events are stored does not fail for its count, which follows.
 func TestPublish_countsUnmatchedEventsLate(t *testing.T) {
 	l := &recorder{}
-	atDesk(t, recorded(l, model.LevelFour), func(d *desk) {
+	atDesk(t, recorded(l), func(d *desk) {
 		d.group.Set(func(c outbox.Command) (bool, error) {
 			if _, ok := c.(*outbox.Tally); ok {
 				return false, unavailable("no leader")
@@ -152,34 +151,28 @@ func TestPublish_countsUnmatchedEventsLate(t *testing.T) {
 	})
 }
 
-// Begun waits for the first Tally, from the feature level that has one.
+// Begun waits for the first Tally.
 func TestPublisher_Begun(t *testing.T) {
-	t.Parallel()
-	for _, level := range []uint64{model.LevelThree, model.LevelFour} {
-		t.Run(fmt.Sprint("level ", level), func(t *testing.T) {
-			atDesk(t, func(d *desk) {
-				d.raise(level)
-				d.group.Set(func(outbox.Command) (bool, error) { return false, unavailable("no leader") })
-			}, func(d *desk) {
-				begun := func() bool {
-					ctx, cancel := context.WithTimeout(d.t.Context(), time.Minute)
-					defer cancel()
-					return d.p.Begun(ctx) == nil
-				}
-				if got := begun(); got != (level < model.LevelFour) {
-					d.t.Errorf("without a leader, begun is %v", got)
-				}
-				d.group.Set(nil)
-				if !begun() {
-					d.t.Error("it has not begun with a leader")
-				}
-			})
-		})
-	}
+	atDesk(t, func(d *desk) {
+		d.group.Set(func(outbox.Command) (bool, error) { return false, unavailable("no leader") })
+	}, func(d *desk) {
+		begun := func() bool {
+			ctx, cancel := context.WithTimeout(d.t.Context(), time.Minute)
+			defer cancel()
+			return d.p.Begun(ctx) == nil
+		}
+		if begun() {
+			d.t.Error("it has begun without a leader")
+		}
+		d.group.Set(nil)
+		if !begun() {
+			d.t.Error("it has not begun with a leader")
+		}
+	})
 }
 
 func TestPublish_tallyOfManyAccounts(t *testing.T) {
-	atDesk(t, recorded(&recorder{}, model.LevelFour), func(d *desk) {
+	atDesk(t, recorded(&recorder{}), func(d *desk) {
 		list := make([]*event.Event, outbox.MaxTally+1)
 		for i := range list {
 			list[i] = &event.Event{Account: fmt.Sprint(i)}
@@ -195,7 +188,7 @@ func TestPublish_tallyOfManyAccounts(t *testing.T) {
 func TestPublish_makeUpResumesTheDelivery(t *testing.T) {
 	l := &recorder{}
 	atDesk(t, func(d *desk) {
-		recorded(l, model.LevelFour)(d)
+		recorded(l)(d)
 		d.opts.First = func(context.Context, string, string) (event.Record, error) {
 			e := l.entries[0]
 			return event.Record{AcceptedAt: e.AcceptedAt, Deliveries: []event.Delivery{{DeliveryID: e.DeliveryID, ProfileID: e.ProfileID, Status: e.Status}}}, nil

@@ -9,16 +9,12 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/outbox"
-	"example.com/belfry/fsm/model"
+	"example.com/belfry/fsm/job"
 )
 
 const (
 	// tallyRetry is the pause before a Tally is proposed again.
 	tallyRetry = 100 * time.Millisecond
-	// levelPause is the longest time between two checks for the feature level that a Tally needs. Just
-	// after a start the checks are more frequent, because the records that the node's previous process
-	// lost go unnoticed until its first Tally.
-	levelPause = time.Second
 	// tallyGrace is how long a node that stops goes on proposing.
 	tallyGrace = time.Second
 )
@@ -103,7 +99,7 @@ func (t *tally) run(ctx context.Context) {
 	defer giveUp()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(tallyGrace, giveUp) })()
 	c := &outbox.Tally{NodeID: t.node, Sender: rand.Uint64()} //nolint:gosec // it only has to differ from others
-	if !t.awaitLevel(ctx) || !t.propose(proposing, c) {       // so the other nodes know that the previous process is over
+	if !t.propose(proposing, c) {                             // so the other nodes know that the previous process is over
 		return
 	}
 	close(t.begun)
@@ -120,33 +116,15 @@ func (t *tally) run(ctx context.Context) {
 	}
 }
 
-// Begun waits until the first event group knows that this node's previous process has ended. Below feature
-// level 4, which does not track that, it returns at once. Run must be running.
+// Begun waits until the first event group knows that this node's previous process has ended. Run must
+// be running.
 func (p *Publisher) Begun(ctx context.Context) error {
-	if p.opts.Groups.Store(0).Level() < model.LevelFour {
-		return nil
-	}
 	select {
 	case <-p.tally.begun:
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-}
-
-// awaitLevel waits until the first event group has the feature level for a Tally. It returns false if ctx
-// ends first.
-func (t *tally) awaitLevel(ctx context.Context) bool {
-	for began := time.Now(); t.groups.Store(0).Level() < model.LevelFour; {
-		select {
-		case <-t.more: // a request has seen the level
-			t.more <- struct{}{}
-		case <-time.After(min(levelPause, time.Millisecond+time.Since(began)/100)):
-		case <-ctx.Done():
-			return false
-		}
-	}
-	return true
 }
 
 // propose repeats c until it is committed, and then clears its entries. It returns false if ctx ends
@@ -158,9 +136,7 @@ func (t *tally) propose(ctx context.Context, c *outbox.Tally) bool {
 			c.Entries = c.Entries[:0]
 			return true
 		}
-		select {
-		case <-time.After(tallyRetry):
-		case <-ctx.Done():
+		if !job.Sleep(ctx, tallyRetry) {
 			return false
 		}
 	}
@@ -168,18 +144,10 @@ func (t *tally) propose(ctx context.Context, c *outbox.Tally) bool {
 
 // commit proposes a request to its event groups, and counts its events without deliveries at the same
 // time.
-func (p *Publisher) commit(ctx context.Context, q *matched, level uint64) error {
-	var counts []outbox.Acceptance
-	for _, e := range q.unmatched {
-		counts = outbox.Count(counts, e)
-	}
+func (p *Publisher) commit(ctx context.Context, q *matched) error {
 	//mutant:unmatched-counted-locally
-	if len(q.unmatched) == 0 || level < model.LevelFour {
-		err := p.judge(ctx, q)
-		if err == nil {
-			p.accepted(counts, false)
-		}
-		return err
+	if len(q.unmatched) == 0 {
+		return p.judge(ctx, q)
 	}
 	now := cmp.Or(q.unmatched[0].ReceivedAt, p.opts.Now())
 	counted := p.tally.add(q.unmatched, now, 1)
@@ -202,6 +170,10 @@ func (p *Publisher) commit(ctx context.Context, q *matched, level uint64) error 
 		p.tally.add(q.unmatched, now, -1)
 		return err
 	}
-	p.accepted(counts, true)
+	var counts []outbox.Acceptance
+	for _, e := range q.unmatched {
+		counts = outbox.Count(counts, e)
+	}
+	p.accepted(counts)
 	return nil
 }

@@ -9,7 +9,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// INV publish-failed-filter-sends-nothing, also beside older nodes, and for a profile that belfry has disabled.
+// INV publish-failed-filter-sends-nothing, also beside nodes of release 0.5, and for a profile that belfry has disabled.
 func TestPublish_failedFilter(t *testing.T) {
 	t.Parallel()
 	for level, want := range map[uint64]string{model.LevelFive: "see the event", model.LevelSix: "invalid RFC 3339 timestamp"} {
@@ -17,7 +17,7 @@ func TestPublish_failedFilter(t *testing.T) {
 			atDesk(t, func(d *desk) {
 				d.filter("acme", `timestamp(payload.at) < event.receivedAt`, 1)
 				d.subscribe("all", "audit")
-				d.raise(level)
+				d.beginAt(level)
 			}, func(d *desk) {
 				first, second := sms("DELIVERY", "1", `{"at":"secret"}`), sms("DELIVERY", "2", `{"at":"secret"}`)
 				d.wantReceipts("ACCEPTED/2 ACCEPTED/1", first, sms("DELIVERY", "", `{}`))

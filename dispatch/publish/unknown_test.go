@@ -75,7 +75,7 @@ func TestPublish_unknownOutcome(t *testing.T) {
 }
 
 // behind commits and cannot tell the answer.
-type behind struct{ Proposer }
+type behind struct{ outbox.Proposer }
 
 func (p behind) Propose(ctx context.Context, cmd []byte) (uint64, []byte, error) {
 	index, _, _ := p.Proposer.Propose(ctx, cmd)
@@ -86,7 +86,7 @@ func (p behind) Propose(ctx context.Context, cmd []byte) (uint64, []byte, error)
 func TestPublish_committed(t *testing.T) {
 	atDesk(t, func(d *desk) {
 		d.subscribe("s1", "p1")
-		d.opts.Proposer = behind{d}
+		d.proposeThrough(behind{d})
 	}, func(d *desk) {
 		_, err := d.publish(sms("DELIVERY", "a", `1`))
 		d.wantError(err, model.CodeUnknownOutcome)

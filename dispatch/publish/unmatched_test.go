@@ -7,15 +7,12 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/outbox"
-	"example.com/belfry/fsm/model"
 )
 
 // INV publish-unmatched-before-log-time: the clock is set back between the receipt and the count.
 func TestPublish_unmatchedBeforeLogTime(t *testing.T) {
 	var at []time.Time
 	atDesk(t, func(d *desk) {
-		d.raise(model.LevelFour)
 		d.opts.Unmatched = func(e *event.Event) { at = append(at, e.ReceivedAt) }
 	}, func(d *desk) {
 		es := []*event.Event{sms("CLICK", "1", `1`), sms("CLICK", "2", `1`), sms("CLICK", "3", `1`)}
@@ -30,25 +27,19 @@ func TestPublish_unmatchedBeforeLogTime(t *testing.T) {
 	})
 }
 
-// The history gets the config index of every event, once all nodes can read it.
+// The history gets the config index of every event.
 func TestPublish_configIndex(t *testing.T) {
-	t.Parallel()
-	for level, want := range map[uint64]uint64{model.LevelThree: 0, model.LevelFour: 1} {
-		t.Run(fmt.Sprint("level ", level), func(t *testing.T) {
-			var got []uint64
-			atDesk(t, func(d *desk) {
-				d.raise(level)
-				d.subscribe("s1", "p1")
-				d.opts.Unmatched = func(e *event.Event) { got = append(got, e.ConfigIndex) }
-			}, func(d *desk) {
-				d.must(sms("CLICK", "1", `1`), sms("DELIVERY", "2", `1`))
-				ds, _ := d.store.Event("acme", "2")
-				if got = append(got, ds[0].Event.ConfigIndex); !slices.Equal(got, []uint64{want, want}) {
-					d.t.Errorf("the indexes are %v, want %d", got, want)
-				}
-			})
-		})
-	}
+	var got []uint64
+	atDesk(t, func(d *desk) {
+		d.subscribe("s1", "p1")
+		d.opts.Unmatched = func(e *event.Event) { got = append(got, e.ConfigIndex) }
+	}, func(d *desk) {
+		d.must(sms("CLICK", "1", `1`), sms("DELIVERY", "2", `1`))
+		ds, _ := d.store.Event("acme", "2")
+		if got = append(got, ds[0].Event.ConfigIndex); !slices.Equal(got, []uint64{1, 1}) {
+			d.t.Errorf("the indexes are %v, want 1 twice", got)
+		}
+	})
 }
 
 // INV publish-unmatched-in-order.
@@ -58,9 +49,6 @@ func TestPublish_unmatchedInOrder(t *testing.T) {
 		d.subscribe("s1", "p1")
 		d.opts.Unmatched = func(e *event.Event) { at[e.ID] = e.ReceivedAt }
 	}, func(d *desk) {
-		if _, _, err := d.group.Propose(t.Context(), outbox.Encode(&outbox.Raise{Level: model.LevelThree})); err != nil {
-			d.t.Fatal(err)
-		}
 		var es []*event.Event
 		for i, name := range []string{"CLICK", "CLICK", "DELIVERY", "CLICK", "CLICK", "DELIVERY", "DELIVERY", "CLICK", "DELIVERY", "CLICK"} {
 			es = append(es, sms(name, fmt.Sprint(20-i), `1`))

@@ -100,13 +100,13 @@ func (n *Node) openDelivery() (err error) {
 
 	if n.dispatcher, err = dispatch.NewDispatcher(dispatch.DispatcherOptions{
 		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Groups: n.outboxes, Attempts: n.attempts, Sender: n.sender, Resolver: n.resolver,
-		Subscriptions: n.index, Lease: n.drainer.Guard(keyring.Lease{Next: identity.Lease{Next: n.cluster, Cluster: n.identity}, Keys: n.keys}), Ownership: n.ownership, Slot: n.ownership.Slot, OnWebhookGone: updater.DisableGone,
+		Subscriptions: n.index, Lease: n.drainer.Guard(keyring.Lease{Next: identity.Lease{Next: n.cluster, Cluster: n.identity}, Keys: n.keys}), Ownership: n.ownership, OnWebhookGone: updater.DisableGone,
 		OnNotice: n.notices.Notify, Figures: n.stats, Billed: n.stats.Billed(), Tail: n.tail, Tracer: n.tracer, Processors: n.processors, Catalogue: n.store.Catalogue, NoticeSample: n.platform.Sample,
 		OnAbandoned: updater.DisableAbandoned, CheckProxy: n.sender.CheckProxy, PlainHTTP: n.plainHTTP.Has,
 		BeforeClaim: drain.Unrevoked{TakenFrom: n.ownership.TakenFrom, Level: n.store.FeatureLevel, Members: n.cluster.Members, LeaseTTL: n.cfg.LeaseTTL}.Await,
 		MaxInFlight: n.sizes.Slots, MaxInFlightBytes: n.sizes.BodyBytes, MaxIdleBytes: n.sizes.IdleBytes,
-		SettleSpacing: dispatch.SettleSpacing, ReuseRequests: true, DrainTimeout: n.cfg.DrainTimeout / inFlightShare,
-		Registerer: n.reg, Logger: n.log,
+		DrainTimeout: n.cfg.DrainTimeout / inFlightShare,
+		Registerer:   n.reg, Logger: n.log,
 	}); err != nil {
 		return err
 	}
@@ -117,9 +117,9 @@ func (n *Node) openDelivery() (err error) {
 	limits := publish.Admission{AccountRate: n.cfg.AccountEventRate, MaxAccountBacklog: n.cfg.MaxAccountBacklog, MaxBacklog: n.cfg.MaxBacklog, Disk: n.disk.Admit}
 	querying := n.openQueries(limits)
 	if n.publisher, err = publish.New(publish.Options{
-		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Index: n.index, Groups: n.outboxes, IdempotencyWindow: n.cfg.IdempotencyWindow, Accepted: n.stats.Accepted,
-		Staleness: consistency.Staleness(n.cluster), Refresh: consistency.RefreshOnce(n.cluster), Tail: n.tail, History: n.attempts, Figures: n.stats, Billed: n.stats.Billed(), OnNotice: n.notices.Notify, First: n.questions.Event, Unmatched: n.keepUnmatched,
-		Censors: n.attempts.Censors, ErasedOnRequest: querying.ErasedOnRequest, Processors: n.processors, Admission: limits, SharePayloads: true, Registerer: n.reg, Logger: n.log,
+		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Index: n.index, Groups: n.outboxes, IdempotencyWindow: n.cfg.IdempotencyWindow,
+		Staleness: consistency.Staleness(n.cluster), Refresh: consistency.RefreshOnce(n.cluster), Tail: n.tail, History: n.attempts, Billed: n.stats.Billed(), OnNotice: n.notices.Notify, First: n.questions.Event, Unmatched: n.keepUnmatched,
+		Censors: n.attempts.Censors, ErasedOnRequest: querying.ErasedOnRequest, Processors: n.processors, Admission: limits, Registerer: n.reg, Logger: n.log,
 	}); err != nil {
 		return err
 	}

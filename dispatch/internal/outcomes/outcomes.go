@@ -26,7 +26,7 @@ type History interface {
 	Record(ev *event.Event, e history.Entry)
 }
 
-// Figures counts finished deliveries for the statistics. It is implemented by stats.Recorder.
+// Figures counts finished deliveries for the statistics. It is implemented by stats.Billed.
 type Figures interface {
 	Deliveries(account, profileID string, status event.Status, n int)
 }
@@ -59,10 +59,9 @@ type Recorder struct {
 	NodeID  string
 	Groups  *outbox.Set // for Hold and Tail
 	History History
-	// Billed is used instead of Figures for deliveries that the outbox has already counted in its usage.
-	Figures, Billed Figures
-	Tail            Tail
-	Now             func() time.Time // for Tail
+	Figures Figures
+	Tail    Tail
+	Now     func() time.Time // for Tail
 	// Ended is called for each finished delivery, for logs and notices. It must not block.
 	Ended func(*End)
 
@@ -103,9 +102,6 @@ func (r *Recorder) writeTail(o *outbox.Delivery, e *history.Entry) {
 // only the attempt is recorded.
 func (r *Recorder) RecordEnds(ends []End, t outbox.Transitions) {
 	c := counter{to: r.Figures}
-	if t.Billed && r.Billed != nil {
-		c.to = r.Billed
-	}
 	for i := range ends {
 		end := &ends[i]
 		e := end.Entry

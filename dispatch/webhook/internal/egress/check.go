@@ -6,7 +6,7 @@ import (
 	"math"
 	"time"
 
-	"example.com/belfry/dispatch/internal/sleep"
+	"example.com/belfry/fsm/job"
 )
 
 const (
@@ -184,7 +184,7 @@ func (h *health) freeAndRetry(f *checkResult, works func() bool) (busy bool) {
 		return true
 	}
 	for i, began := 0, time.Now(); i < freeTries && time.Since(began) < silentAfter; i++ {
-		sleep.For(h.life, freePause)
+		job.Sleep(h.life, freePause)
 		if h.openedAfter(began) || works() {
 			f.full = true
 			h.limiter.setFull(f.open)
@@ -296,7 +296,7 @@ func (h *health) probe(ctx context.Context) (code string, err error) {
 		if _, said := errors.AsType[*OutageError](err); err == nil || said || timedOut(err) || try == freeTries {
 			return code, err
 		}
-		sleep.For(ctx, freePause)
+		job.Sleep(ctx, freePause)
 	}
 }
 

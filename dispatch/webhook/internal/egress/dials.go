@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/internal/cache"
-	"example.com/belfry/dispatch/internal/sleep"
+	"example.com/belfry/fsm/job"
 )
 
 const (
@@ -182,7 +182,7 @@ func (h *health) probeCapacity(account string) {
 	if time.Since(h.capacityFailed) < capacityBackoff || h.limiter.stats().limit > 0 || !h.hasCapacity(0) {
 		return
 	}
-	defer sleep.For(h.life, freePause) // lets the proxy notice that the spare connections are closed
+	defer job.Sleep(h.life, freePause) // lets the proxy notice that the spare connections are closed
 	spares, _ := h.limiter.probeSize(account)
 	for wanted := true; wanted; spares, wanted = h.limiter.probeSize(account) {
 		if !h.hasCapacity(spares) {
@@ -219,7 +219,7 @@ func (h *health) hasCapacity(spares int) bool {
 	if with == nil || with.Kind.tried() {
 		return true
 	}
-	sleep.For(h.life, freePause)
+	job.Sleep(h.life, freePause)
 	without := h.tryCanary(stallAfter / 2)
 	return without != nil && without.Code == with.Code
 }

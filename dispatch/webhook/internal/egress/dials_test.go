@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/belfry/dispatch/internal/sleep"
+	"example.com/belfry/fsm/job"
 )
 
 // deadFor is how long the proxy tries to reach a dead host.
@@ -22,7 +22,7 @@ func (w *world) hang(hosts, each int) *atomic.Int32 {
 		host := fmt.Sprint("a", i%hosts)
 		w.reply(host, "dead")
 		go func() {
-			for ; w.t.Context().Err() == nil; sleep.For(w.t.Context(), time.Second) {
+			for ; w.t.Context().Err() == nil; job.Sleep(w.t.Context(), time.Second) {
 				if _, got := w.get(host); got == attempt {
 					attempts.Add(1)
 				}

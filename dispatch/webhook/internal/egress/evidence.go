@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/internal/cache"
-	"example.com/belfry/dispatch/internal/sleep"
+	"example.com/belfry/fsm/job"
 )
 
 const (
@@ -151,7 +151,7 @@ func (p *Proxy) Judge(ctx context.Context, r *RefusalError, round int) Verdict {
 		v = h.conclude(r, f, round)
 	}
 	if v == Again { // the proxy may still count the test tunnel, and requests that were refused together should retry one by one
-		sleep.For(ctx, freePause+rand.N(roundPause)) //nolint:gosec // spreads dials; no need for secure randomness
+		job.Sleep(ctx, freePause+rand.N(roundPause)) //nolint:gosec // spreads dials; no need for secure randomness
 	}
 	if v == OfDestination && r.Kind != Closed && !r.Kind.tried() && h.denialLines.Allow() {
 		h.log.Warn("the egress proxy's rules deny a destination; it must allow CONNECT from this node to the ports of all webhooks, also for http URLs", "port", r.to.Port, "response", r.Code)

@@ -15,7 +15,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"example.com/belfry/dispatch/internal/sleep"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -195,7 +195,7 @@ func (w *world) open(ctx context.Context, to Destination) (net.Conn, error) {
 	}
 	if c != nil && reply == "dead" { // it goes on when its client has left, as squid and tinyproxy do
 		time.AfterFunc(deadFor, func() { c.Close() })
-		sleep.For(ctx, deadFor)
+		job.Sleep(ctx, deadFor)
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
