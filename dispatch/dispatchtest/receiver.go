@@ -22,6 +22,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"example.com/belfry/fsm/job"
 )
 
 const (
@@ -311,7 +313,7 @@ func (r *Receiver) record(a Arrival, path string) Answer {
 }
 
 func (r *Receiver) answer(w http.ResponseWriter, req *http.Request, a Answer) {
-	if !pause(req.Context(), a.Delay) {
+	if a.Delay > 0 && !job.Sleep(req.Context(), a.Delay) {
 		return
 	}
 	switch {
@@ -360,7 +362,7 @@ func takeOver(w http.ResponseWriter, req *http.Request, a Answer) {
 		if _, err := io.WriteString(c, "HTTP/1.1 200 OK\r\nX-Drip: "); err != nil {
 			return
 		}
-		for pause(gone, a.Drip) {
+		for job.Sleep(gone, a.Drip) {
 			if _, err := c.Write([]byte("x")); err != nil {
 				return
 			}
@@ -372,7 +374,7 @@ func drip(w http.ResponseWriter, req *http.Request, a Answer, size int64) {
 	rc := http.NewResponseController(w)
 	_ = rc.Flush()
 	for i := int64(0); size == 0 || i < size; i++ {
-		if !pause(req.Context(), a.Drip) {
+		if !job.Sleep(req.Context(), a.Drip) {
 			return
 		}
 		b := []byte{'.'}
@@ -383,21 +385,6 @@ func drip(w http.ResponseWriter, req *http.Request, a Answer, size int64) {
 			return
 		}
 		_ = rc.Flush()
-	}
-}
-
-// pause reports whether the client is still there after d.
-func pause(ctx context.Context, d time.Duration) bool {
-	if d <= 0 {
-		return ctx.Err() == nil
-	}
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }
 

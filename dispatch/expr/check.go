@@ -37,7 +37,7 @@ func (p *program) check() (*cel.Ast, error) {
 	}
 	for _, path := range paths(checked.NativeRep()) {
 		if path[0] == varEvent && !slices.Contains(eventMembers, path[1]) {
-			return nil, fmt.Errorf("event has no field %s: its fields are %s", shorten(path[1], maxShownValue), strings.Join(eventMembers, ", "))
+			return nil, fmt.Errorf("event has no field %s: its fields are %s", model.Shorten(path[1], maxShownValue), strings.Join(eventMembers, ", "))
 		}
 	}
 	p.once.Do(p.compile)
@@ -142,5 +142,5 @@ func issue(first *cel.Error) error {
 	if at := first.Location; at.Line() > 0 {
 		text = fmt.Sprintf("line %d, column %d: %s", at.Line(), at.Column()+1, text)
 	}
-	return errors.New("is not valid CEL: " + shorten(text, maxErrorLength))
+	return errors.New("is not valid CEL: " + model.Shorten(text, maxErrorLength))
 }

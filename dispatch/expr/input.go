@@ -10,6 +10,7 @@ import (
 	"github.com/tidwall/gjson"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
 )
 
 // Input is an event as expressions see it. All filters of an event share one, so that its
@@ -88,7 +89,7 @@ func (in *Input) show(path []string) string {
 	if err != nil {
 		return "too large to show"
 	}
-	return shorten(string(b), maxShownValue)
+	return model.Shorten(string(b), maxShownValue)
 }
 
 // variables is an Input as an interpreter.Activation.

@@ -172,7 +172,7 @@ func readable(err error, hidden []string) error {
 	if noKey && slices.Contains(hidden, name) {
 		err = nullError{name}
 	}
-	short := errors.New(shorten(err.Error(), maxErrorLength))
+	short := errors.New(model.Shorten(err.Error(), maxErrorLength))
 	if _, null := errors.AsType[nullError](err); null || noKey || strings.HasPrefix(err.Error(), "index out of bounds: ") {
 		return missingError{short}
 	}
@@ -208,13 +208,6 @@ func pathOf(e ast.Expr) []string {
 		}
 	}
 	return nil
-}
-
-func shorten(s string, n int) string {
-	if len(s) <= n {
-		return s
-	}
-	return strings.ToValidUTF8(s[:n], "") + "…"
 }
 
 // text is the string of a value, or empty.

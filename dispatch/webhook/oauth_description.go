@@ -70,7 +70,7 @@ func description(a answer, secrets []string) string {
 		}
 	}
 	s = withoutShort(withoutPieces(s[:min(len(s), maskWindow)], m), secrets)
-	return shorten(strings.Join(strings.Fields(validText(s)), " "), maxDescription)
+	return model.Shorten(strings.Join(strings.Fields(validText(s)), " "), maxDescription)
 }
 
 // printable replaces what moves the cursor or turns the direction of a text.
@@ -130,13 +130,4 @@ func withoutShort(s string, secrets []string) string {
 		}
 	}
 	return s
-}
-
-// shorten cuts a text to at most limit bytes, between characters.
-func shorten(s string, limit int) string {
-	const more = "…"
-	if len(s) <= limit {
-		return s
-	}
-	return strings.ToValidUTF8(s[:limit-len(more)], "") + more
 }

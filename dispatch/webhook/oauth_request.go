@@ -84,7 +84,7 @@ func (t *tokens) request(ctx context.Context, d *Destination, refresh model.Secr
 		return o.reply, o.f
 	}
 	f := *o.f
-	f.text = shorten(f.text, maxRefusalText) + o.hint
+	f.text = model.Shorten(f.text, maxRefusalText) + o.hint
 	return tokenReply{}, &f
 }
 
