@@ -39,7 +39,7 @@ func TestDispatcher_truthTable(t *testing.T) {
 					t.Fatal(err)
 				}
 				sender, err := webhook.NewSender(webhook.SenderOptions{
-					Guard: guard, DialContext: receiver.Dial,
+					Guard: guard, DialContext: receiver.Dial, Renewals: struct{ webhook.Renewals }{}, // no profile uses OAuth
 					LookupNetIP: func(context.Context, string, string) ([]netip.Addr, error) {
 						return []netip.Addr{netip.MustParseAddr(dispatchtest.MemoryAddress)}, nil
 					},

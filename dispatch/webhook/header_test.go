@@ -272,16 +272,16 @@ func TestSend_failsClosed(t *testing.T) {
 
 func TestNewSender_refuses(t *testing.T) {
 	t.Parallel()
-	g := newGuard(t, GuardOptions{})
+	g, r := newGuard(t, GuardOptions{}), &OnlyNode{}
 	for name, o := range map[string]SenderOptions{
-		"no guard":        {},
-		"header":          {Guard: g, HMACHeader: "X Y"},
-		"reserved header": {Guard: g, HMACHeader: "webhook-signature"},
-		"encoding":        {Guard: g, HMACEncoding: "base32"},
-		"user agent":      {Guard: g, UserAgent: "a\nb"},
-		"transports":      {Guard: g, MaxTransports: -1},
-		"tokens":          {Guard: g, MaxTokens: -1},
-		"duration":        {Guard: g, MaxAttemptDuration: -1},
+		"no guard":        {Renewals: r},
+		"no renewals":     {Guard: g},
+		"header":          {Guard: g, Renewals: r, HMACHeader: "X Y"},
+		"reserved header": {Guard: g, Renewals: r, HMACHeader: "webhook-signature"},
+		"encoding":        {Guard: g, Renewals: r, HMACEncoding: "base32"},
+		"user agent":      {Guard: g, Renewals: r, UserAgent: "a\nb"},
+		"tokens":          {Guard: g, Renewals: r, MaxTokens: -1},
+		"duration":        {Guard: g, Renewals: r, MaxAttemptDuration: -1},
 	} {
 		if _, err := NewSender(o); err == nil {
 			t.Errorf("%s: no error", name)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net"
 	"net/netip"
+	"sync"
 	"testing"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
 	"example.com/belfry/dispatch/dispatchtest"
+	"example.com/belfry/fsm/model"
 )
 
 const testWebhookID = "msg_p5jXN8AQM9LWM0D4loKWxJek"
@@ -29,6 +31,7 @@ func newSender(tb testing.TB, r *dispatchtest.Receiver, change ...func(*SenderOp
 	tb.Helper()
 	o := SenderOptions{
 		Guard:       newGuard(tb, GuardOptions{}),
+		Renewals:    &OnlyNode{},
 		DialContext: r.Dial,
 		LookupNetIP: func(context.Context, string, string) ([]netip.Addr, error) {
 			return []netip.Addr{netip.MustParseAddr(dispatchtest.MemoryAddress)}, nil
@@ -99,4 +102,32 @@ func count(c prometheus.Collector) int { return int(testutil.ToFloat64(c)) }
 func deaf(context.Context, string, string) (net.Conn, error) {
 	client, _ := net.Pipe()
 	return client, nil
+}
+
+// OnlyNode is the Renewals of a cluster of one node.
+type OnlyNode struct {
+	// Stored is called with each new refresh token; it may be nil.
+	Stored func(d *Destination, token model.Secret)
+
+	replaced sync.Map // the latest refresh token by the configured one
+}
+
+func (*OnlyNode) Ask(context.Context, *Destination, TokenSum) (Token, bool, error) {
+	return Token{}, true, nil
+}
+
+func (n *OnlyNode) Begin(_ context.Context, d *Destination) (model.Secret, error) {
+	token, _ := n.replaced.LoadOrStore(d.Auth.RefreshToken.Reveal(), d.Auth.RefreshToken)
+	return token.(model.Secret), nil
+}
+
+func (n *OnlyNode) End(_ context.Context, d *Destination, _, next model.Secret) error {
+	if next.IsZero() {
+		return nil
+	}
+	n.replaced.Store(d.Auth.RefreshToken.Reveal(), next)
+	if n.Stored != nil {
+		n.Stored(d, next)
+	}
+	return nil
 }

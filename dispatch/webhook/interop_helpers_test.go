@@ -144,7 +144,7 @@ func newSender(t *testing.T, change func(*webhook.SenderOptions)) *webhook.Sende
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := webhook.SenderOptions{Guard: g}
+	o := webhook.SenderOptions{Guard: g, Renewals: &webhook.OnlyNode{}}
 	if change != nil {
 		change(&o)
 	}

@@ -252,9 +252,9 @@ func (o *oidc) refreshToken(t *testing.T) {
 	replaced := make(chan string, 8)
 	sender := func() *webhook.Sender {
 		return newSender(t, func(so *webhook.SenderOptions) {
-			so.OnNewRefreshToken = func(account, profileID string, _ uint64, token model.Secret) {
-				replaced <- account + " " + profileID + " " + token.Reveal()
-			}
+			so.Renewals = &webhook.OnlyNode{Stored: func(d *webhook.Destination, token model.Secret) {
+				replaced <- d.Account + " " + d.ProfileID + " " + token.Reveal()
+			}}
 		})
 	}
 	next := func() string {
@@ -278,7 +278,7 @@ func (o *oidc) refreshToken(t *testing.T) {
 	d.Auth.RefreshToken = model.NewSecret(o.RefreshToken)
 	wantOK(t, send(t, s, d, "rotated-1"))
 	first := next()
-	// The setting still holds the old one; the sender knows better.
+	// The destination still has the old one, and the stored one counts.
 	o.revoke(t, "rotated")
 	wantOK(t, send(t, s, d, "rotated-2"))
 	second := next()

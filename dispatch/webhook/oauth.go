@@ -36,11 +36,8 @@ const (
 // profiles that have both in common share a token.
 type tokenKey [sha256.Size]byte
 
-func (t *tokens) keyOf(d *Destination) tokenKey { return keyOf(d, t.shared(d)) }
-
-// keyOf names the setting of d. Where nodes share its tokens, a refresh token that
-// replaces another one leaves the name as it is.
-func keyOf(d *Destination, shared bool) tokenKey {
+// keyOf names the setting of d. A refresh token that the endpoint has issued leaves the name as it is.
+func keyOf(d *Destination) tokenKey {
 	h, a := sha256.New(), d.Auth
 	add := func(fields ...string) {
 		for _, f := range fields {
@@ -50,10 +47,8 @@ func keyOf(d *Destination, shared bool) tokenKey {
 	}
 	add(d.Account, a.TokenURL, a.GrantType, a.ClientID, a.Scope, a.Resource, a.Username,
 		a.Password.Reveal(), a.ClientSecret.Reveal(), a.Audience, a.ClientAuthMethod)
-	if a.GrantType == model.GrantRefreshToken && shared {
+	if a.GrantType == model.GrantRefreshToken {
 		add(d.AuthID, strconv.FormatUint(max(d.AuthIndex, a.RefreshIndex), 10))
-	} else {
-		add(a.RefreshToken.Reveal())
 	}
 	if cas := d.Authorities.id(); cas != "" { // whom one profile trusts is no matter of another
 		add("authorities", cas)
@@ -83,9 +78,8 @@ type grant struct {
 	at   time.Time // monotonic
 	// fresh is for how long nobody looks for another one, life for how long it counts.
 	fresh, life time.Duration
-	refused     TokenSum     // the one that a webhook has refused last
-	refresh     model.Secret // replaces the configured one, where no other node has it
-	method      string       // of client authentication that the endpoint takes
+	refused     TokenSum // the one that a webhook has refused last
+	method      string   // of client authentication that the endpoint takes
 
 	failure  *failure // of the last request, nil when it succeeded
 	failures int
@@ -121,7 +115,7 @@ func (t *tokens) get(ctx context.Context, d *Destination) (issued, *failure) {
 	if f := checkOAuth(d.Auth); f != nil {
 		return issued{}, f
 	}
-	key := t.keyOf(d)
+	key := keyOf(d)
 	return t.once(ctx, "renew", key, d, func() (issued, *failure) { return t.renew(key, d) })
 }
 
@@ -237,8 +231,8 @@ func checkOAuth(a *Auth) *failure {
 // attempts that wait, so none of their contexts ends it.
 func (t *tokens) fetch(key tokenKey, d *Destination) (issued, *failure) {
 	refreshes := d.Auth.GrantType == model.GrantRefreshToken
-	shares, life := refreshes && t.shared(d), t.s.life
-	if shares {
+	life := t.s.life
+	if refreshes {
 		if !t.s.begin() {
 			return issued{}, errClosed
 		}
@@ -247,31 +241,28 @@ func (t *tokens) fetch(key tokenKey, d *Destination) (issued, *failure) {
 	}
 	ctx, cancel := context.WithTimeoutCause(life, TokenTimeout, errTooLong)
 	defer cancel()
-	if shares && t.s.waitsForProxy(ctx, d.Auth.TokenURL) { // reserving the refresh token would cost two commits
+	if refreshes && t.s.waitsForProxy(ctx, d.Auth.TokenURL) { // reserving the refresh token would cost two commits
 		return t.despiteProxy(key)
 	}
 	t.mu.Lock()
-	refresh, method := t.grant(key).refresh, t.grant(key).method
+	method := t.grant(key).method
 	t.mu.Unlock()
-	switch {
-	case shares:
+	var refresh model.Secret
+	if refreshes {
 		var err error
 		if refresh, err = t.s.opts.Renewals.Begin(ctx, d); err != nil {
 			t.s.log.Debug("a refresh token cannot be used now; deliveries wait", "account", d.Account, "setting", d.AuthID, "error", err)
 			return issued{}, errRenewing
 		}
-	case refresh.IsZero():
-		refresh = d.Auth.RefreshToken
 	}
 	reply, f := t.request(ctx, d, refresh, &method)
-	if !refreshes || reply.refresh == refresh {
-		reply.refresh = model.Secret{}
-	}
-	if shares {
+	if refreshes {
+		if reply.refresh == refresh {
+			reply.refresh = model.Secret{}
+		}
 		if f := t.store(d, refresh, reply.refresh); f != nil {
 			return issued{}, f
 		}
-		reply.refresh = model.Secret{} // Begin gives it
 	}
 	if f == errProxyDown {
 		return t.despiteProxy(key)
@@ -284,11 +275,7 @@ func (t *tokens) fetch(key tokenKey, d *Destination) (issued, *failure) {
 		}
 		return is, err
 	}
-	is := t.granted(key, reply, method)
-	if !reply.refresh.IsZero() {
-		t.tell(d, reply.refresh)
-	}
-	return is, nil
+	return t.granted(key, reply, method), nil
 }
 
 // despiteProxy returns the token that cannot be renewed for want of the proxy, while it
@@ -302,19 +289,6 @@ func (t *tokens) despiteProxy(key tokenKey) (issued, *failure) {
 		return g.issued, nil
 	}
 	return issued{}, errProxyDown
-}
-
-// tell hands over a refresh token that this sender alone knows.
-func (t *tokens) tell(d *Destination, next model.Secret) {
-	switch hook, dated := t.s.opts.OnRefreshToken, t.s.opts.OnNewRefreshToken; {
-	case dated != nil:
-		t.s.spawn(func() { dated(d.Account, d.ProfileID, d.AuthIndex, next) })
-	case hook != nil:
-		t.s.spawn(func() { hook(d.Account, d.ProfileID, next) })
-	default:
-		t.s.log.Warn("a token endpoint replaced a refresh token; the new one is lost when this node stops",
-			"account", d.Account, "profile", d.ProfileID)
-	}
 }
 
 // failed records a failure, and returns the token that is there if it still
@@ -335,7 +309,7 @@ func (t *tokens) failed(key tokenKey, f *failure) (is issued, first bool, _ *fai
 	return issued{}, false, g.failure
 }
 
-// granted records a token, and the refresh token that replaces the one used.
+// granted records a token.
 func (t *tokens) granted(key tokenKey, r tokenReply, method string) issued {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -344,8 +318,5 @@ func (t *tokens) granted(key tokenKey, r tokenReply, method string) issued {
 	g.number, g.access, g.at, g.life = t.number, r.access, time.Now(), r.life
 	g.fresh, g.method = time.Duration(float64(r.life)*tokenShare), method
 	g.refused, g.failure, g.failures, g.retryAt = TokenSum{}, nil, 0, time.Time{}
-	if !r.refresh.IsZero() {
-		g.refresh = r.refresh
-	}
 	return g.issued
 }

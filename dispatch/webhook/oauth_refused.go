@@ -105,7 +105,7 @@ func refused(res Result, status int) bool { return res.StatusCode == status && r
 // endpoint has issued do not count.
 func (d *Destination) Setup() (sum [sha256.Size]byte) {
 	if d.Auth != nil {
-		sum = keyOf(d, d.AuthID != "")
+		sum = keyOf(d)
 	}
 	return sha256.Sum256(binary.BigEndian.AppendUint64(sum[:], d.ProfileIndex))
 }

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"time"
 
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -48,10 +49,8 @@ type Token struct {
 }
 
 // Renewals lets several nodes share the tokens of a setting. Its methods are called
-// concurrently, with destinations that have an AuthID.
+// concurrently.
 type Renewals interface {
-	// Shared reports whether the nodes share tokens by now.
-	Shared() bool
 	// Ask calls Sender.Token on the node that renews the tokens of the setting;
 	// here: that is this node.
 	Ask(ctx context.Context, d *Destination, refused TokenSum) (t Token, here bool, err error)
@@ -76,18 +75,10 @@ func (f *failure) noAttempt() bool {
 	return f == errNoSocket || f == errNoRenewer || f == errRenewing || f == errNotStored || f == errProxyDown
 }
 
-// shared reports whether the setting of d has one node that renews its tokens.
-func (t *tokens) shared(d *Destination) bool {
-	return t.s.opts.Renewals != nil && d.AuthID != "" && t.s.opts.Renewals.Shared()
-}
-
 // renew gets a token from the node that renews those of the setting, which may be
 // this one. A request ends with the sender, so what waits for it here needs no
 // context.
 func (t *tokens) renew(key tokenKey, d *Destination) (issued, *failure) {
-	if !t.shared(d) {
-		return t.local(context.Background(), key, d)
-	}
 	t.mu.Lock()
 	refused := t.grant(key).refused
 	t.mu.Unlock()
@@ -135,7 +126,7 @@ func (s *Sender) Token(ctx context.Context, d *Destination, refused TokenSum) To
 	if f := checkOAuth(d.Auth); f != nil {
 		return Token{Error: f.text, ErrorClass: f.where}
 	}
-	t, key := s.tokens, s.tokens.keyOf(d)
+	t, key := s.tokens, keyOf(d)
 	t.mu.Lock()
 	if g := t.grant(key); refused != (TokenSum{}) && sumOf(g.access) == refused {
 		g.fresh = 0 // the webhooks of this node may still take it
@@ -184,11 +175,7 @@ func (t *tokens) store(d *Destination, used, next model.Secret) *failure {
 			t.s.log.Debug("the end of the use of a refresh token could not be noted", "account", d.Account, "setting", d.AuthID, "error", err)
 			return nil
 		}
-		timer := time.NewTimer(wait)
-		select {
-		case <-timer.C:
-		case <-t.s.ends.Done():
-			timer.Stop()
+		if !job.Sleep(t.s.ends, wait) {
 			t.s.log.Error("a new refresh token could not be stored before the node stopped, and is lost; if the token endpoint rejects the old one, enter a new one in the authentication settings",
 				"account", d.Account, "setting", d.AuthID, "error", err)
 			return errNotStored

@@ -24,7 +24,6 @@ type sharing struct {
 	using   bool
 	ends    int   // calls of End
 	endErr  error // of the next ones
-	apart   bool  // the nodes do not share tokens
 	issued  int
 	invalid bool // the grant is revoked
 	answer  func() answerOf
@@ -35,8 +34,6 @@ type node struct {
 	*sharing
 	self *Sender
 }
-
-func (n *node) Shared() bool { return !n.apart }
 
 func (n *node) Ask(ctx context.Context, d *Destination, refused TokenSum) (Token, bool, error) {
 	n.mu.Lock()
@@ -258,22 +255,6 @@ func TestRenewals_storedFirst(t *testing.T) {
 		}
 		if res := <-done; !res.Unsent || res.Error != errNotStored.text {
 			t.Errorf("%+v", res)
-		}
-	})
-}
-
-// While a node of an earlier version is in the cluster, each one asks for itself.
-func TestRenewals_apart(t *testing.T) {
-	t.Parallel()
-	sharingTest(t, func(n *sharing, senders []*Sender) {
-		t := n.t
-		n.apart = true
-		for k, s := range senders {
-			wantClass(t, send(t, s, n.destination(model.GrantClientCredentials)), ClassOK)
-			n.want(t, k+1, k+1, fmt.Sprint("t", k+1))
-		}
-		if kept, tries := n.kept(); tries > 0 || kept != "r0" {
-			t.Error("a refresh token was stored in a way that others do not know")
 		}
 	})
 }

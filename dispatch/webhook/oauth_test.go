@@ -409,8 +409,7 @@ func TestOAuth_unauthorizedTogether(t *testing.T) {
 	})
 }
 
-// A refresh token that the endpoint replaces is used from then on, and handed
-// to the hook.
+// A refresh token that the endpoint replaces is used from then on, and stored.
 func TestOAuth_rotation(t *testing.T) {
 	t.Parallel()
 	type call struct {
@@ -442,9 +441,9 @@ func TestOAuth_rotation(t *testing.T) {
 			t.Fatal(err)
 		}
 	}, func(o *SenderOptions) {
-		o.OnNewRefreshToken = func(account, profile string, authIndex uint64, token model.Secret) {
-			calls <- call{account, profile, authIndex, token.Reveal()}
-		}
+		o.Renewals = &OnlyNode{Stored: func(d *Destination, token model.Secret) {
+			calls <- call{d.Account, d.ProfileID, d.AuthIndex, token.Reveal()}
+		}}
 	})
 	close(calls)
 	var got []call
@@ -452,7 +451,7 @@ func TestOAuth_rotation(t *testing.T) {
 		got = append(got, c)
 	}
 	if want := []call{{"acme", "hook", 7, "r1"}, {"acme", "hook", 7, "r2"}}; !cmp.Equal(got, want, cmp.AllowUnexported(call{})) {
-		t.Errorf("hook: %v, want %v", got, want)
+		t.Errorf("stored %v, want %v", got, want)
 	}
 }
 

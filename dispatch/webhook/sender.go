@@ -39,18 +39,14 @@ const (
 	DefaultMaxAttemptDuration = 2 * time.Minute
 )
 
-// DefaultMaxTransports was the default of SenderOptions.MaxTransports.
-//
-// Deprecated: see DefaultMaxConnections.
-const DefaultMaxTransports = 1024
-
 // The fractions 1/n of the processors that TLS handshakes and compressed responses may use.
 const handshakeShare, unpackShare = 2, 2
 
-// SenderOptions of NewSender. Guard is required.
+// SenderOptions of NewSender. Guard and Renewals are required.
 type SenderOptions struct {
-	Guard *Guard
-	Proxy ProxyOptions
+	Guard    *Guard
+	Renewals Renewals
+	Proxy    ProxyOptions
 	// Drill reports whether the cluster was restored from a backup for practice. If so, no request
 	// resolves a name or opens a connection. A nil Drill means false.
 	Drill func() bool
@@ -64,26 +60,12 @@ type SenderOptions struct {
 	// Now is the time in signatures, and the one that a Retry-After date is compared with; nil: time.Now.
 	Now func() time.Time
 
-	// Deprecated: MaxConnections bounds the connections of all TLS identities together.
-	MaxTransports int
-
 	MaxTokens          int           // access tokens kept; 0: DefaultMaxTokens
 	MaxAttemptDuration time.Duration // of one Send, all included; 0: DefaultMaxAttemptDuration
 	// MaxConnections is the number of open connections above which idle ones are closed.
 	// A request never waits for it. 0: DefaultMaxConnections.
 	MaxConnections int
 	MaxSessions    int // TLS sessions kept for resumption; 0: DefaultMaxSessions
-
-	// OnRefreshToken is called, on a goroutine of its own, when a token
-	// endpoint has replaced the refresh token of a profile's setting. Close waits
-	// for it. nil: the new one is kept in memory only.
-	OnRefreshToken func(account, profileID string, token model.Secret)
-	// OnNewRefreshToken is OnRefreshToken with the config index at which the
-	// setting was created: a later one of the same id is another one.
-	OnNewRefreshToken func(account, profileID string, authIndex uint64, token model.Secret)
-	// Renewals has several nodes share the tokens of a setting; nil: this one has
-	// its own. It replaces the two above where it counts.
-	Renewals Renewals
 
 	// LookupNetIP and DialContext replace the system's, in tests. DialContext
 	// is given addresses that the guard has permitted. Neither is used to reach a proxy.
@@ -95,10 +77,10 @@ type SenderOptions struct {
 }
 
 func (o *SenderOptions) validate() error {
-	if o.Guard == nil {
-		return errors.New("webhook: SenderOptions.Guard is required")
+	if o.Guard == nil || o.Renewals == nil {
+		return errors.New("webhook: SenderOptions.Guard and Renewals are required")
 	}
-	if o.MaxTransports < 0 || o.MaxTokens < 0 || o.MaxAttemptDuration < 0 || o.MaxConnections < 0 || o.MaxSessions < 0 {
+	if o.MaxTokens < 0 || o.MaxAttemptDuration < 0 || o.MaxConnections < 0 || o.MaxSessions < 0 {
 		return errors.New("webhook: SenderOptions must not be negative")
 	}
 	if o.HMACHeader != "" && !model.ValidHeader(o.HMACHeader, "") || model.ReservedHeader(o.HMACHeader) {
@@ -236,15 +218,6 @@ func (s *Sender) begin() bool {
 		s.work.Add(1)
 	}
 	return !s.closed
-}
-
-// spawn runs f unless the sender is closed; Close waits for it.
-func (s *Sender) spawn(f func()) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if !s.closed {
-		s.work.Go(f)
-	}
 }
 
 // Send makes one attempt and says what came of it. It does not take longer

@@ -53,7 +53,7 @@ func (n *Node) openDelivery() (err error) {
 	renewals := destination.NewRenewals(destination.RenewalsOptions{
 		NodeID: n.cfg.NodeID, Partitions: n.ownership.Holders, Config: n.store, Writer: n.writer, Sealer: n.keys.Sealer(), CatchUp: n.members.Linearize, Caller: n.cluster.Caller(),
 	})
-	updater := destination.Updater{Store: n.store, Writer: n.writer, Notify: n.notices.Notify, Logger: n.log}
+	updater := destination.Updater{Writer: n.writer, Notify: n.notices.Notify, Logger: n.log}
 	seen := job.Checksum(n.cfg.WebhookCA)
 	roots, err := trustedCAs(n.cfg.WebhookCA)
 	if err != nil {
@@ -68,7 +68,7 @@ func (n *Node) openDelivery() (err error) {
 	if n.sender, err = webhook.NewSender(webhook.SenderOptions{
 		RootCAs: roots, Proxy: proxy, DialContext: n.machine.dial, MaxConnections: n.sizes.Connections, MaxSessions: n.sizes.Sessions,
 		Guard: n.guard, Drill: n.identity.Drill, HMACHeader: n.cfg.HMACHeader, HMACEncoding: n.cfg.HMACEncoding, UserAgent: "belfry/" + n.version,
-		OnNewRefreshToken: updater.StoreRefreshToken, Renewals: renewals, Now: signingTime(n.cluster), Registerer: n.reg, Logger: n.log,
+		Renewals: renewals, Now: signingTime(n.cluster), Registerer: n.reg, Logger: n.log,
 	}); err != nil {
 		return err
 	}

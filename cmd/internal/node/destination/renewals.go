@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"example.com/belfry/dispatch/history/query"
@@ -50,8 +49,7 @@ type RenewalsOptions struct {
 // a time, on any nodes. The owner may change during a request, so the token is first
 // reserved in the configuration, where only one reservation can win.
 type Renewals struct {
-	o      RenewalsOptions
-	shared atomic.Bool // all nodes can share tokens
+	o RenewalsOptions
 
 	mu      sync.Mutex
 	used    map[settingKey]bool // refresh tokens that this node uses
@@ -75,7 +73,6 @@ type (
 	// RenewalConfig is what Renewals read. It is fsm.Store.
 	RenewalConfig interface {
 		Config
-		FeatureLevel() (uint64, error)
 		AppliedIndex() uint64
 	}
 
@@ -93,22 +90,6 @@ type (
 
 var _ webhook.Renewals = (*Renewals)(nil)
 
-// Shared reports whether all nodes know how to share tokens.
-func (r *Renewals) Shared() bool {
-	if !r.shared.Load() {
-		level, err := r.o.Config.FeatureLevel()
-		r.shared.Store(err == nil && level >= model.LevelTwo)
-	}
-	return r.shared.Load()
-}
-
-// sharesCertificateTokens reports whether all nodes show a client certificate to a token endpoint. Until
-// then a node asks for such tokens itself; Begin keeps a refresh token to one at a time.
-func (r *Renewals) sharesCertificateTokens() bool {
-	level, err := r.o.Config.FeatureLevel()
-	return err == nil && level >= model.LevelThree
-}
-
 // tokenQuery and tokenAnswer are the messages of MethodToken.
 type (
 	tokenQuery struct {
@@ -120,8 +101,7 @@ type (
 		// Profile has the authorities that vouch for the token endpoint, and the client
 		// certificate; empty: it has neither.
 		Profile string `json:"profile,omitempty"`
-		// Certificate is the CertificateKey of the one that the token is for; from feature
-		// level three on.
+		// Certificate is the CertificateKey of the one that the token is for.
 		Certificate string `json:"certificate,omitempty"`
 	}
 
@@ -140,7 +120,7 @@ type (
 func (r *Renewals) Ask(ctx context.Context, d *webhook.Destination, refused webhook.TokenSum) (t webhook.Token, here bool, err error) {
 	slot := partition.Of(d.Account, d.AuthID)
 	owner := r.o.Partitions().Slots[slot].Owner
-	if owner == r.o.NodeID || owner == "" || d.Certificate != nil && !r.sharesCertificateTokens() {
+	if owner == r.o.NodeID || owner == "" {
 		return t, true, nil
 	}
 	q := tokenQuery{Account: d.Account, AuthID: d.AuthID, Index: d.Version, ConnectTimeout: d.ConnectTimeout, Refused: refused, Certificate: d.CertificateKey}

@@ -31,7 +31,6 @@ func (o *oneSetting) Security(string, string) (model.Security, error) {
 func (o *oneSetting) Account(string) (model.Account, error)         { return model.Account{}, nil }
 func (o *oneSetting) Profile(string, string) (model.Profile, error) { return model.Profile{}, nil }
 func (o *oneSetting) Defaults() (model.ProfileDefaults, error)      { return model.ProfileDefaults{}, nil }
-func (o *oneSetting) FeatureLevel() (uint64, error)                 { return model.LevelTwo, nil }
 func (o *oneSetting) AppliedIndex() uint64                          { return o.s.UpdatedIndex }
 
 func (o *oneSetting) Certificate(string, string) (model.Certificate, error) {

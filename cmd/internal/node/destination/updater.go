@@ -15,7 +15,6 @@ import (
 
 // Updater makes the changes to the configuration that follow from responses of destinations.
 type Updater struct {
-	Store  *fsm.Store
 	Writer *fsm.Writer
 	Notify func(report.Notice)
 	Logger hclog.Logger
@@ -46,27 +45,5 @@ func (u Updater) tellDisabled(account, profileID, reason string, disabled bool, 
 	}
 	if err != nil && model.CodeOf(err) != model.CodeNotFound {
 		u.Logger.Warn("cannot disable a profile, will retry after its next failure", "account", account, "profile", profileID, "reason", reason, "error", err)
-	}
-}
-
-// StoreRefreshToken stores a refresh token that the authorization server has replaced: the old
-// one may not work again, on any node. If the profile has other authentication settings by
-// now, they are left alone. From feature level two on, Renewals do this.
-func (u Updater) StoreRefreshToken(account, profileID string, authIndex uint64, token model.Secret) {
-	ctx, cancel := context.WithTimeout(context.Background(), job.Timeout)
-	defer cancel()
-	p, err := u.Store.Profile(account, profileID)
-	var s model.Security
-	if err == nil {
-		s, err = u.Store.Security(account, p.SecurityID)
-	}
-	if err == nil && s.CreatedIndex == authIndex {
-		_, err = u.Writer.UpdateSecurity(ctx, job.System, account, p.SecurityID, model.SecurityPatch{
-			Clear: map[model.SecretField]model.Opt[model.Secret]{model.FieldRefreshToken: model.Some(token)},
-		})
-	}
-	if err != nil && model.CodeOf(err) != model.CodeNotFound {
-		u.Logger.Error("cannot store a new refresh token; after a restart this node uses the old one, which the authorization server may reject",
-			"account", account, "profile", profileID, "error", err)
 	}
 }
