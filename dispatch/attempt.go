@@ -16,8 +16,7 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/history"
-	"example.com/belfry/dispatch/internal/outcomes"
-	"example.com/belfry/dispatch/internal/pool"
+	"example.com/belfry/dispatch/internal/flow"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
 	"example.com/belfry/dispatch/webhook"
@@ -39,7 +38,7 @@ type attempt struct {
 	request  request
 	retry    model.Retry
 	resumed  time.Time // when the lane's profile was last resumed
-	cost     pool.Cost
+	cost     flow.Cost
 	trial    bool          // counts as a trial of the account
 	rests    bool          // if it is a batch and refused, it waits for its next attempt
 	works    bool          // the receiver has accepted a request lately
@@ -331,7 +330,7 @@ func (d *Dispatcher) record(a *attempt, dest *webhook.Destination, res webhook.R
 	replaced := d.opts.Figures != nil && d.replaced(a)
 	sent, sentWith := sentOf(&a.request)
 	if status.Final() {
-		a.ends = make([]outcomes.End, len(a.settlements))
+		a.ends = make([]report.End, len(a.settlements))
 	}
 	for i := range a.request.deliveries {
 		o, s := &a.request.deliveries[i], &a.settlements[i]
@@ -339,7 +338,7 @@ func (d *Dispatcher) record(a *attempt, dest *webhook.Destination, res webhook.R
 		e := history.Entry{URL: url, Status: status, NextAt: s.NextAt, Attempt: &seen, Sent: sent, More: i+1 < len(a.request.deliveries)}
 		sent = sentWith
 		if status.Final() {
-			a.ends[i] = outcomes.End{Of: o, Entry: e, Why: res.Error, Failure: s.Failure, Attempts: s.Attempt, Replaced: replaced}
+			a.ends[i] = report.End{Of: o, Entry: e, Why: res.Error, Failure: s.Failure, Attempts: s.Attempt, Replaced: replaced}
 		} else {
 			d.recorder.RecordEntry(o, e)
 		}

@@ -11,8 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/internal/breaker"
-	"example.com/belfry/dispatch/internal/window"
+	"example.com/belfry/dispatch/internal/flow"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
 	"example.com/belfry/dispatch/webhook"
@@ -53,8 +52,8 @@ func TestDispatcher_breaker(t *testing.T) {
 		for burst < len(log) && log[burst].at.Before(log[burst-1].at.Add(5*time.Second)) {
 			burst++
 		}
-		if burst != breaker.MaxUnanswered {
-			t.Errorf("before the breaker opened: got %d requests, want %d", burst, breaker.MaxUnanswered)
+		if burst != flow.MaxUnanswered {
+			t.Errorf("before the breaker opened: got %d requests, want %d", burst, flow.MaxUnanswered)
 		}
 		var gaps []time.Duration
 		for i, s := range log[burst:] {
@@ -145,8 +144,8 @@ func TestDispatcher_windowAdapts(t *testing.T) {
 		if share := float64(refused) / float64(len(seen)); share > 1.0/3 {
 			t.Errorf("%.0f %% of the requests were refused", 100*share)
 		}
-		if seen[0] != 1 || slices.Max(seen[:window.Initial]) > window.Initial {
-			t.Errorf("the window did not begin with %d: %v", window.Initial, seen[:window.Initial])
+		if seen[0] != 1 || slices.Max(seen[:flow.InitialWindow]) > flow.InitialWindow {
+			t.Errorf("the window did not begin with %d: %v", flow.InitialWindow, seen[:flow.InitialWindow])
 		}
 	})
 }

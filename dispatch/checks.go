@@ -5,8 +5,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/internal/pool"
-	"example.com/belfry/dispatch/internal/window"
+	"example.com/belfry/dispatch/internal/flow"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
@@ -168,7 +167,7 @@ func checkWanted(t *turn) decision {
 // request only while less than half of the slots are in use.
 func checkSilence(t *turn) decision {
 	if l := t.lane; 2*t.all.Used() >= t.all.Size && l.inFlight > l.bundling && l.receiver.silence.Long(t.now) {
-		return decision{reason: event.BlockedNoSlot, until: t.now.Add(window.MinSilence)}
+		return decision{reason: event.BlockedNoSlot, until: t.now.Add(flow.MinSilence)}
 	}
 	return ready
 }
@@ -205,7 +204,7 @@ func (s *scheduler) bytesFor(l *lane) int {
 
 func checkHeldSlots(t *turn) decision {
 	l, size := t.lane, t.request.size()
-	l.ticket.Needs[pool.Deliveries], l.ticket.Needs[pool.Bytes] = len(t.request.deliveries), size
+	l.ticket.Needs[flow.Deliveries], l.ticket.Needs[flow.Bytes] = len(t.request.deliveries), size
 	switch {
 	case !l.admitted(&t.held):
 		return decision{reason: event.BlockedNoSlot, slot: &t.held}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/internal/breaker"
+	"example.com/belfry/dispatch/internal/flow"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
 )
@@ -37,8 +37,8 @@ func TestDispatcher_blocked(t *testing.T) {
 		"gone":            {answer: always(webhook.ClassGone, 410), events: 3, want: event.BlockedGone, until: holdRecheck},
 		"Retry-After":     {answer: retryAfter, events: 1, want: event.BlockedRetryAfter, until: time.Hour},
 		"unauthorized":    {answer: unauthorized, events: 1, want: event.BlockedUnauthorized, until: time.Minute},
-		"circuit open":    {answer: always(webhook.ClassTemporary, 0), events: 40, after: time.Second, want: event.BlockedCircuitOpen, until: breaker.MinOpen},
-		"probe under way": {answer: breaksThenHangs(), events: 40, after: breaker.MinOpen + time.Second, want: event.BlockedCircuitOpen},
+		"circuit open":    {answer: always(webhook.ClassTemporary, 0), events: 40, after: time.Second, want: event.BlockedCircuitOpen, until: flow.MinOpen},
+		"probe under way": {answer: breaksThenHangs(), events: 40, after: flow.MinOpen + time.Second, want: event.BlockedCircuitOpen},
 		"window full":     {answer: slow, events: 9, want: event.BlockedWindowFull},
 		"retry scheduled": {answer: always(webhook.ClassTemporary, 500), events: 1, want: event.BlockedRetryLater, until: time.Minute},
 		"config behind":   {events: 1, ahead: true, want: event.BlockedConfigOld},
@@ -95,7 +95,7 @@ func breaksThenHangs() func(context.Context, int, *webhook.Request) webhook.Resu
 		if began.IsZero() {
 			began = time.Now()
 		}
-		if time.Since(began) >= breaker.MinOpen {
+		if time.Since(began) >= flow.MinOpen {
 			return hangs(ctx, time.Hour)
 		}
 		return webhook.Result{Class: webhook.ClassTemporary}

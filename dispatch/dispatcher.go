@@ -14,8 +14,7 @@ import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/dispatch/history"
-	"example.com/belfry/dispatch/internal/activity"
-	"example.com/belfry/dispatch/internal/outcomes"
+	"example.com/belfry/dispatch/internal/flow"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
 	"example.com/belfry/dispatch/webhook"
@@ -126,7 +125,7 @@ type Billed interface {
 }
 
 // Tail is the live view of events. It is a tail.Ring.
-type Tail = outcomes.Tail
+type Tail = report.Tail
 
 // Tracer records attempts in the traces of their events. It is a tracing.Tracer.
 type Tracer interface {
@@ -239,12 +238,12 @@ type Dispatcher struct {
 	log      hclog.Logger
 	metrics  *Metrics
 	report   *report.Log
-	recorder outcomes.Recorder
+	recorder report.Recorder
 	running  context.Context // of Run: transforms that wait do not hold up a shutdown
 
 	deletions deletions
 	outcomes  atomic.Uint64
-	activity  activity.Counts
+	activity  flow.Activity
 
 	wake    chan struct{} // the config changed
 	asks    chan func(*scheduler)
@@ -287,7 +286,7 @@ func NewDispatcher(o DispatcherOptions) (*Dispatcher, error) {
 		results: make(chan *attempt, o.MaxInFlight),
 		settled: make(chan settledGroup),
 	}
-	d.recorder = outcomes.Recorder{NodeID: o.NodeID, Groups: o.Groups, History: o.Attempts, Figures: o.Billed, Tail: o.Tail, Now: o.Now, Ended: d.tellEnd}
+	d.recorder = report.Recorder{NodeID: o.NodeID, Groups: o.Groups, History: o.Attempts, Figures: o.Billed, Tail: o.Tail, Now: o.Now, Ended: d.tellEnd}
 	return d, nil
 }
 

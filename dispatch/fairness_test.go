@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/internal/window"
+	"example.com/belfry/dispatch/internal/flow"
 	"example.com/belfry/dispatch/share"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
@@ -196,7 +196,7 @@ func TestDispatcher_largeRequestsGetAnEighthOfTheSlots(t *testing.T) {
 		for i := range 30 {
 			p := fmt.Sprint("p", i)
 			w.profile(p, nil)
-			w.accept(p, many(window.Initial, large)...)
+			w.accept(p, many(flow.InitialWindow, large)...)
 		}
 		for _, p := range []string{"r", "s"} {
 			w.profile(p, nil)

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/belfry/dispatch/internal/breaker"
+	"example.com/belfry/dispatch/internal/flow"
 	"example.com/belfry/dispatch/webhook"
 )
 
@@ -21,7 +21,7 @@ func TestDispatcher_asksForNewConnection(t *testing.T) { //nolint:tparallel // a
 		"try now": {2, func(k *desk, _ string) { k.must(k.Retry(k.t.Context(), "acme", "p")) }},
 		"resend":  {2, func(k *desk, id string) { k.must(k.Resend(k.t.Context(), "acme", id, "")) }},
 		"test":    {2, func(k *desk, _ string) { k.must(k.TestProfile(k.t.Context(), "acme", "p", "SMS", "DELIVERY")) }},
-		"probe":   {60, func(*desk, string) { pass(breaker.MinOpen) }},
+		"probe":   {60, func(*desk, string) { pass(flow.MinOpen) }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			atDesk(t, func(k *desk) {

@@ -7,7 +7,7 @@ import (
 	"time"
 	"unsafe"
 
-	"example.com/belfry/dispatch/internal/window"
+	"example.com/belfry/dispatch/internal/flow"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
@@ -21,13 +21,13 @@ func TestLane_keepsItsWindowBetweenBursts(t *testing.T) {
 		want      int
 	}{
 		"minutes":        {idleMemory - 1, func(*world) {}, 20},
-		"too long":       {idleMemory, func(*world) {}, window.Initial},
+		"too long":       {idleMemory, func(*world) {}, flow.InitialWindow},
 		"another change": {time.Minute, func(w *world) { w.profile("q", nil) }, 20},
 		"smaller window": {time.Minute, func(w *world) { w.profile("p", func(p *model.Profile) { p.WindowSize = 10 }) }, 10},
 		"another URL": {time.Minute, func(w *world) {
 			w.profile("p", func(p *model.Profile) { p.URL = "https://other.example/in" })
-		}, window.Initial},
-		"another profile": {time.Minute, func(w *world) { w.profile("p", func(p *model.Profile) { p.CreatedIndex = 1 }) }, window.Initial},
+		}, flow.InitialWindow},
+		"another profile": {time.Minute, func(w *world) { w.profile("p", func(p *model.Profile) { p.CreatedIndex = 1 }) }, flow.InitialWindow},
 		"paused":          {time.Minute, func(w *world) { w.profile("p", func(p *model.Profile) { p.Paused = true }) }, 0},
 		"account deleted": {time.Minute, func(w *world) {
 			w.config.edit(func() { w.config.closed = map[string]bool{"acme": true} })

@@ -11,8 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/internal/breaker"
-	"example.com/belfry/dispatch/internal/window"
+	"example.com/belfry/dispatch/internal/flow"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/partition"
 	"example.com/belfry/dispatch/webhook"
@@ -67,7 +66,7 @@ func TestDispatcher_destinations(t *testing.T) {
 		class, status, after := webhook.ClassTemporary, 0, 0
 		released := make(chan struct{})
 		w.sender.script(func(_ context.Context, n int, _ *webhook.Request) webhook.Result {
-			if n > breaker.MaxUnanswered { // the first success releases the retries, and an idle destination has no state
+			if n > flow.MaxUnanswered { // the first success releases the retries, and an idle destination has no state
 				<-released
 			}
 			return webhook.Result{Class: class, StatusCode: status, Started: time.Now(), RetryAfter: time.Duration(after) * time.Second}
@@ -78,24 +77,24 @@ func TestDispatcher_destinations(t *testing.T) {
 		if s := w.state(); s != nil {
 			t.Fatalf("before anything was sent the state is %+v", s)
 		}
-		w.acceptInPlace(breaker.MaxUnanswered)
+		w.acceptInPlace(flow.MaxUnanswered)
 		pass(time.Second)
 		s := w.state()
-		if s == nil || s.Breaker != event.BreakerOpen || s.BreakerUntil == nil || s.Unanswered != breaker.MaxUnanswered || s.Failed != breaker.MaxUnanswered || s.Window != 1 || s.WindowSize != 7 ||
+		if s == nil || s.Breaker != event.BreakerOpen || s.BreakerUntil == nil || s.Unanswered != flow.MaxUnanswered || s.Failed != flow.MaxUnanswered || s.Window != 1 || s.WindowSize != 7 ||
 			s.RateLimit != 100 || s.HeldUntil != nil || s.InFlight != 0 || s.Disabled || s.Gone {
-			t.Fatalf("after %d attempts without an answer the state is %+v", breaker.MaxUnanswered, s)
+			t.Fatalf("after %d attempts without an answer the state is %+v", flow.MaxUnanswered, s)
 		}
-		if left := time.Until(*s.BreakerUntil); left <= 0 || left > breaker.MinOpen {
+		if left := time.Until(*s.BreakerUntil); left <= 0 || left > flow.MinOpen {
 			t.Errorf("the breaker ends in %s", left)
 		}
-		pass(breaker.MinOpen)
+		pass(flow.MinOpen)
 		if s = w.state(); s == nil || s.Breaker != event.BreakerHalfOpen || s.BreakerUntil == nil {
 			t.Errorf("after its time the state is %+v", s)
 		}
 		class, status = webhook.ClassOK, 200
 		w.acceptInPlace(1)
 		pass(time.Second)
-		if s = w.state(); s == nil || s.Breaker != event.BreakerClosed || s.BreakerUntil != nil || s.Failed+s.Unanswered != 0 || s.Window < window.Initial {
+		if s = w.state(); s == nil || s.Breaker != event.BreakerClosed || s.BreakerUntil != nil || s.Failed+s.Unanswered != 0 || s.Window < flow.InitialWindow {
 			t.Errorf("after a success the state is %+v", s)
 		}
 		close(released)
@@ -128,9 +127,9 @@ func TestDispatcher_busy(t *testing.T) {
 		w.start()
 		pass(time.Second)
 		w.busy(0)
-		w.acceptInPlace(window.Initial)
-		w.busy(window.Initial)
-		if s := w.state(); s == nil || s.InFlight != window.Initial {
+		w.acceptInPlace(flow.InitialWindow)
+		w.busy(flow.InitialWindow)
+		if s := w.state(); s == nil || s.InFlight != flow.InitialWindow {
 			t.Errorf("the state is %+v", s)
 		}
 		settled := make(chan struct{})
@@ -143,7 +142,7 @@ func TestDispatcher_busy(t *testing.T) {
 			}
 		})
 		pass(5 * time.Second)
-		w.busy(window.Initial)
+		w.busy(flow.InitialWindow)
 		close(settled)
 		pass(5 * time.Second)
 		w.busy(0)

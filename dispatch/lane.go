@@ -5,7 +5,7 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"example.com/belfry/dispatch/internal/pool"
+	"example.com/belfry/dispatch/internal/flow"
 	"example.com/belfry/dispatch/outbox"
 )
 
@@ -35,7 +35,7 @@ type lane struct {
 	blocked  blocked       // why it starts nothing; zero: not blocked
 	answered time.Time     // when the receiver last answered
 	wakeAt   time.Time     // when the scheduler checks again; zero: when notified
-	ticket   pool.Ticket   // its place in the queues for slots
+	ticket   flow.Ticket   // its place in the queues for slots
 	trial    trialTurn     // of a first request
 	settings settings      // of the profile
 	receiver receiver      // what is known of the webhook

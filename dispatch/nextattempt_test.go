@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/internal/breaker"
+	"example.com/belfry/dispatch/internal/flow"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/partition"
 	"example.com/belfry/dispatch/webhook"
@@ -55,7 +55,7 @@ func TestDispatcher_untilWithOpenBreaker(t *testing.T) {
 				w.start()
 				defer w.stop()
 				pass(time.Second)
-				w.acceptInPlace(breaker.MaxUnanswered)
+				w.acceptInPlace(flow.MaxUnanswered)
 				pass(time.Second)
 				if tt.fresh {
 					w.acceptInPlace(1)

@@ -4,7 +4,6 @@ import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/history"
 	"example.com/belfry/dispatch/internal/outage"
-	"example.com/belfry/dispatch/internal/outcomes"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
 )
@@ -12,7 +11,7 @@ import (
 // outcomeSet is the results of some deliveries, to be proposed in one Settle command.
 type outcomeSet struct {
 	settlements  []outbox.Settlement
-	ends         []outcomes.End       // history records of the deliveries with a final status
+	ends         []report.End         // history records of the deliveries with a final status
 	observations []outage.Observation // for the outbox's tracker of failing webhooks
 }
 
@@ -44,7 +43,7 @@ func (d *Dispatcher) expire(ds []outbox.Delivery, epoch uint64, why string) outc
 // ended returns the outcomes that finish ds with the status of s, without another attempt. The result points
 // into ds, so the caller must not change ds afterwards.
 func (d *Dispatcher) ended(ds []outbox.Delivery, epoch uint64, s outbox.Settlement, why string) outcomeSet {
-	out := outcomeSet{settlements: settlements(ds, epoch, s, 0), ends: make([]outcomes.End, len(ds))}
+	out := outcomeSet{settlements: settlements(ds, epoch, s, 0), ends: make([]report.End, len(ds))}
 	for i := range ds {
 		o := &ds[i]
 		if why == reasonErased {
@@ -52,7 +51,7 @@ func (d *Dispatcher) ended(ds []outbox.Delivery, epoch uint64, s outbox.Settleme
 			o.Event.Erase()
 			o.Target.URL = ""
 		}
-		out.ends[i] = outcomes.End{
+		out.ends[i] = report.End{
 			Of: o, Entry: history.Entry{URL: o.Target.URL, Status: s.Status, Reason: why},
 			Why: why, Failure: s.Failure, Attempts: o.Attempt, Replaced: why == orphanRecreated,
 		}
@@ -62,7 +61,7 @@ func (d *Dispatcher) ended(ds []outbox.Delivery, epoch uint64, s outbox.Settleme
 
 // tellEnd counts a finished delivery in the metrics, logs it if it was not delivered, and notifies the account
 // of a dead letter. It is called once the outbox has applied the outcome.
-func (d *Dispatcher) tellEnd(end *outcomes.End) {
+func (d *Dispatcher) tellEnd(end *report.End) {
 	status := end.Entry.Status
 	d.metrics.deliveries.WithLabelValues(string(status)).Inc()
 	if status == event.StatusDropped {
@@ -76,7 +75,7 @@ func (d *Dispatcher) tellEnd(end *outcomes.End) {
 
 // tellDead reports that a delivery became a dead letter, unless its event is being erased. There are no
 // notices about notices: with a dead webhook they would never end.
-func (d *Dispatcher) tellDead(end *outcomes.End) {
+func (d *Dispatcher) tellDead(end *report.End) {
 	o := end.Of
 	if d.opts.OnNotice != nil && o.Event.Channel != event.ChannelOperator && !d.hidden(o) {
 		d.opts.OnNotice(report.Dead(o, end.Attempts, end.Failure))

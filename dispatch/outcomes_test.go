@@ -10,8 +10,8 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/history"
-	"example.com/belfry/dispatch/internal/outcomes"
 	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/dispatch/report"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
 )
@@ -141,7 +141,7 @@ func TestOutcomes_withoutQuorum(t *testing.T) {
 		}
 		for range 2 {
 			w.wantEnds(e, "[]", "PENDING 1")
-			if time.Since(began) > outcomes.MaxHold {
+			if time.Since(began) > report.MaxHold {
 				w.t.Errorf("look-ups have waited for %s", time.Since(began))
 			}
 		}

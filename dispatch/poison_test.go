@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/internal/breaker"
+	"example.com/belfry/dispatch/internal/flow"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
 )
@@ -144,7 +144,7 @@ func TestPoison_opensNoBreaker(t *testing.T) {
 				})
 				w.accept("p", orderly(10*every, batching)...)
 				w.start()
-				pass(breaker.MinOpen - time.Second)
+				pass(flow.MinOpen - time.Second)
 				w.wantPending(0)
 				if got, want := len(p.arrived()), 10*every-10; got != want {
 					t.Errorf("%d events arrived, want %d", got, want)
@@ -163,8 +163,8 @@ func TestPoison_outageWithOneAttempt(t *testing.T) {
 		})
 		w.accept("p", orderly(1000, batching)...)
 		w.start()
-		pass(breaker.MinOpen - time.Second)
-		if n := len(w.sender.requests()); n > maxFailedRow+breaker.MinSample+2 || w.pending() == 0 {
+		pass(flow.MinOpen - time.Second)
+		if n := len(w.sender.requests()); n > maxFailedRow+flow.MinSample+2 || w.pending() == 0 {
 			t.Errorf("%d requests, and %d deliveries wait", n, w.pending())
 		}
 	})

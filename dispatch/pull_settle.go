@@ -8,8 +8,8 @@ import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/history"
 	"example.com/belfry/dispatch/internal/outage"
-	"example.com/belfry/dispatch/internal/outcomes"
 	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/dispatch/report"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
 )
@@ -142,6 +142,6 @@ func (c *concluding) outcome(d *Dispatcher, one []outbox.Delivery, epoch uint64)
 	seen, failure := d.view(res, o.Attempt+1, ""), failureOf(status, res)
 	return outcomeSet{
 		settlements: settlements(one, epoch, outbox.Settlement{Status: status, Failure: failure}, 1),
-		ends:        []outcomes.End{{Of: o, Entry: history.Entry{Status: status, Attempt: &seen}, Why: res.Error, Failure: failure, Attempts: seen.Attempt}},
+		ends:        []report.End{{Of: o, Entry: history.Entry{Status: status, Attempt: &seen}, Why: res.Error, Failure: failure, Attempts: seen.Attempt}},
 	}
 }

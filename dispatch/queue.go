@@ -6,7 +6,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/internal/breaker"
+	"example.com/belfry/dispatch/internal/flow"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
 )
@@ -84,7 +84,7 @@ func (s *scheduler) retire(l *lane, now time.Time) {
 		return
 	}
 	b := &l.receiver.breaker
-	if end := b.ProbeAt.Add(breaker.MaxOpen); b.Open && now.Before(end) {
+	if end := b.ProbeAt.Add(flow.MaxOpen); b.Open && now.Before(end) {
 		s.wakeLane(l, end)
 		return
 	}

@@ -4,17 +4,16 @@ import (
 	"crypto/sha256"
 	"time"
 
-	"example.com/belfry/dispatch/internal/breaker"
-	"example.com/belfry/dispatch/internal/window"
+	"example.com/belfry/dispatch/internal/flow"
 	"example.com/belfry/dispatch/outbox"
 )
 
 // receiver is what this node has learned about a webhook. It is reset when the
 // profile gets another URL.
 type receiver struct {
-	window   window.Window
-	silence  window.Silence
-	breaker  breaker.Breaker
+	window   flow.Window
+	silence  flow.Silence
+	breaker  flow.Breaker
 	pause    pause
 	refusals refusals
 	// untried is when the webhook last could not be tried: the egress proxy was unavailable, or the profile used

@@ -7,7 +7,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/internal/breaker"
+	"example.com/belfry/dispatch/internal/flow"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
 	"example.com/belfry/dispatch/webhook"
@@ -19,7 +19,7 @@ const (
 	// A success ends an outage if at least outageFailures attempts failed in a row
 	// before it, the first at least outageLength ago.
 	outageFailures = 3
-	outageLength   = breaker.MinOpen
+	outageLength   = flow.MinOpen
 	// recoveryPause is the minimum time between two releases of a lane that nobody asked
 	// for. Events that make a receiver fail must not be released again and again.
 	recoveryPause = 10 * time.Minute

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/internal/breaker"
+	"example.com/belfry/dispatch/internal/flow"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
@@ -229,7 +229,7 @@ func TestRefusal_nextOwner(t *testing.T) {
 							pair.fail()
 						}
 					}
-					pass(5 * 31 * breaker.MaxOpen) // with 500 every attempt of the five may be a probe
+					pass(5 * 31 * flow.MaxOpen) // with 500 every attempt of the five may be a probe
 					w.wantPending(0)
 					got := map[int]bool{}
 					for _, x := range p.arrived() {

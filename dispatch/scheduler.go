@@ -9,7 +9,7 @@ import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/bufpool"
 	"example.com/belfry/dispatch/internal/cache"
-	"example.com/belfry/dispatch/internal/pool"
+	"example.com/belfry/dispatch/internal/flow"
 	"example.com/belfry/dispatch/outbox"
 )
 
@@ -38,13 +38,13 @@ const (
 const maxTurns = 256
 
 // slotPool is a pool of slots that lanes wait for.
-type slotPool = pool.Pool[*lane]
+type slotPool = flow.Pool[*lane]
 
 // account is one account with lanes. Only the scheduler's goroutine touches it.
 type account struct {
 	name   string
 	lanes  int // lanes with this account
-	slots  pool.Account[*lane]
+	slots  flow.Account[*lane]
 	trials trials
 }
 
@@ -94,7 +94,7 @@ type scheduler struct {
 
 	settle   *settlers
 	claims   sync.WaitGroup
-	sends    *pool.Workers[attempt]
+	sends    *flow.Workers[attempt]
 	attempts bufpool.Pool[attempt]
 }
 
@@ -114,15 +114,15 @@ func newScheduler(sendCtx context.Context, d *Dispatcher, settle *settlers) *sch
 	n, owned := d.opts.MaxInFlight, map[int]*ownedPartition{}
 	return &scheduler{
 		d: d, owned: owned, lanes: map[outbox.LaneKey]*lane{}, idle: newIdleLanes(d.opts.MaxIdleBytes), accounts: map[string]*account{},
-		all:   slotPool{Kind: pool.All, Size: n},
-		risky: slotPool{Kind: pool.Retries, Size: max(1, n/riskyShare)},
-		large: slotPool{Kind: pool.Large, Size: max(1, n/largeShare)},
-		held:  slotPool{Kind: pool.Deliveries, Size: d.opts.MaxUnsettled},
-		bytes: slotPool{Kind: pool.Bytes, Size: d.opts.MaxInFlightBytes},
+		all:   slotPool{Kind: flow.All, Size: n},
+		risky: slotPool{Kind: flow.Retries, Size: max(1, n/riskyShare)},
+		large: slotPool{Kind: flow.Large, Size: max(1, n/largeShare)},
+		held:  slotPool{Kind: flow.Deliveries, Size: d.opts.MaxUnsettled},
+		bytes: slotPool{Kind: flow.Bytes, Size: d.opts.MaxInFlightBytes},
 		have:  map[string]*lane{}, bundling: map[*attempt]struct{}{}, settle: settle,
 		health:    health{d: d, failing: cache.New[outbox.LaneKey, incident](maxFailing, nil), settle: settle, owned: owned},
 		toRelease: map[outbox.LaneKey]time.Duration{},
-		sends: pool.NewWorkers(func(a *attempt) {
+		sends: flow.NewWorkers(func(a *attempt) {
 			d.activity.Start(a.lane.key.Partition) // before it reads the table: see Holding
 			d.perform(sendCtx, a)
 			d.results <- a

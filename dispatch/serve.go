@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/internal/pool"
+	"example.com/belfry/dispatch/internal/flow"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
@@ -112,17 +112,17 @@ func (s *scheduler) reserve(l *lane, q request) *attempt {
 // INV dispatch-retries-bounded: a retry or a request to a failing destination takes as many slots
 // of their pool as keep all of them within half of the deliveries and bytes in flight, plus one
 // request. Otherwise a fifth of many slots could hold them all.
-func (s *scheduler) costOf(l *lane, q *request) pool.Cost {
-	c, size := pool.Cost{pool.All: 1, pool.Deliveries: len(q.deliveries)}, q.size()
+func (s *scheduler) costOf(l *lane, q *request) flow.Cost {
+	c, size := flow.Cost{flow.All: 1, flow.Deliveries: len(q.deliveries)}, q.size()
 	if size > SmallRequest {
-		c[pool.Bytes] = size
+		c[flow.Bytes] = size
 	}
 	if size > LargeRequest {
-		c[pool.Large] = 1
+		c[flow.Large] = 1
 	}
 	if l.receiver.breaker.Failing() || retried(&q.deliveries[0]) {
 		part := func(p *slotPool) int { return (2*c[p.Kind]*s.risky.Size + p.Size - 1) / p.Size }
-		c[pool.Retries] = max(part(&s.held), part(&s.bytes))
+		c[flow.Retries] = max(part(&s.held), part(&s.bytes))
 	}
 	return c
 }

@@ -8,8 +8,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/internal/breaker"
-	"example.com/belfry/dispatch/internal/window"
+	"example.com/belfry/dispatch/internal/flow"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
 	"example.com/belfry/fsm/model"
@@ -95,7 +94,7 @@ func (s *scheduler) readConfig(l *lane, now time.Time) {
 		return
 	}
 	//mutant:retry-after-outlives-url
-	l.receiver.pause, l.receiver.window, l.receiver.silence = pause{}, window.Window{}, window.Silence{}
+	l.receiver.pause, l.receiver.window, l.receiver.silence = pause{}, flow.Window{}, flow.Silence{}
 	l.receiver.refusals, l.answered = refusals{}, time.Time{}
 	if l.settings.created == created {
 		s.wantRelease(l, 0)
@@ -106,7 +105,7 @@ func (s *scheduler) readConfig(l *lane, now time.Time) {
 	if l.receiver.breaker.Open {
 		s.breakers(-1)
 	}
-	l.receiver.breaker = breaker.Breaker{}
+	l.receiver.breaker = flow.Breaker{}
 	s.health.failing.Remove(l.key)
 }
 

@@ -7,8 +7,8 @@ import (
 
 	"example.com/belfry/dispatch/internal/bufpool"
 	"example.com/belfry/dispatch/internal/outage"
-	"example.com/belfry/dispatch/internal/outcomes"
 	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/dispatch/report"
 	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
@@ -95,7 +95,7 @@ func (g *group) add(f finding) {
 // finds the marks that it names.
 type settler struct {
 	proposer outbox.Proposer
-	recorder *outcomes.Recorder
+	recorder *report.Recorder
 	metrics  *Metrics
 	warn     func(msg string, args ...any)
 	now      func() time.Time

@@ -11,8 +11,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/internal/outcomes"
 	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/dispatch/report"
 )
 
 // heldCommands is an event group that answers when the test says so.
@@ -46,7 +46,7 @@ func TestSettle_overlap(t *testing.T) {
 		group := &heldCommands{}
 		var answered []string // under group.mu
 		s := &settler{
-			proposer: group, recorder: &outcomes.Recorder{},
+			proposer: group, recorder: &report.Recorder{},
 			metrics: NewMetrics(prometheus.NewRegistry()), now: time.Now, in: make(chan finding, 10), hurry: make(chan struct{}, 1),
 			done: func(g settledGroup) {
 				group.mu.Lock()

@@ -10,7 +10,6 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/expr"
-	"example.com/belfry/dispatch/internal/urlform"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
@@ -54,7 +53,7 @@ func (q *request) unwrap(dest *webhook.Destination) (err error) {
 	payload := q.deliveries[0].Event.Payload
 	switch {
 	case model.IsForm(dest.ContentType):
-		if q.whole, err = urlform.Encode(payload, dest.FormStyle); err != nil {
+		if q.whole, err = encodeForm(payload, dest.FormStyle); err != nil {
 			return fmt.Errorf("the payload cannot be sent as a form: %w", err)
 		}
 	case dest.Bare:

@@ -3,7 +3,7 @@ package dispatch
 import (
 	"time"
 
-	"example.com/belfry/dispatch/internal/pool"
+	"example.com/belfry/dispatch/internal/flow"
 )
 
 const (
@@ -32,7 +32,7 @@ type trials struct {
 	underway int
 	window   int       // 0: firstTrials
 	at       time.Time // when the next one beyond the window may start
-	waiting  pool.Queue[*lane]
+	waiting  flow.Queue[*lane]
 }
 
 // trialTurn is a lane's place in the queue for first requests.

@@ -11,7 +11,6 @@ import (
 	"example.com/belfry/dispatch/boltfile"
 	"example.com/belfry/dispatch/codec"
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/outbox/internal/erasureseq"
 	"example.com/belfry/fsm/model"
 )
 
@@ -175,12 +174,12 @@ func (set *Set) Wipe(ctx context.Context, group int) error {
 	})
 }
 
-func loadErasures(b *bolt.Bucket) (e erasureseq.Counter, _ error) {
+func loadErasures(b *bolt.Bucket) (e erasureCounter, _ error) {
 	if b.Get(metaErasures) == nil {
 		return e, nil
 	}
 	count, err := readMeta(b, metaErasures)
-	e = erasureseq.OfAll(count)
+	e = erasuresOfAll(count)
 	if err != nil || b.Get(metaErased) == nil {
 		return e, err
 	}

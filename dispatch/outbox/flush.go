@@ -10,8 +10,6 @@ import (
 	"time"
 
 	bolt "go.etcd.io/bbolt"
-
-	"example.com/belfry/dispatch/outbox/internal/usage"
 )
 
 // write is one put, or one delete when value is nil.
@@ -34,7 +32,7 @@ type flushBatch struct {
 	files  []fileMove
 	// parts: the file has, or gets, the buckets of feature level 2.
 	parts bool
-	used  usage.Changes
+	used  usageChanges
 }
 
 // fillPercent is how full a page is left when it is split. Events and
@@ -108,7 +106,7 @@ func (st *state) capture() *flushBatch {
 		}
 	}
 	st.outages.Capture(func(k, v []byte) { put(bucketMeta, k, v) })
-	b.used, st.used = st.used, usage.Changes{}
+	b.used, st.used = st.used, usageChanges{}
 	if st.dirtySenders {
 		put(bucketMeta, metaSenders, st.senders.Append(nil))
 		st.dirtySenders = false

@@ -7,8 +7,6 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/outage"
-	"example.com/belfry/dispatch/outbox/internal/erasureseq"
-	"example.com/belfry/dispatch/outbox/internal/usage"
 	"example.com/belfry/fsm/model"
 )
 
@@ -147,9 +145,9 @@ type laneName struct{ account, destination string }
 type state struct {
 	limits Limits
 
-	level     uint64             // feature level, see Raise
-	fence     Fence              // zero: none
-	erasures  erasureseq.Counter // see Erase
+	level     uint64         // feature level, see Raise
+	fence     Fence          // zero: none
+	erasures  erasureCounter // see Erase
 	applied   uint64
 	lastAt    int64
 	nextSeq   uint64
@@ -170,8 +168,8 @@ type state struct {
 	accounts map[string]*accountState
 	replays  map[string][]*replay // by account, in the order they were started
 
-	used    usage.Changes // since the last flush
-	senders usage.Senders
+	used    usageChanges // since the last flush
+	senders tallySenders
 	journal journal
 	outages *outage.Tracker
 
@@ -205,7 +203,7 @@ func newState(limits Limits) *state {
 		limits: limits, nextSeq: 1, nextOrder: 1, urged: map[LaneKey]Urge{},
 		out: map[*row]struct{}{}, rows: map[uint64]*row{}, clash: map[key]*row{},
 		series: map[*row]series{}, throttled: map[*row]Throttling{}, accounts: map[string]*accountState{}, replays: map[string][]*replay{},
-		awaited: map[LaneKey][]chan struct{}{}, used: usage.Changes{}, outages: outage.New(),
+		awaited: map[LaneKey][]chan struct{}{}, used: usageChanges{}, outages: outage.New(),
 		dirtyReplays: map[uint64]*replay{}, depot: newDepot(), parts: idParts{dirty: map[uint64]*part{}},
 	}
 	for p := range st.lanes {

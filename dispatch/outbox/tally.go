@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/codec"
-	"example.com/belfry/dispatch/outbox/internal/usage"
 	"example.com/belfry/fsm/model"
 )
 
@@ -47,7 +46,7 @@ func readTally(r *codec.Reader) *Tally {
 	for range r.Int(MaxTally) {
 		var e Tallied
 		e.Account, e.At, e.Last = r.String(maxString), r.Time(), r.String(maxString)
-		e.Events, e.System = int(usage.ReadSigned(r)), int(usage.ReadSigned(r))
+		e.Events, e.System = int(readSigned(r)), int(readSigned(r))
 		c.Entries = append(c.Entries, e)
 	}
 	return c
@@ -62,7 +61,7 @@ func (st *state) tally(c *Tally) any {
 	if st.senders.Advance(c.Sender, c.Number) {
 		st.dirtySenders = true
 		for _, e := range c.Entries {
-			st.addUsage(e.Account, unixNano(e.At), usage.Counts{usage.Accepted: int64(e.Events), usage.System: int64(e.System)})
+			st.addUsage(e.Account, unixNano(e.At), usageCounts{usedAccepted: int64(e.Events), usedSystem: int64(e.System)})
 			st.lastAt += int64(max(0, e.Events)) // each has an instant of its own, and log time is after it
 		}
 	}

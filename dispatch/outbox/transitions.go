@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/outbox/internal/usage"
 	"example.com/belfry/fsm/model"
 )
 
@@ -91,15 +90,15 @@ type journal struct {
 	owner string // the node that owns the partition of the last finished delivery
 }
 
-// usageIndexes maps the number of a final status to its index in usage.Counts.
-var usageIndexes = [...]int{deliveredNo: usage.Delivered, deadNo: usage.Dead, droppedNo: usage.Dropped}
+// usageIndexes maps the number of a final status to its index in usageCounts.
+var usageIndexes = [...]int{deliveredNo: usedDelivered, deadNo: usedDead, droppedNo: usedDropped}
 
 // noteEnd counts a row that has just got a final status in the usage, and adds it to the journal. Call it
 // before the row's event and target are released.
 //
 // INV outbox-ends-in-order: from feature level 4, each end of a delivery has a later time than the one before.
 func (st *state) noteEnd(r *row, id string) {
-	var n usage.Counts
+	var n usageCounts
 	n[usageIndexes[r.status]] = 1
 	//mutant:dead-not-billed
 	st.addUsage(r.lane.key.Account, st.proposerTime(), n)

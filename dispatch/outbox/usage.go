@@ -11,7 +11,6 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/outbox/internal/usage"
 	"example.com/belfry/fsm/model"
 )
 
@@ -19,14 +18,14 @@ import (
 //
 // INV outbox-usage-exact: from feature level 4, the usage counts each acceptance and each end that was
 // applied, once.
-func (st *state) addUsage(account string, at int64, n usage.Counts) {
+func (st *state) addUsage(account string, at int64, n usageCounts) {
 	if st.level >= model.LevelFour {
-		st.used.Of(usage.Key{Day: usage.DayAt(at), Account: account}).Add(n)
+		st.used.Of(usageKey{Day: usageDayAt(at), Account: account}).Add(n)
 	}
 }
 
-// writeUsage adds changes to the rows, and removes those of the days beyond usage.MaxDays.
-func writeUsage(meta *bolt.Bucket, changes usage.Changes) error {
+// writeUsage adds changes to the rows, and removes those of the days beyond maxUsageDays.
+func writeUsage(meta *bolt.Bucket, changes usageChanges) error {
 	for key, change := range changes {
 		k := key.Bytes()
 		n, err := readUsage(meta, k)
@@ -40,8 +39,8 @@ func writeUsage(meta *bolt.Bucket, changes usage.Changes) error {
 		}
 	}
 	var expired [][]byte
-	if days := daysOf(meta); len(days) > usage.MaxDays {
-		for k := range usageRows(meta, 0, days[len(days)-usage.MaxDays-1]) {
+	if days := daysOf(meta); len(days) > maxUsageDays {
+		for k := range usageRows(meta, 0, days[len(days)-maxUsageDays-1]) {
 			expired = append(expired, k.Bytes())
 		}
 	}
@@ -54,10 +53,10 @@ func writeUsage(meta *bolt.Bucket, changes usage.Changes) error {
 }
 
 // daysOf returns the days that have rows, in order.
-func daysOf(meta *bolt.Bucket) (days []usage.Day) {
-	for c, next := meta.Cursor(), (usage.Key{}); ; {
+func daysOf(meta *bolt.Bucket) (days []usageDay) {
+	for c, next := meta.Cursor(), (usageKey{}); ; {
 		k, _ := c.Seek(next.Bytes())
-		key, ok := usage.KeyOf(k)
+		key, ok := usageKeyOf(k)
 		if !ok {
 			return days
 		}
@@ -66,20 +65,20 @@ func daysOf(meta *bolt.Bucket) (days []usage.Day) {
 }
 
 // readUsage returns the counts stored under key k, or zero counts if there is no such row.
-func readUsage(meta *bolt.Bucket, k []byte) (usage.Counts, error) {
+func readUsage(meta *bolt.Bucket, k []byte) (usageCounts, error) {
 	v, err := getRow(meta, k)
 	if err != nil {
-		return usage.Counts{}, fmt.Errorf("usage: %w", err)
+		return usageCounts{}, fmt.Errorf("usage: %w", err)
 	}
-	return usage.Read(v)
+	return decodeUsage(v)
 }
 
 // usageRows yields the keys and stored values of the usage from day first to day last.
-func usageRows(meta *bolt.Bucket, first, last usage.Day) iter.Seq2[usage.Key, []byte] {
-	return func(yield func(usage.Key, []byte) bool) {
+func usageRows(meta *bolt.Bucket, first, last usageDay) iter.Seq2[usageKey, []byte] {
+	return func(yield func(usageKey, []byte) bool) {
 		c := meta.Cursor()
-		for k, v := c.Seek(usage.Key{Day: first}.Bytes()); ; k, v = c.Next() {
-			if key, ok := usage.KeyOf(k); !ok || key.Day > last || !yield(key, v) {
+		for k, v := c.Seek(usageKey{Day: first}.Bytes()); ; k, v = c.Next() {
+			if key, ok := usageKeyOf(k); !ok || key.Day > last || !yield(key, v) {
 				return
 			}
 		}
@@ -88,7 +87,7 @@ func usageRows(meta *bolt.Bucket, first, last usage.Day) iter.Seq2[usage.Key, []
 
 // loadUsage reads the senders of Tally commands. It also verifies the checksums of the usage rows, because a
 // flush cannot add to a damaged row.
-func loadUsage(meta *bolt.Bucket, senders *usage.Senders) error {
+func loadUsage(meta *bolt.Bucket, senders *tallySenders) error {
 	v, err := getRow(meta, metaSenders)
 	if err == nil {
 		err = senders.Read(v)
@@ -106,7 +105,7 @@ func loadUsage(meta *bolt.Bucket, senders *usage.Senders) error {
 
 // viewUsage reads the usage of every event group. It calls read with the bucket of stored rows, and then
 // change with each set of changes that is not yet in the file.
-func (set *Set) viewUsage(read func(meta *bolt.Bucket) error, change func(usage.Changes)) error {
+func (set *Set) viewUsage(read func(meta *bolt.Bucket) error, change func(usageChanges)) error {
 	return set.each(func(s *Store) error {
 		s.flushMu.Lock() // or changes could be on their way into the file
 		defer s.flushMu.Unlock()
@@ -132,7 +131,7 @@ func (set *Set) Billed(first, last time.Time) ([]string, error) {
 				names[k.Account] = true
 			}
 			return nil
-		}, func(c usage.Changes) {
+		}, func(c usageChanges) {
 			for k := range c {
 				if k.Day == day {
 					names[k.Account] = true
@@ -146,10 +145,10 @@ func (set *Set) Billed(first, last time.Time) ([]string, error) {
 }
 
 // dayRange returns the day of first, and the number of days from it up to and including the day of last, at
-// most usage.MaxDays.
-func dayRange(first, last time.Time) (usage.Day, int) {
-	day := usage.DayAt(unixNano(first))
-	return day, max(0, min(int(last.Sub(day.Start())/(24*time.Hour))+1, usage.MaxDays))
+// most maxUsageDays.
+func dayRange(first, last time.Time) (usageDay, int) {
+	day := usageDayAt(unixNano(first))
+	return day, max(0, min(int(last.Sub(day.Start())/(24*time.Hour))+1, maxUsageDays))
 }
 
 // Usage returns the accepted events and the ends of deliveries that the event groups have counted for
@@ -157,8 +156,8 @@ func dayRange(first, last time.Time) (usage.Day, int) {
 // level 4 on. Days without usage are missing.
 func (set *Set) Usage(account string, first, last time.Time) (days []event.UsageDay, _ error) {
 	from, n := dayRange(first, last)
-	sums := make([]usage.Counts, n)
-	key := func(i int) usage.Key { return usage.Key{Day: from + usage.Day(i), Account: account} } //nolint:gosec // a number of days
+	sums := make([]usageCounts, n)
+	key := func(i int) usageKey { return usageKey{Day: from + usageDay(i), Account: account} } //nolint:gosec // a number of days
 	err := set.viewUsage(func(meta *bolt.Bucket) error {
 		for i := range sums {
 			n, err := readUsage(meta, key(i).Bytes())
@@ -168,7 +167,7 @@ func (set *Set) Usage(account string, first, last time.Time) (days []event.Usage
 			sums[i].Add(n)
 		}
 		return nil
-	}, func(c usage.Changes) {
+	}, func(c usageChanges) {
 		for i := range sums {
 			if n := c[key(i)]; n != nil {
 				sums[i].Add(*n)
@@ -176,10 +175,10 @@ func (set *Set) Usage(account string, first, last time.Time) (days []event.Usage
 		}
 	})
 	for i, n := range sums {
-		if n != (usage.Counts{}) {
+		if n != (usageCounts{}) {
 			days = append(days, event.UsageDay{
 				Day: key(i).Day.Start(), Account: account,
-				Accepted: n[usage.Accepted], SystemEvents: n[usage.System], Delivered: n[usage.Delivered], Dead: n[usage.Dead], Dropped: n[usage.Dropped],
+				Accepted: n[usedAccepted], SystemEvents: n[usedSystem], Delivered: n[usedDelivered], Dead: n[usedDead], Dropped: n[usedDropped],
 			})
 		}
 	}

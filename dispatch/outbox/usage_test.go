@@ -15,7 +15,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/outbox/internal/usage"
 	"example.com/belfry/fsm/model"
 )
 
@@ -167,16 +166,16 @@ func TestUsage_days(t *testing.T) {
 		d.accept(testEpoch.AddDate(0, 0, day), given(fmt.Sprint(day)), 0, time.Hour, fmt.Sprint(day))
 	}
 	post(1000)
-	for day := range usage.MaxDays - 1 {
+	for day := range maxUsageDays - 1 {
 		post(day)
 	}
 	for _, oldest := range []int{0, 1} {
 		err := d.s.Flush()
 		days, failed := Single(d.s, nil).Usage("acme", testEpoch, testEpoch.AddDate(9000, 0, 0))
-		if err != nil || failed != nil || len(days) != usage.MaxDays-1 || days[0].Day.YearDay() != testEpoch.AddDate(0, 0, oldest).YearDay() {
+		if err != nil || failed != nil || len(days) != maxUsageDays-1 || days[0].Day.YearDay() != testEpoch.AddDate(0, 0, oldest).YearDay() {
 			t.Errorf("%+v, %v, %v", days, err, failed)
 		}
-		post(usage.MaxDays - 1)
+		post(maxUsageDays - 1)
 	}
 }
 

@@ -15,7 +15,6 @@ import (
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/internal/bufpool"
-	"example.com/belfry/dispatch/internal/outcomes"
 	"example.com/belfry/dispatch/internal/timeline"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
@@ -162,7 +161,7 @@ type Publisher struct {
 	metrics   *metrics
 	admission *admission
 	report    *report.Log
-	recorder  outcomes.Recorder
+	recorder  report.Recorder
 	tally     tally
 
 	requestEvents, groupEvents bufpool.Lists[outbox.AcceptedEvent]
@@ -238,7 +237,7 @@ func New(o Options) (*Publisher, error) {
 		opts: o, log: log, report: report.NewLog(log), metrics: newMetrics(o.Registerer),
 		admission: newAdmission(o.Admission, o.Groups), of: map[string]load{},
 	}
-	p.recorder = outcomes.Recorder{History: o.History, Figures: o.Billed, Ended: p.reportDead}
+	p.recorder = report.Recorder{History: o.History, Figures: o.Billed, Ended: p.reportDead}
 	p.tally = tally{node: o.NodeID, groups: o.Groups, now: o.Now, more: make(chan struct{}, 1), begun: make(chan struct{}), stopped: make(chan struct{})}
 	for i := range p.lines {
 		p.lines[i].more = make(chan struct{}, 1)

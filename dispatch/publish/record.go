@@ -6,7 +6,6 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/history"
-	"example.com/belfry/dispatch/internal/outcomes"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
 )
@@ -23,7 +22,7 @@ type History interface {
 // Billed counts the events and deliveries that the outbox already has in its usage. stats.Billed
 // implements it.
 type Billed interface {
-	outcomes.Figures
+	report.Figures
 	Accepted(account string, n int)
 }
 
@@ -41,10 +40,10 @@ func awaitLate(ctx context.Context, f *outbox.Following) {
 // recordAccept counts the events of an applied Accept, and records its dead letters.
 func (p *Publisher) recordAccept(group int, t outbox.Transitions) {
 	p.accepted(t.Accepted)
-	ends := make([]outcomes.End, len(t.Ends))
+	ends := make([]report.End, len(t.Ends))
 	for i := range ends {
 		o, _ := t.Ends[i].Delivery(p.opts.Groups.Store(group)) // it was in memory
-		ends[i] = outcomes.End{Of: &o, Entry: history.Entry{URL: o.Target.URL, Status: o.Status, Reason: o.Failure.Error}, Failure: o.Failure}
+		ends[i] = report.End{Of: &o, Entry: history.Entry{URL: o.Target.URL, Status: o.Status, Reason: o.Failure.Error}, Failure: o.Failure}
 	}
 	p.recorder.RecordEnds(ends, t)
 }
@@ -61,7 +60,7 @@ func (p *Publisher) accepted(list []outbox.Acceptance) {
 
 // reportDead reports a delivery that is a dead letter from the start. One that is kept for a disabled
 // profile causes no notice, because the account has had one about the profile.
-func (p *Publisher) reportDead(end *outcomes.End) {
+func (p *Publisher) reportDead(end *report.End) {
 	o := end.Of
 	if end.Failure.Outcome == outbox.OutcomeDisabled {
 		p.metrics.kept.Inc()

@@ -1,5 +1,6 @@
-// Package report reports failing webhooks and failed deliveries. An account gets a [Notice],
-// which becomes an event of its own; the operator gets rate-limited lines from a [Log].
+// Package report tells what has become of deliveries. The [Recorder] writes outcomes to the history, the
+// statistics and the live tail. Of failing webhooks and failed deliveries an account gets a [Notice], which
+// becomes an event of the channel BELFRY, and the operator gets rate-limited lines from a [Log].
 package report
 
 import (

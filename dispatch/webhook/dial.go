@@ -18,7 +18,6 @@ import (
 
 	"example.com/belfry/dispatch/webhook/internal/connpool"
 	"example.com/belfry/dispatch/webhook/internal/egress"
-	"example.com/belfry/dispatch/webhook/internal/handshake"
 )
 
 const (
@@ -39,7 +38,7 @@ type dialer struct {
 
 	roots      atomic.Pointer[x509.CertPool] // nil: the system's
 	joined     *joinedRoots
-	gate       *handshake.Gate
+	gate       *connpool.Gate
 	handshakes *prometheus.CounterVec
 
 	proxy         *egress.Proxy // nil: none
@@ -271,7 +270,7 @@ func (s *source) connectTLS(ctx context.Context, cfg *tls.Config, wanted func() 
 	cfg.ClientSessionCache = &filteredSessions{cfg.ClientSessionCache, func(session *tls.ClientSessionState) bool {
 		return raw != nil && (session == nil || !raw.unasked.Load())
 	}}
-	c, err := s.dialer.gate.Client(ctx, handshake.Options{
+	c, err := s.dialer.gate.Client(ctx, connpool.Handshake{
 		Account: s.user.account, Config: cfg, Wanted: wanted, Timeout: s.key.connect,
 		Connect: func() (_ net.Conn, err error) {
 			if raw, err = s.connect(ctx, wanted); err != nil {

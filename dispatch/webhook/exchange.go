@@ -11,7 +11,6 @@ import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/webhook/internal/connpool"
 	"example.com/belfry/dispatch/webhook/internal/egress"
-	"example.com/belfry/dispatch/webhook/internal/unpack"
 )
 
 const (
@@ -214,7 +213,7 @@ func (w *watch) gate(permit func() bool) {
 
 // readBody reads as much of the response body as is needed, and decompresses it. The limits apply to the
 // decompressed bytes.
-func (w *watch) readBody(resp *http.Response, o *outgoing, u *unpack.Unpacker) ([]byte, *failure) {
+func (w *watch) readBody(resp *http.Response, o *outgoing, u *unpacker) ([]byte, *failure) {
 	// After a 101 the body is the connection itself, and no context ends a read from it.
 	if resp.Body == http.NoBody || resp.StatusCode == http.StatusSwitchingProtocols {
 		return nil, nil
@@ -226,9 +225,9 @@ func (w *watch) readBody(resp *http.Response, o *outgoing, u *unpack.Unpacker) (
 		t := time.AfterFunc(drainTimeout, func() { cancel(errDrained) })
 		defer t.Stop()
 	}
-	codings, most := unpack.Parse(resp.Header["Content-Encoding"]), limit
+	codings, most := parseCodings(resp.Header["Content-Encoding"]), limit
 	if codings != nil && o.decides {
-		most = unpack.Packed(limit)
+		most = packedSize(limit)
 	}
 	// One byte more, to see the end of a body that is just as long.
 	b, err := io.ReadAll(io.LimitReader(touchingReader{resp.Body, w}, int64(most)+1))

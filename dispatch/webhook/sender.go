@@ -20,8 +20,6 @@ import (
 	"example.com/belfry/dispatch/internal/bufpool"
 	"example.com/belfry/dispatch/internal/cache"
 	"example.com/belfry/dispatch/webhook/internal/connpool"
-	"example.com/belfry/dispatch/webhook/internal/handshake"
-	"example.com/belfry/dispatch/webhook/internal/unpack"
 	"example.com/belfry/fsm/model"
 )
 
@@ -129,7 +127,7 @@ type Sender struct {
 	forbidden  *refusals // with 403
 	regexes    *regexes
 	quirks     *quirkCache
-	unpacker   *unpack.Unpacker
+	unpacker   *unpacker
 	targets    *cache.Expiring[string, *target]
 	watches    bufpool.Pool[watch]
 	headers    sync.Pool // of empty http.Header; a map needs no pointer to it, as in bufpool.Pool
@@ -157,12 +155,12 @@ func NewSender(o SenderOptions) (*Sender, error) {
 	s.dialer = &dialer{
 		guard: o.Guard, drill: o.Drill, lookup: o.LookupNetIP, dial: o.DialContext, blocked: s.metrics.blocked,
 		joined: cache.NewExpiring[joinKey, *x509.CertPool](maxJoined, joinedIdle),
-		gate:   handshake.NewGate(runtime.GOMAXPROCS(0) / handshakeShare), handshakes: s.metrics.handshakes,
+		gate:   connpool.NewGate(runtime.GOMAXPROCS(0) / handshakeShare), handshakes: s.metrics.handshakes,
 	}
 	s.dialer.roots.Store(o.RootCAs)
 	s.pool = connpool.New[transportKey, user](connpool.Options{MaxConnections: o.MaxConnections, MaxResting: o.MaxSessions, MaxHeaderBytes: maxHeaderBytes})
 	s.targets = cache.NewExpiring[string, *target](maxTargets, targetIdle)
-	s.regexes, s.quirks, s.unpacker = newRegexes(), newQuirkCache(), unpack.New(runtime.GOMAXPROCS(0)/unpackShare)
+	s.regexes, s.quirks, s.unpacker = newRegexes(), newQuirkCache(), newUnpacker(runtime.GOMAXPROCS(0)/unpackShare)
 	s.life, s.end = context.WithCancel(context.Background())
 	s.ends, s.cut = context.WithCancel(context.Background())
 	if err := s.useProxy(o.Proxy); err != nil {

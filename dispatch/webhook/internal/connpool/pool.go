@@ -1,6 +1,7 @@
 // Package connpool provides a [Pool] of connections and TLS sessions for all webhooks, with one
 // limit for each. net/http speaks the protocol, but its own pool is not used: that has a limit per
-// TLS identity, evicts the connection needed next, and cannot retire a single one. See DESIGN.md.
+// TLS identity, evicts the connection needed next, and cannot retire a single one. TLS handshakes
+// take turns on the processors at a [Gate]. See DESIGN.md.
 package connpool
 
 import (

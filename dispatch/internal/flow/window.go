@@ -1,18 +1,17 @@
-// Package window provides [Window], the congestion window of one destination: the number
-// of requests that it may have in flight.
-package window
+package flow
 
 import "time"
 
-// Initial is the window of a destination that has not responded yet. It is small,
+// InitialWindow is the window of a destination that has not responded yet. It is small,
 // so that a thousand hanging destinations do not get a thousand full windows.
-const Initial = 2
+const InitialWindow = 2
 
-// Window grows by one with every response until it is full or first cut (slow
+// Window is the congestion window of one destination: the number of requests that it may have in flight.
+// It grows by one with every response until it is full or first cut (slow
 // start), and then by one per window of responses. Overload halves it. The bound
 // that its methods take is the profile's windowSize.
 type Window struct {
-	size  float64 // 0: Initial
+	size  float64 // 0: InitialWindow
 	full  bool    // as wide as the profile allows
 	cutAt time.Time
 }
@@ -26,7 +25,7 @@ func (w *Window) Limit(bound int) int {
 	case w.full:
 		return bound
 	case w.size == 0:
-		return min(Initial, bound)
+		return min(InitialWindow, bound)
 	}
 	return max(1, min(int(w.size), bound))
 }

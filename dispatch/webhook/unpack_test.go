@@ -1,4 +1,4 @@
-package unpack
+package webhook
 
 import (
 	"bytes"
@@ -15,9 +15,9 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-const limit = 64 << 10
+const unpackLimit = 64 << 10
 
-var writers = map[string]func(io.Writer) io.WriteCloser{
+var packers = map[string]func(io.Writer) io.WriteCloser{
 	"gzip":    func(w io.Writer) io.WriteCloser { return gzip.NewWriter(w) },
 	"deflate": func(w io.Writer) io.WriteCloser { return zlib.NewWriter(w) },
 	"Deflate": func(w io.Writer) io.WriteCloser {
@@ -34,7 +34,7 @@ var writers = map[string]func(io.Writer) io.WriteCloser{
 func pack(content string, codings ...string) string {
 	for _, name := range codings {
 		var b strings.Builder
-		w := writers[name](&b)
+		w := packers[name](&b)
 		io.WriteString(w, content)
 		w.Close()
 		content = b.String()
@@ -42,36 +42,36 @@ func pack(content string, codings ...string) string {
 	return content
 }
 
-// read takes as much of a body as a sender does.
-func read(header, body string) (string, error) {
-	b, err := New(1).Body(Parse(strings.Split(header, "\n")), []byte(body[:min(len(body), Packed(limit))]), len(body) > Packed(limit), limit)
+// readPacked takes as much of a body as a sender does.
+func readPacked(header, body string) (string, error) {
+	b, err := newUnpacker(1).Body(parseCodings(strings.Split(header, "\n")), []byte(body[:min(len(body), packedSize(unpackLimit))]), len(body) > packedSize(unpackLimit), unpackLimit)
 	return string(b), err
 }
 
-func TestBody_codings(t *testing.T) {
+func TestUnpacker_codings(t *testing.T) {
 	t.Parallel()
-	noise := make([]byte, 4*limit)
+	noise := make([]byte, 4*unpackLimit)
 	rand.NewChaCha8([32]byte{}).Read(noise)
 	text := `{"status":"accepted","note":"` + strings.Repeat("hvala ", 30) + `"}`
-	for name := range writers {
-		for _, content := range []string{"", text, strings.Repeat("x", limit), strings.Repeat("x", limit+1), strings.Repeat("x", 2<<20), string(noise)} {
-			if got, err := read(name, pack(content, name)); err != nil || got != content[:min(len(content), limit)] {
+	for name := range packers {
+		for _, content := range []string{"", text, strings.Repeat("x", unpackLimit), strings.Repeat("x", unpackLimit+1), strings.Repeat("x", 2<<20), string(noise)} {
+			if got, err := readPacked(name, pack(content, name)); err != nil || got != content[:min(len(content), unpackLimit)] {
 				t.Errorf("%s, %d bytes: got %d, %v", name, len(content), len(got), err)
 			}
 		}
 		for _, plain := range []string{"", "OK", "ok\n", "accepted", text, "<html>Grüße</html>"} {
-			if got, err := read(name, plain); err != nil || got != plain {
+			if got, err := readPacked(name, plain); err != nil || got != plain {
 				t.Errorf("%q, declared as %s: %q, %v", plain, name, got, err)
 			}
 		}
 		packed := pack(text, name)
-		if got, err := read(name, packed[:len(packed)-6]); !errors.Is(err, ErrInvalid) || !strings.HasPrefix(text, got) {
+		if got, err := readPacked(name, packed[:len(packed)-6]); !errors.Is(err, errPacking) || !strings.HasPrefix(text, got) {
 			t.Errorf("%s, truncated: %q, %v", name, got, err)
 		}
 	}
 }
 
-func TestBody_headers(t *testing.T) {
+func TestUnpacker_headers(t *testing.T) {
 	t.Parallel()
 	const text = "accepted"
 	zipped := pack(text, "gzip")
@@ -86,28 +86,28 @@ func TestBody_headers(t *testing.T) {
 		"spelling":         {" X-GZIP ", zipped, text, nil},
 		"identity":         {"identity, gzip,,UTF-8", zipped, text, nil},
 		"stacked":          {"gzip, br\nzstd", pack(text, "gzip", "br", "zstd"), text, nil},
-		"too many":         {"gzip,gzip,gzip,gzip", pack(zipped, "gzip", "gzip", "gzip"), "", ErrInvalid},
+		"too many":         {"gzip,gzip,gzip,gzip", pack(zipped, "gzip", "gzip", "gzip"), "", errPacking},
 		"declared twice":   {"gzip\ngzip", zipped, text, nil},
-		"stacked bomb":     {"gzip,gzip", pack(strings.Repeat("x", 4<<20), "gzip", "gzip"), strings.Repeat("x", limit), nil},
+		"stacked bomb":     {"gzip,gzip", pack(strings.Repeat("x", 4<<20), "gzip", "gzip"), strings.Repeat("x", unpackLimit), nil},
 		"members":          {"gzip", zipped + zipped, text + text, nil},
 		"newline after":    {"gzip", zipped + "\n", text, nil},
-		"wrong checksum":   {"gzip", zipped[:len(zipped)-8] + "12345678", text, ErrInvalid},
-		"another coding":   {"zstd", zipped, "", ErrInvalid},
+		"wrong checksum":   {"gzip", zipped[:len(zipped)-8] + "12345678", text, errPacking},
+		"another coding":   {"zstd", zipped, "", errPacking},
 		"largest window":   {"zstd", frame(13, 0), text, nil},
-		"window too large": {"zstd", frame(13, 1), "", ErrInvalid},
+		"window too large": {"zstd", frame(13, 1), "", errPacking},
 	} {
-		if got, err := read(tt.header, tt.body); got != tt.want || !errors.Is(err, tt.err) {
+		if got, err := readPacked(tt.header, tt.body); got != tt.want || !errors.Is(err, tt.err) {
 			t.Errorf("%s: %.40q, %v", name, got, err)
 		}
 	}
 }
 
-func FuzzBody(f *testing.F) {
-	for name := range writers {
+func FuzzUnpacker(f *testing.F) {
+	for name := range packers {
 		f.Add(name, []byte(pack("accepted", name)))
 	}
 	f.Fuzz(func(t *testing.T, header string, body []byte) {
-		if got, _ := New(1).Body(Parse([]string{header}), bytes.Clone(body), false, 4); len(got) > 4 {
+		if got, _ := newUnpacker(1).Body(parseCodings([]string{header}), bytes.Clone(body), false, 4); len(got) > 4 {
 			t.Errorf("%d bytes", len(got))
 		}
 	})

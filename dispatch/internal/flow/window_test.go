@@ -1,4 +1,4 @@
-package window
+package flow
 
 import (
 	"testing"
@@ -9,9 +9,9 @@ func TestWindow_growsBackToItsBound(t *testing.T) {
 	t.Parallel()
 	var w Window
 	now := time.Unix(1000, 0)
-	for got := Initial; got <= 20; got++ {
+	for got := InitialWindow; got <= 20; got++ {
 		if w.Limit(20) != got {
-			t.Fatalf("after %d answers: got %d, want %d", got-Initial, w.Limit(20), got)
+			t.Fatalf("after %d answers: got %d, want %d", got-InitialWindow, w.Limit(20), got)
 		}
 		w.Grow(20)
 	}

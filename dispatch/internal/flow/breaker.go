@@ -1,5 +1,4 @@
-// Package breaker provides [Breaker], the circuit breaker of one destination.
-package breaker
+package flow
 
 import "time"
 

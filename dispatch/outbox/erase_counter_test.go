@@ -1,4 +1,4 @@
-package erasureseq
+package outbox
 
 import (
 	"strconv"
@@ -7,8 +7,8 @@ import (
 
 func TestErasures_limit(t *testing.T) {
 	t.Parallel()
-	e := OfAll(3)
-	for i := range MaxAccounts {
+	e := erasuresOfAll(3)
+	for i := range maxNumberedAccounts {
 		e.Begin([]string{strconv.Itoa(i)})
 	}
 	e.Begin([]string{"7"})
@@ -16,7 +16,7 @@ func TestErasures_limit(t *testing.T) {
 		t.Errorf("at the limit, the last erasures are %d, %d and %d of %d", first, again, other, e.Count())
 	}
 	e.Begin([]string{"one more"})
-	read := OfAll(e.Count())
+	read := erasuresOfAll(e.Count())
 	if err := read.Read(e.Append(nil)); err != nil {
 		t.Fatal(err)
 	}

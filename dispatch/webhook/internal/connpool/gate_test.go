@@ -1,4 +1,4 @@
-package handshake
+package connpool
 
 import (
 	"context"
@@ -20,10 +20,10 @@ import (
 const work = 10 * time.Millisecond
 
 // costly returns the options of a handshake with a server that is there. verify is called while it computes.
-func costly(t *testing.T, ca *dispatchtest.CA, verify func()) Options {
+func costly(t *testing.T, ca *dispatchtest.CA, verify func()) Handshake {
 	t.Helper()
 	server := &tls.Config{Certificates: []tls.Certificate{ca.Server(t, "hook.example")}, SessionTicketsDisabled: true}
-	return Options{
+	return Handshake{
 		Timeout: 2 * work,
 		Config: &tls.Config{ServerName: "hook.example", RootCAs: ca.Pool, VerifyConnection: func(tls.ConnectionState) error {
 			verify()
@@ -114,7 +114,7 @@ func TestGate_order(t *testing.T) {
 		var order []string // guarded by the turn
 		queue := func(ctx context.Context, account string, want error) {
 			go func() {
-				_, err := g.Client(ctx, Options{Account: account, Wanted: func() bool {
+				_, err := g.Client(ctx, Handshake{Account: account, Wanted: func() bool {
 					order = append(order, account)
 					return false
 				}})

@@ -1,21 +1,20 @@
-// Package handshake limits the CPU that TLS handshakes use, so that thousands of them at
-// once leave processors for Raft and the API. [Gate.Client] runs a handshake within the limit.
-//
-// A handshake counts only while it computes. A limit on open handshakes could be used up
-// by webhooks that are far away or never respond.
-package handshake
+package connpool
 
 import (
 	"context"
 	"sync"
 
-	"example.com/belfry/dispatch/internal/pool"
+	"example.com/belfry/dispatch/internal/flow"
 )
 
 // turns are those who wait, each for its channel to be closed.
-type turns = pool.Queue[chan struct{}]
+type turns = flow.Queue[chan struct{}]
 
-// Gate gives out the turns: first to handshakes that have begun, because their receivers
+// Gate limits the CPU that TLS handshakes use, so that thousands of them at once leave processors for Raft
+// and the API. A handshake counts only while it computes: a limit on open handshakes could be used up by
+// webhooks that are far away or never respond.
+//
+// The turns go first to handshakes that have begun, because their receivers
 // are waiting, then to one account after the other.
 //
 // INV handshake-bounded: no more handshakes compute at a time than the gate has processors.
@@ -24,7 +23,7 @@ type Gate struct {
 	free     int
 	begun    turns
 	accounts map[string]*turns
-	ring     pool.Queue[string] // the keys of accounts
+	ring     flow.Queue[string] // the keys of accounts
 	waiting  int
 }
 

@@ -1,4 +1,4 @@
-package urlform
+package dispatch
 
 import (
 	"encoding/json"
@@ -11,7 +11,7 @@ import (
 	"example.com/belfry/fsm/model/scheme"
 )
 
-func TestEncode(t *testing.T) {
+func TestEncodeForm(t *testing.T) {
 	t.Parallel()
 	brackets := strings.NewReplacer("[", "%5B", "]", "%5D")
 	for payload, want := range map[string]string{
@@ -22,13 +22,13 @@ func TestEncode(t *testing.T) {
 		`{"a":["x",2,null],"b":[{"c":1},"y",[3]]}`:                         `a[]=x&a[]=2&a[]=&b[0][c]=1&b[1]=y&b[2][]=3`,
 		`{"a":{},"b":[],"c":1}`:                                            `c=1`,
 	} {
-		if got, err := Encode([]byte(payload), ""); err != nil || got == nil || string(got) != brackets.Replace(want) {
+		if got, err := encodeForm([]byte(payload), ""); err != nil || got == nil || string(got) != brackets.Replace(want) {
 			t.Errorf("%s: got %s, %v, want %s", payload, got, err, want)
 		}
 	}
 }
 
-func TestEncode_styles(t *testing.T) {
+func TestEncodeForm_styles(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ style, payload, want string }{
 		{scheme.FormRepeated, `{}`, ``},
@@ -40,32 +40,32 @@ func TestEncode_styles(t *testing.T) {
 		{scheme.FormJSON, `"a"`, `payload=%22a%22`},
 		{scheme.FormJSON, `null`, `payload=null`},
 	} {
-		if got, err := Encode([]byte(c.payload), c.style); err != nil || got == nil || string(got) != c.want {
+		if got, err := encodeForm([]byte(c.payload), c.style); err != nil || got == nil || string(got) != c.want {
 			t.Errorf("%s as %s: got %s, %v, want %s", c.payload, c.style, got, err, c.want)
 		}
 	}
 }
 
-func TestEncode_limitsOfStyles(t *testing.T) {
+func TestEncodeForm_limitsOfStyles(t *testing.T) {
 	t.Parallel()
 	text := func(n int) string { return `"` + strings.Repeat("x", n) + `"` }
 	for i, c := range []struct {
 		style, payload string
 		want           error
 	}{
-		{scheme.FormRepeated, `{"a":[1,` + text(MaxBytes-len("a=1&a=")) + `]}`, nil},
-		{scheme.FormRepeated, `{"a":[1,` + text(MaxBytes-len("a=1&a=")+1) + `]}`, errTooLarge},
+		{scheme.FormRepeated, `{"a":[1,` + text(maxFormBytes-len("a=1&a=")) + `]}`, nil},
+		{scheme.FormRepeated, `{"a":[1,` + text(maxFormBytes-len("a=1&a=")+1) + `]}`, errFormTooLarge},
 		{scheme.FormRepeated, `[1]`, errNoObject},
-		{scheme.FormJSON, text(MaxBytes - len("payload=%22%22")), nil},
-		{scheme.FormJSON, text(MaxBytes - len("payload=%22%22") + 1), errTooLarge},
+		{scheme.FormJSON, text(maxFormBytes - len("payload=%22%22")), nil},
+		{scheme.FormJSON, text(maxFormBytes - len("payload=%22%22") + 1), errFormTooLarge},
 	} {
-		if _, err := Encode([]byte(c.payload), c.style); !errors.Is(err, c.want) {
+		if _, err := encodeForm([]byte(c.payload), c.style); !errors.Is(err, c.want) {
 			t.Errorf("%d: got %v, want %v", i, err, c.want)
 		}
 	}
 }
 
-func TestEncode_limits(t *testing.T) {
+func TestEncodeForm_limits(t *testing.T) {
 	t.Parallel()
 	deep := func(n int) string { return strings.Repeat(`{"a":`, n) + "1" + strings.Repeat("}", n) }
 	long := func(n int) string { return `{"a":"` + strings.Repeat("x", n-len("a=")) + `"}` }
@@ -73,30 +73,30 @@ func TestEncode_limits(t *testing.T) {
 		payload string
 		want    error
 	}{
-		{deep(MaxDepth), nil},
-		{deep(MaxDepth + 1), errTooDeep},
-		{long(MaxBytes), nil},
-		{long(MaxBytes + 1), errTooLarge},
-		{`{"` + strings.Repeat("k", 100_000) + `":[` + strings.Repeat("1,", 50_000) + `1]}`, errTooLarge},
+		{deep(maxFormDepth), nil},
+		{deep(maxFormDepth + 1), errFormTooDeep},
+		{long(maxFormBytes), nil},
+		{long(maxFormBytes + 1), errFormTooLarge},
+		{`{"` + strings.Repeat("k", 100_000) + `":[` + strings.Repeat("1,", 50_000) + `1]}`, errFormTooLarge},
 		{`[{"a":1}]`, errNoObject},
 		{`"a=1"`, errNoObject},
 		{`null`, errNoObject},
 	} {
-		if _, err := Encode([]byte(c.payload), scheme.FormBrackets); !errors.Is(err, c.want) {
+		if _, err := encodeForm([]byte(c.payload), scheme.FormBrackets); !errors.Is(err, c.want) {
 			t.Errorf("%d: got %v, want %v", i, err, c.want)
 		}
 	}
 }
 
 // No name or value adds a field, or is read back as another.
-func FuzzEncode(f *testing.F) {
+func FuzzEncodeForm(f *testing.F) {
 	f.Add("a&b=c", "1;2=%zz\r\n+")
 	f.Fuzz(func(t *testing.T, name, value string) {
 		if !utf8.ValidString(name) || !utf8.ValidString(value) {
 			return
 		}
 		payload, _ := json.Marshal(map[string]map[string]string{name: {name: value}})
-		body, err := Encode(payload, scheme.FormBrackets)
+		body, err := encodeForm(payload, scheme.FormBrackets)
 		if err != nil {
 			t.Fatal(err)
 		}

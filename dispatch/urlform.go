@@ -1,6 +1,4 @@
-// Package urlform writes a JSON payload as application/x-www-form-urlencoded, in one of
-// scheme.FormStyles.
-package urlform
+package dispatch
 
 import (
 	"errors"
@@ -15,25 +13,25 @@ import (
 )
 
 const (
-	// MaxBytes limits a body. Every field repeats the names above it, so a form can be
+	// maxFormBytes limits a body. Every field repeats the names above it, so a form can be
 	// many times as large as its JSON.
-	MaxBytes = 4 << 20
-	// MaxDepth limits the nesting. It is twice what a posted payload may have.
-	MaxDepth = 64
+	maxFormBytes = 4 << 20
+	// maxFormDepth limits the nesting. It is twice what a posted payload may have.
+	maxFormDepth = 64
 )
 
 var (
-	errNoObject = errors.New("it must be a JSON object")
-	errTooLarge = fmt.Errorf("it would be larger than %d bytes", MaxBytes)
-	errTooDeep  = fmt.Errorf("it is nested more than %d levels deep", MaxDepth)
+	errNoObject     = errors.New("it must be a JSON object")
+	errFormTooLarge = fmt.Errorf("it would be larger than %d bytes", maxFormBytes)
+	errFormTooDeep  = fmt.Errorf("it is nested more than %d levels deep", maxFormDepth)
 )
 
-// Encode returns the form of payload, which must be valid JSON, with the fields in its order.
+// encodeForm returns the form of payload, which must be valid JSON, with the fields in its order.
 // Numbers keep their text, null is an empty value, and an empty list has no field. The empty style
 // is scheme.FormBrackets.
-func Encode(payload []byte, style string) ([]byte, error) {
+func encodeForm(payload []byte, style string) ([]byte, error) {
 	top := gjson.ParseBytes(payload)
-	f := form{out: make([]byte, 0, len(payload))}
+	f := formWriter{out: make([]byte, 0, len(payload))}
 	var err error
 	switch {
 	case style == scheme.FormJSON:
@@ -49,7 +47,7 @@ func Encode(payload []byte, style string) ([]byte, error) {
 	return f.out, nil
 }
 
-type form struct {
+type formWriter struct {
 	out  []byte
 	name [256]byte // room for the usual names
 }
@@ -62,7 +60,7 @@ func below(name []byte, key string) []byte {
 }
 
 // members writes the fields of the top-level object in the given style.
-func (f *form) members(object gjson.Result, style string) (err error) {
+func (f *formWriter) members(object gjson.Result, style string) (err error) {
 	for member, value := range object.ForEach {
 		name := append(f.name[:0], url.QueryEscape(member.Str)...)
 		if style == scheme.FormRepeated {
@@ -78,7 +76,7 @@ func (f *form) members(object gjson.Result, style string) (err error) {
 }
 
 // repeat writes a=1&a=2 for a list of plain values, and JSON for any other list or object.
-func (f *form) repeat(name []byte, v gjson.Result) error {
+func (f *formWriter) repeat(name []byte, v gjson.Result) error {
 	values := []gjson.Result{v}
 	if v.IsArray() {
 		if items := v.Array(); !slices.ContainsFunc(items, nested) {
@@ -94,12 +92,12 @@ func (f *form) repeat(name []byte, v gjson.Result) error {
 }
 
 // add writes a=1, a[b]=1 for an object, a[]=1 for a list of plain values and a[0][b]=1 for any other list.
-func (f *form) add(name []byte, v gjson.Result, depth int) error {
+func (f *formWriter) add(name []byte, v gjson.Result, depth int) error {
 	switch {
 	case !nested(v):
 		return f.field(name, v)
-	case depth == MaxDepth:
-		return errTooDeep
+	case depth == maxFormDepth:
+		return errFormTooDeep
 	}
 	// Rails reads numbered fields as an object, and qs too beyond its limit: so only the lists
 	// that cannot do without have numbers.
@@ -117,7 +115,7 @@ func (f *form) add(name []byte, v gjson.Result, depth int) error {
 	return nil
 }
 
-func (f *form) field(name []byte, v gjson.Result) error {
+func (f *formWriter) field(name []byte, v gjson.Result) error {
 	text := v.Raw
 	if v.Type == gjson.String || v.Type == gjson.Null {
 		text = v.Str
@@ -125,8 +123,8 @@ func (f *form) field(name []byte, v gjson.Result) error {
 	if len(f.out) > 0 {
 		f.out = append(f.out, '&')
 	}
-	if f.out = append(append(append(f.out, name...), '='), url.QueryEscape(text)...); len(f.out) > MaxBytes {
-		return errTooLarge
+	if f.out = append(append(append(f.out, name...), '='), url.QueryEscape(text)...); len(f.out) > maxFormBytes {
+		return errFormTooLarge
 	}
 	return nil
 }

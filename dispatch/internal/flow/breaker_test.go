@@ -1,4 +1,4 @@
-package breaker
+package flow
 
 import (
 	"testing"

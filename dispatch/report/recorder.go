@@ -1,9 +1,4 @@
-// Package outcomes writes the history records and statistics of finished deliveries, once the outbox
-// has applied their outcome. If the outbox rejects an outcome, because the delivery was erased or
-// has another owner, the [Recorder] records only the attempt.
-//
-// INV outcomes-end-once: a process records and counts a finished delivery only if its own command finished it.
-package outcomes
+package report
 
 import (
 	"slices"
@@ -14,7 +9,6 @@ import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/history"
 	"example.com/belfry/dispatch/outbox"
-	"example.com/belfry/dispatch/report"
 )
 
 // MaxHold is how long history records wait for their command to be applied. After that they are written with
@@ -53,8 +47,11 @@ type End struct {
 	Replaced bool
 }
 
-// Recorder writes the outcomes of a node's deliveries to the history, the statistics and the live tail. Set
-// its fields before the first call; any may be nil.
+// Recorder writes the outcomes of a node's deliveries to the history, the statistics and the live tail, once the
+// outbox has applied them. If the outbox rejects an outcome, because the delivery was erased or has another
+// owner, only the attempt is recorded. Set its fields before the first call; any may be nil.
+//
+// INV outcomes-end-once: a process records and counts a finished delivery only if its own command finished it.
 type Recorder struct {
 	NodeID  string
 	Groups  *outbox.Set // for Hold and Tail
@@ -91,7 +88,7 @@ func (r *Recorder) writeTail(o *outbox.Delivery, e *history.Entry) {
 	if hidden, err := r.Groups.Hidden(&ev, o.AcceptedAt); hidden || err != nil {
 		ev.Erase()
 	}
-	entry := report.TailEntry(event.TailAttempt, r.NodeID, &ev)
+	entry := TailEntry(event.TailAttempt, r.NodeID, &ev)
 	entry.DeliveryID, entry.ProfileID, entry.SubscriptionIDs = o.ID, o.Target.ProfileID, o.Target.SubscriptionIDs
 	entry.At, entry.Status, entry.Attempt = r.Now().UTC(), e.Status, e.Attempt
 	r.Tail.Append(o.Event.Account, entry)

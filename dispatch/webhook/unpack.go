@@ -1,6 +1,4 @@
-// Package unpack undoes the content codings of a response (RFC 9110, section 8.4), at a cost that
-// does not depend on how large the content claims to be.
-package unpack
+package webhook
 
 import (
 	"bytes"
@@ -19,80 +17,83 @@ import (
 )
 
 const (
-	// MaxCodings is how many codings one response may have.
-	MaxCodings = 3
-	// MaxWindow is the largest window of zstd that HTTP allows (RFC 9659). That of brotli is
+	// maxCodings is how many codings one response may have.
+	maxCodings = 3
+	// maxZstdWindow is the largest window of zstd that HTTP allows (RFC 9659). That of brotli is
 	// 16 MiB by its format.
-	MaxWindow = 8 << 20
+	maxZstdWindow = 8 << 20
 )
 
-// ErrInvalid is the error of a body that is not what its codings say. It repeats nothing of the body.
-var ErrInvalid = errors.New("the body cannot be decompressed")
+// errPacking is the error of a body that is not what its codings say. It repeats nothing of the body.
+var errPacking = errors.New("the body cannot be decompressed")
 
-// A decoder writes the content of packed to w, until w takes no more.
-type decoder func(u *Unpacker, w io.Writer, packed []byte) error
+// A decompressor writes the content of packed to w, until w takes no more.
+type decompressor func(u *unpacker, w io.Writer, packed []byte) error
 
-// Codings are the content codings of one response, in the order in which they were applied.
-type Codings []decoder
+// contentCodings are the content codings of one response, in the order in which they were applied.
+type contentCodings []decompressor
 
-// Parse reads the values of Content-Encoding. It skips identity, and what servers put there
+// parseCodings reads the values of Content-Encoding. It skips identity, and what servers put there
 // by mistake, such as a charset.
-func Parse(values []string) (c Codings) {
+func parseCodings(values []string) (c contentCodings) {
 	for _, value := range values {
 		for name := range strings.SplitSeq(value, ",") {
 			switch strings.ToLower(strings.TrimSpace(name)) {
 			case "gzip", "x-gzip":
-				c = append(c, (*Unpacker).gzip)
+				c = append(c, (*unpacker).gzip)
 			case "deflate":
-				c = append(c, (*Unpacker).deflate)
+				c = append(c, (*unpacker).deflate)
 			case "br":
-				c = append(c, (*Unpacker).brotli)
+				c = append(c, (*unpacker).brotli)
 			case "zstd":
-				c = append(c, (*Unpacker).zstd)
+				c = append(c, (*unpacker).zstd)
 			}
 		}
 	}
 	return c
 }
 
-// Packed returns how many compressed bytes are enough to yield the first limit bytes of any content. It is
+// packedSize returns how many compressed bytes are enough to yield the first limit bytes of any content. It is
 // more than limit, because content may not shrink, and zstd has blocks of 128 KiB that are decoded as a
 // whole.
-func Packed(limit int) int { return 2*limit + 1<<10 }
+func packedSize(limit int) int { return 2*limit + 1<<10 }
 
-// Unpacker decompresses response bodies. It is safe for concurrent use.
-type Unpacker struct {
+// unpacker undoes the content codings of responses (RFC 9110, section 8.4), at a cost that does not depend on
+// how large the content claims to be. It is safe for concurrent use.
+type unpacker struct {
 	turns    chan struct{}
 	decoders sync.Pool // of *zstd.Decoder
 }
 
-// New returns an Unpacker that decompresses at most parallel bodies at a time, since each may need the
+// newUnpacker returns an unpacker that decompresses at most parallel bodies at a time, since each may need the
 // memory of a whole window.
-func New(parallel int) *Unpacker { return &Unpacker{turns: make(chan struct{}, max(1, parallel))} }
+func newUnpacker(parallel int) *unpacker {
+	return &unpacker{turns: make(chan struct{}, max(1, parallel))}
+}
 
 // Body returns the first limit bytes of the content; cut says that body is only the beginning
-// of what was sent. With ErrInvalid it returns what could be read. A text that is only declared
+// of what was sent. With errPacking it returns what could be read. A text that is only declared
 // as compressed is returned as it is.
-func (u *Unpacker) Body(codings Codings, body []byte, cut bool, limit int) ([]byte, error) {
-	if len(codings) > MaxCodings {
-		return nil, ErrInvalid
+func (u *unpacker) Body(codings contentCodings, body []byte, cut bool, limit int) ([]byte, error) {
+	if len(codings) > maxCodings {
+		return nil, errPacking
 	}
 	u.turns <- struct{}{}
 	defer func() { <-u.turns }()
 	var failed error
 	for i, decode := range slices.Backward(codings) {
-		out := &bounded{room: limit}
+		out := &boundedWriter{room: limit}
 		if i > 0 {
-			out.room = Packed(limit)
+			out.room = packedSize(limit)
 		}
 		switch err := decode(u, out, body); {
-		case err == nil, errors.Is(err, errFull):
+		case err == nil, errors.Is(err, errUnpackedEnough):
 			body, cut = out.b, cut || err != nil
 		case isText(body):
 		case cut:
 			body = out.b
 		default:
-			body, failed = out.b, ErrInvalid
+			body, failed = out.b, errPacking
 		}
 	}
 	return body[:min(len(body), limit)], failed
@@ -111,25 +112,25 @@ func isText(b []byte) bool {
 	return true
 }
 
-var errFull = errors.New("the limit is reached")
+var errUnpackedEnough = errors.New("the limit is reached")
 
-// bounded is a writer that keeps up to room bytes, and returns errFull beyond that.
-type bounded struct {
+// boundedWriter is a writer that keeps up to room bytes, and returns errUnpackedEnough beyond that.
+type boundedWriter struct {
 	b    []byte
 	room int
 }
 
-func (w *bounded) Write(p []byte) (int, error) {
+func (w *boundedWriter) Write(p []byte) (int, error) {
 	n := min(len(p), w.room)
 	w.b, w.room = append(w.b, p[:n]...), w.room-n
 	if n < len(p) {
-		return n, errFull
+		return n, errUnpackedEnough
 	}
 	return n, nil
 }
 
 // gzip decodes all gzip members, and ignores other trailing data, as browsers do.
-func (*Unpacker) gzip(w io.Writer, packed []byte) error {
+func (*unpacker) gzip(w io.Writer, packed []byte) error {
 	in, r := bytes.NewReader(packed), new(gzip.Reader)
 	for {
 		if err := r.Reset(in); err != nil {
@@ -143,7 +144,7 @@ func (*Unpacker) gzip(w io.Writer, packed []byte) error {
 }
 
 // deflate decodes the zlib format, or raw deflate, because some servers leave out the zlib header.
-func (*Unpacker) deflate(w io.Writer, packed []byte) error {
+func (*unpacker) deflate(w io.Writer, packed []byte) error {
 	r, err := zlib.NewReader(bytes.NewReader(packed))
 	if err != nil {
 		r = flate.NewReader(bytes.NewReader(packed))
@@ -151,14 +152,14 @@ func (*Unpacker) deflate(w io.Writer, packed []byte) error {
 	return drain(w, r)
 }
 
-func (*Unpacker) brotli(w io.Writer, packed []byte) error {
+func (*unpacker) brotli(w io.Writer, packed []byte) error {
 	return drain(w, brotli.NewReader(bytes.NewReader(packed)))
 }
 
-func (u *Unpacker) zstd(w io.Writer, packed []byte) (err error) {
+func (u *unpacker) zstd(w io.Writer, packed []byte) (err error) {
 	d, ok := u.decoders.Get().(*zstd.Decoder)
 	if !ok { // without concurrency it has no goroutine, and needs no Close
-		if d, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(MaxWindow), zstd.WithDecoderMaxMemory(MaxWindow)); err != nil {
+		if d, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxZstdWindow), zstd.WithDecoderMaxMemory(maxZstdWindow)); err != nil {
 			return err
 		}
 	}

@@ -1,4 +1,4 @@
-package handshake
+package connpool
 
 import (
 	"context"
@@ -11,8 +11,8 @@ import (
 // ErrUnwanted is the result of a handshake that nobody needed when its turn came.
 var ErrUnwanted = errors.New("the connection is no longer needed")
 
-// Options describe one handshake.
-type Options struct {
+// Handshake describes one TLS handshake.
+type Handshake struct {
 	Account string
 	Config  *tls.Config // with a ServerName
 	// Wanted is asked when the first turn has come; nil: it is.
@@ -27,7 +27,7 @@ type Options struct {
 }
 
 // Client connects and makes the handshake. An error of Connect is returned as it is.
-func (g *Gate) Client(ctx context.Context, o Options) (*tls.Conn, error) {
+func (g *Gate) Client(ctx context.Context, o Handshake) (*tls.Conn, error) {
 	if err := g.begin(ctx, o.Account); err != nil {
 		return nil, err
 	}
@@ -37,7 +37,7 @@ func (g *Gate) Client(ctx context.Context, o Options) (*tls.Conn, error) {
 	}
 	var unconnected error
 	stop := func() bool { return true }
-	c := &conn{gate: g, turn: true}
+	c := &gatedConn{gate: g, turn: true}
 	c.connect = func() error {
 		c.deadline = time.Now().Add(o.Timeout)
 		raw, err := o.Connect()
@@ -67,8 +67,8 @@ func (g *Gate) Client(ctx context.Context, o Options) (*tls.Conn, error) {
 	return nil, err
 }
 
-// conn gives up the turn of its handshake whenever that waits for the network.
-type conn struct {
+// gatedConn gives up the turn of its handshake whenever that waits for the network.
+type gatedConn struct {
 	net.Conn // nil before the first Write
 
 	gate     *Gate // nil after the handshake
@@ -77,7 +77,7 @@ type conn struct {
 	deadline time.Time
 }
 
-func (c *conn) pause() {
+func (c *gatedConn) pause() {
 	if c.turn {
 		c.turn = false
 		c.gate.leave()
@@ -85,7 +85,7 @@ func (c *conn) pause() {
 }
 
 // Write implements net.Conn. After each, a handshake reads or ends.
-func (c *conn) Write(p []byte) (int, error) {
+func (c *gatedConn) Write(p []byte) (int, error) {
 	if c.gate == nil {
 		return c.Conn.Write(p)
 	}
@@ -99,7 +99,7 @@ func (c *conn) Write(p []byte) (int, error) {
 }
 
 // Read implements net.Conn.
-func (c *conn) Read(p []byte) (int, error) {
+func (c *gatedConn) Read(p []byte) (int, error) {
 	if c.gate == nil {
 		return c.Conn.Read(p)
 	}

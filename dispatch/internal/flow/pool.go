@@ -1,6 +1,4 @@
-// Package pool provides the dispatcher's pools: a [Pool] of request slots, which accounts
-// share fairly, and the [Workers] that send the requests.
-package pool
+package flow
 
 import (
 	"slices"

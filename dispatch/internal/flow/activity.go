@@ -1,6 +1,4 @@
-// Package activity counts a node's requests in flight and uncommitted outcomes by partition.
-// The handover of a partition waits for these [Counts].
-package activity
+package flow
 
 import (
 	"sync"
@@ -9,9 +7,9 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// Counts has the requests in flight and the uncommitted outcomes of each partition. It is safe for concurrent
-// use, so a busy or stopped scheduler delays no handover. The zero value is ready to use.
-type Counts struct {
+// Activity has the requests in flight and the uncommitted outcomes of each partition, for which its handover
+// waits. It is safe for concurrent use, so a busy or stopped scheduler delays no handover. The zero value is ready to use.
+type Activity struct {
 	mu         sync.Mutex
 	partitions [model.Partitions]struct {
 		requests, outcomes int
@@ -20,7 +18,7 @@ type Counts struct {
 }
 
 // Start counts a request of partition p until Finish.
-func (c *Counts) Start(p int) {
+func (c *Activity) Start(p int) {
 	now := time.Now()
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -29,14 +27,14 @@ func (c *Counts) Start(p int) {
 }
 
 // Finish stops counting a request of partition p. Call Outcomes for its results first.
-func (c *Counts) Finish(p int) {
+func (c *Activity) Finish(p int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.partitions[p].requests--
 }
 
 // Outcomes adds n, which may be negative, to the uncommitted outcomes of partition p.
-func (c *Counts) Outcomes(p, n int) {
+func (c *Activity) Outcomes(p, n int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.partitions[p].outcomes += n
@@ -44,7 +42,7 @@ func (c *Counts) Outcomes(p, n int) {
 
 // Open returns two bit sets of partitions. sending has those with requests in flight, unless the latest
 // request has run for patience or longer. settling has those with uncommitted outcomes.
-func (c *Counts) Open(patience time.Duration) (sending, settling uint64) {
+func (c *Activity) Open(patience time.Duration) (sending, settling uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for p := range c.partitions {
