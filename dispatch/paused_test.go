@@ -88,12 +88,13 @@ func TestDispatcher_maxAgeGoesOnInAPause(t *testing.T) {
 func TestPull_paused(t *testing.T) {
 	bubble(t, func(w *world) {
 		p := w.startPulling()
-		w.switches(true, pulls)
+		aging := func(p *model.Profile) { pulls(p); agesInAnHour(p) }
+		w.switches(true, aging)
 		ids := w.accept("p", flatEvent(`1`))
-		pass(2 * model.DefaultPullAge)
+		pass(2 * time.Hour)
 		p.confirms(p.polls(event.Poll{}), 0)
-		w.switches(false, pulls)
-		pass(model.DefaultPullAge - time.Minute)
+		w.switches(false, aging)
+		pass(time.Hour - time.Minute)
 		p.polls(event.Poll{}, ids...)
 		pass(2 * time.Minute)
 		w.wantPending(0)

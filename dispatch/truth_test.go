@@ -16,6 +16,8 @@ import (
 
 // Every status code, and no answer at all, against every policy, through the
 // real sender: what becomes of the delivery, and after how many attempts.
+//
+//test:long (infobip|standard)
 func TestDispatcher_truthTable(t *testing.T) {
 	t.Parallel()
 	const hangs, resets = 0, 1 // in place of a status

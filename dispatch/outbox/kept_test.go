@@ -91,60 +91,64 @@ func TestKept_holdsItsID(t *testing.T) {
 
 // INV outbox-kept-is-owed, whatever the retention removes, on replicas that restart, restore and move
 // ids to files at different times.
+//
+//test:long seed[1-3]
 func TestKept_isMadeOnce(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(4) {
-		rnd := rand.New(rand.NewPCG(seed, 24))
-		o := Options{Path: filepath.Join(t.TempDir(), "outbox.db"), TableIDs: 2}
-		a, b := keeping(t, o, 6), keeping(t, Options{}, 6)
-		owed := map[string]bool{} // by the ids of the events so far
-		for step := range 250 {
-			at, id, delivery := testEpoch.Add(time.Duration(step)*time.Second), fmt.Sprint("e", rnd.IntN(40)), fmt.Sprint("d", step)
-			was, known := owed[id]
-			switch n := rnd.IntN(10); {
-			case !known:
-				for _, d := range []*driver{a, b} {
-					d.post(at, given(id), "first-"+id, false)
-					d.end("first-"+id+"-other", event.StatusDelivered)
-				}
-				owed[id] = true
-			case n < 3:
-				for _, d := range []*driver{a, b} {
-					_, says := Single(d.s, nil).Owes("acme", id, Target{ProfileID: "p"})
-					if r := d.post(at, given(id), delivery, true); says != was || (r.Status == event.Accepted) != was || r.Deliveries > 1 {
-						t.Fatalf("seed %d, step %d: %s is owed: %v; Owes says %v, and the repetition got %+v", seed, step, id, was, says, r)
+		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
+			rnd := rand.New(rand.NewPCG(seed, 24))
+			o := Options{Path: filepath.Join(t.TempDir(), "outbox.db"), TableIDs: 2}
+			a, b := keeping(t, o, 6), keeping(t, Options{}, 6)
+			owed := map[string]bool{} // by the ids of the events so far
+			for step := range 250 {
+				at, id, delivery := testEpoch.Add(time.Duration(step)*time.Second), fmt.Sprint("e", rnd.IntN(40)), fmt.Sprint("d", step)
+				was, known := owed[id]
+				switch n := rnd.IntN(10); {
+				case !known:
+					for _, d := range []*driver{a, b} {
+						d.post(at, given(id), "first-"+id, false)
+						d.end("first-"+id+"-other", event.StatusDelivered)
 					}
-				}
-				owed[id] = false
-			case n < 5:
-				for _, d := range []*driver{a, b} {
-					vs, _ := DecodeVerdicts(d.apply(&Revive{At: at, Account: "acme", IDs: []string{"first-" + id}}).([]byte))
-					if vs[0] == Settled {
-						owed[id] = false
-						d.end("first-"+id, event.StatusDelivered)
+					owed[id] = true
+				case n < 3:
+					for _, d := range []*driver{a, b} {
+						_, says := Single(d.s, nil).Owes("acme", id, Target{ProfileID: "p"})
+						if r := d.post(at, given(id), delivery, true); says != was || (r.Status == event.Accepted) != was || r.Deliveries > 1 {
+							t.Fatalf("seed %d, step %d: %s is owed: %v; Owes says %v, and the repetition got %+v", seed, step, id, was, says, r)
+						}
 					}
+					owed[id] = false
+				case n < 5:
+					for _, d := range []*driver{a, b} {
+						vs, _ := DecodeVerdicts(d.apply(&Revive{At: at, Account: "acme", IDs: []string{"first-" + id}}).([]byte))
+						if vs[0] == Settled {
+							owed[id] = false
+							d.end("first-"+id, event.StatusDelivered)
+						}
+					}
+				case n == 5:
+					if err := a.s.Close(); err != nil {
+						t.Fatal(err)
+					}
+					a.s = openTest(t, o)
+				case n == 6:
+					if err := a.s.Restore(io.NopCloser(bytes.NewReader(snapshotOf(t, b.s)))); err != nil {
+						t.Fatal(err)
+					}
+				default:
+					a.s.spill()
 				}
-			case n == 5:
-				if err := a.s.Close(); err != nil {
-					t.Fatal(err)
+				if got, want := Single(a.s, nil).Missed("acme", "p", time.Time{}).DeadLetters, len(b.deadIDs("acme")); got != want {
+					t.Fatalf("seed %d, step %d: %d are missed, want %d", seed, step, got, want)
 				}
-				a.s = openTest(t, o)
-			case n == 6:
-				if err := a.s.Restore(io.NopCloser(bytes.NewReader(snapshotOf(t, b.s)))); err != nil {
-					t.Fatal(err)
+				set, want := Single(a.s, nil), len(b.deadIDs("acme"))
+				if to, of := set.DeadByDestination("acme"), set.DeadByAccount(); to[Target{ProfileID: "p"}.Destination()] != want || len(to) != min(want, 1) || of["acme"] != want {
+					t.Fatalf("seed %d, step %d: the dead letters are counted as %v and %v, want %d", seed, step, to, of, want)
 				}
-			default:
-				a.s.spill()
 			}
-			if got, want := Single(a.s, nil).Missed("acme", "p", time.Time{}).DeadLetters, len(b.deadIDs("acme")); got != want {
-				t.Fatalf("seed %d, step %d: %d are missed, want %d", seed, step, got, want)
-			}
-			set, want := Single(a.s, nil), len(b.deadIDs("acme"))
-			if to, of := set.DeadByDestination("acme"), set.DeadByAccount(); to[Target{ProfileID: "p"}.Destination()] != want || len(to) != min(want, 1) || of["acme"] != want {
-				t.Fatalf("seed %d, step %d: the dead letters are counted as %v and %v, want %d", seed, step, to, of, want)
-			}
-		}
-		sameDigest(t, a.s, b.s)
+			sameDigest(t, a.s, b.s)
+		})
 	}
 }
 

@@ -111,30 +111,34 @@ func (m *meter) step(o Options) {
 }
 
 // INV outbox-usage-exact.
+//
+//test:long seed[1-4]
 func TestUsage_model(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(5) {
-		failing, flushes := true, 0
-		o := Options{Path: filepath.Join(t.TempDir(), "outbox.db"), Hooks: Hooks{BeforeCommit: func() error {
-			if flushes++; failing && flushes%2 == 0 {
-				return errors.New("the disk is full")
+		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
+			failing, flushes := true, 0
+			o := Options{Path: filepath.Join(t.TempDir(), "outbox.db"), Hooks: Hooks{BeforeCommit: func() error {
+				if flushes++; failing && flushes%2 == 0 {
+					return errors.New("the disk is full")
+				}
+				return nil
+			}}}
+			m := &meter{t: t, r: rand.New(rand.NewPCG(seed, 0)), s: openTest(t, o), now: testEpoch, pending: map[string]string{}, want: map[string][]event.UsageDay{}}
+			m.apply(&Raise{Level: model.FeatureLevel})
+			for range 400 {
+				m.step(o)
+				m.check(m.s, m.now.AddDate(0, 0, -event.UsageDays))
 			}
-			return nil
-		}}}
-		m := &meter{t: t, r: rand.New(rand.NewPCG(seed, 0)), s: openTest(t, o), now: testEpoch, pending: map[string]string{}, want: map[string][]event.UsageDay{}}
-		m.apply(&Raise{Level: model.FeatureLevel})
-		for range 400 {
-			m.step(o)
-			m.check(m.s, m.now.AddDate(0, 0, -event.UsageDays))
-		}
-		failing = false
-		replica, restored := openTest(t, Options{}), openTest(t, Options{})
-		replica.ApplyBatch(m.log)
-		if err := restored.Restore(io.NopCloser(bytes.NewReader(snapshotOf(t, m.s)))); err != nil {
-			t.Fatal(err)
-		}
-		sameDigest(t, m.s, replica)
-		m.check(restored, m.now.AddDate(0, 0, -event.UsageDays))
+			failing = false
+			replica, restored := openTest(t, Options{}), openTest(t, Options{})
+			replica.ApplyBatch(m.log)
+			if err := restored.Restore(io.NopCloser(bytes.NewReader(snapshotOf(t, m.s)))); err != nil {
+				t.Fatal(err)
+			}
+			sameDigest(t, m.s, replica)
+			m.check(restored, m.now.AddDate(0, 0, -event.UsageDays))
+		})
 	}
 }
 
