@@ -17,18 +17,13 @@ const maxExplained = 5
 
 // Explain says why e does not go to s: one sentence for each part that does not
 // match, in the order of the members, with what the part wants and what the
-// event has. It ignores whether the profile is disabled.
+// event has. It ignores whether the profile is disabled. A filter runs as a part of f.Work.
 //
 // It reads the subscription itself, not the packed record, so that tests can
 // compare the two.
 //
 // INV index-explain-agrees: there are no reasons exactly when a table of s
 // matches e.
-func Explain(s *model.Subscription, e *event.Event) (reasons []string) {
-	return (&Filters{}).Explain(s, e)
-}
-
-// Explain is the function of that name as a part of f.Work.
 func (f *Filters) Explain(s *model.Subscription, e *event.Event) (reasons []string) {
 	if s.Account != e.Account {
 		return []string{"account: belongs to another account"} // do not reveal anything about it

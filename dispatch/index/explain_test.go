@@ -54,7 +54,7 @@ func TestExplain_sentences(t *testing.T) {
 	} {
 		s := model.Subscription{Account: "acme", Channel: "SMS", ID: "s", ProfileID: "p"}
 		tt.change(&s)
-		if diff := cmp.Diff(tt.want, Explain(&s, tt.event)); diff != "" {
+		if diff := cmp.Diff(tt.want, explain(&s, tt.event)); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
 	}
@@ -65,7 +65,7 @@ func agree(t *testing.T, s model.Subscription, e *event.Event) {
 	t.Helper()
 	c, x := newConfig(), New()
 	c.commit(x, c.put(s))
-	reasons := Explain(&s, e)
+	reasons := explain(&s, e)
 	if matches := len(x.Match(nil, e)) > 0; matches != (len(reasons) == 0) {
 		t.Fatalf("the table says %v, the reasons are %q\n%+v\n%+v", matches, reasons, s, e)
 	}
@@ -88,7 +88,7 @@ func TestExplain_agreesWithTheTable(t *testing.T) {
 			e.Account, e.Channel = s.Account, s.Channel // or hardly any pair would come to the lists
 		}
 		agree(t, s, e)
-		if len(Explain(&s, e)) == 0 {
+		if len(explain(&s, e)) == 0 {
 			matched++
 		}
 	}

@@ -33,7 +33,7 @@ func TestFilters(t *testing.T) {
 		t.Errorf("matched %s, failed %v", got, f.Failed)
 	}
 	for i, want := range []int{0, 1, 1, 1, 1} {
-		if why := Explain(&subs[i], e); len(why) != want {
+		if why := explain(&subs[i], e); len(why) != want {
 			t.Errorf("%s: %q", subs[i].ID, why)
 		}
 	}

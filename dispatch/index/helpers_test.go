@@ -280,3 +280,12 @@ func (r source) change(c *config) model.Change {
 }
 
 type profileKey struct{ account, id string }
+
+// only returns a table that has nothing but one subscription, whose profile takes events.
+func only(s *model.Subscription) *Table {
+	u := New().update(nil)
+	u.put(s)
+	return &u.t
+}
+
+func explain(s *model.Subscription, e *event.Event) []string { return new(Filters).Explain(s, e) }

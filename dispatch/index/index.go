@@ -40,11 +40,6 @@ func (x *Index) ConfigIndex() uint64 { return x.Snapshot().ConfigIndex() }
 // Match is Snapshot().Match(dst, e).
 func (x *Index) Match(dst []Target, e *event.Event) []Target { return x.Snapshot().Match(dst, e) }
 
-// Alive is Snapshot().Alive(account, channel, subscriptionIDs).
-func (x *Index) Alive(account, channel string, subscriptionIDs []string) bool {
-	return x.Snapshot().Alive(account, channel, subscriptionIDs)
-}
-
 // AliveAt is Snapshot().AliveAt(account, channel, subscriptionIDs, matchedAt).
 func (x *Index) AliveAt(account, channel string, subscriptionIDs []string, matchedAt uint64) bool {
 	return x.Snapshot().AliveAt(account, channel, subscriptionIDs, matchedAt)
@@ -94,13 +89,6 @@ func (x *Index) Restored(v model.View) {
 		u.switched(p.Account, p.ID, &p)
 	}
 	x.current.Store(&u.t)
-}
-
-// Only returns a table that has nothing but one subscription, whose profile takes events.
-func Only(s *model.Subscription) *Table {
-	u := New().update(nil)
-	u.put(s)
-	return &u.t
 }
 
 // update starts an edit of a copy of the current table.

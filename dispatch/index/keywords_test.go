@@ -94,7 +94,7 @@ func TestKeywords_explained(t *testing.T) {
 		"No,thanks":   `keywords: expected STOP; got "NO,THANKS" or "NO"`,
 		"":            "keywords: expected STOP; got no word in text, message.text, content[].text or message[].value",
 	} {
-		if got := strings.Join(Explain(s, inbound(text)), "\n"); got != want {
+		if got := strings.Join(explain(s, inbound(text)), "\n"); got != want {
 			t.Errorf("%q: got %q, want %q", text, got, want)
 		}
 	}

@@ -2,6 +2,7 @@ package index
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"testing"
 	"time"
@@ -33,8 +34,8 @@ func TestTable_allAccounts(t *testing.T) {
 					t.Errorf("%s: %s goes to %s, want %s", step, id, got, want)
 				}
 				for s := range c.Subscriptions("default") {
-					if matches := len(Only(&s).Match(nil, e)) > 0; matches != (len(Explain(&s, e)) == 0) || !table.Alive("default", s.Channel, []string{s.ID}) {
-						t.Errorf("%s: %s and %s: matches %v, reasons %v", step, s.ID, id, matches, Explain(&s, e))
+					if matches := len(only(&s).Match(nil, e)) > 0; matches != (len(explain(&s, e)) == 0) || !table.AliveAt("default", s.Channel, []string{s.ID}, math.MaxUint64) {
+						t.Errorf("%s: %s and %s: matches %v, reasons %v", step, s.ID, id, matches, explain(&s, e))
 					}
 				}
 			}
@@ -53,7 +54,7 @@ func TestTable_allAccounts(t *testing.T) {
 	check("changed back", "[default]", "[{a [all] [] [] <nil>}]", "[{o [own] [] [g] <nil>}]")
 	c.commit(x, c.remove("default", event.ChannelOperator, "all"))
 	check("deleted", "[]", "[]", "[{o [own] [] [g] <nil>}]")
-	if x.Alive("default", event.ChannelOperator, []string{"all"}) || !slices.Equal(before.Platforms(), []string{"corp", "default"}) {
+	if x.AliveAt("default", event.ChannelOperator, []string{"all"}, math.MaxUint64) || !slices.Equal(before.Platforms(), []string{"corp", "default"}) {
 		t.Errorf("it is alive, or an earlier table has changed to %v", before.Platforms())
 	}
 }

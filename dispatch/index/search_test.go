@@ -137,7 +137,7 @@ func TestGroups_allAgree(t *testing.T) {
 				gets := slices.Contains(strings.Fields(receivers(want)), s.ID)
 				loss, loses := lost[s.ID]
 				if receivers(got) != receivers(want) || x.Snapshot().Gives(s.ID, e, &Filters{}) != gets || gets && (loses || never[s.ID]) ||
-					loses && !beats[[2]string{loss.Winner, s.ID}] || !gets && !loses && len(Explain(&s, e)) == 0 {
+					loses && !beats[[2]string{loss.Winner, s.ID}] || !gets && !loses && len(explain(&s, e)) == 0 {
 					t.Fatalf("seed %d: gets %t, never %t, loss %v\n%+v\n%+v", seed, gets, never[s.ID], loss, s, e)
 				}
 			}

@@ -1,7 +1,6 @@
 package index
 
 import (
-	"math"
 	"slices"
 	"strings"
 
@@ -106,11 +105,6 @@ func (s *shard) record(h hasher, id string) (r record, ref uint32, ok bool) {
 		}
 	}
 	return "", 0, false
-}
-
-// Alive is AliveAt for events matched now.
-func (t *Table) Alive(account, channel string, subscriptionIDs []string) bool {
-	return t.AliveAt(account, channel, subscriptionIDs, math.MaxUint64)
 }
 
 // AliveAt reports whether one of the subscriptions that an event was matched
