@@ -124,9 +124,6 @@ type Billed interface {
 	Confirmed(account, profileID string)
 }
 
-// Tail is the live view of events. It is a tail.Ring.
-type Tail = report.Tail
-
 // Tracer records attempts in the traces of their events. It is a tracing.Tracer.
 type Tracer interface {
 	Attempt(r *webhook.Request, ds []outbox.Delivery) (sent event.Trace, end func(webhook.Result))
@@ -174,10 +171,10 @@ type DispatcherOptions struct {
 	// Processors are shared by the transforms of all accounts; nil: they take no turns.
 	Processors *expr.Processors
 
-	Figures Figures // nil: none
-	Billed  Billed  // nil: none
-	Tracer  Tracer  // nil: none
-	Tail    Tail    // nil: none
+	Figures Figures     // nil: none
+	Billed  Billed      // nil: none
+	Tracer  Tracer      // nil: none
+	Tail    report.Tail // nil: none
 
 	MaxInFlight  int           // concurrent requests; 0: DefaultMaxInFlight
 	MaxUnsettled int           // deliveries in flight or not settled; 0: DefaultMaxUnsettled
@@ -316,7 +313,7 @@ func (d *Dispatcher) wakeUp() {
 }
 
 // Lookup returns what this node knows of an event: pending and dead deliveries
-// from the replicated state, and attempts from the attempt log.
+// from the replicated state, and attempts from the history.
 func (d *Dispatcher) Lookup(account, eventID string) (event.Record, bool) {
 	// The outbox is read before the history, so a delivery that finishes meanwhile is found in one of them.
 	pending, err := d.opts.Groups.Event(account, eventID)

@@ -18,7 +18,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// noHistory is an attempt log that forgets.
+// noHistory is a history that forgets.
 type noHistory struct{}
 
 func (noHistory) Record(*event.Event, history.Entry) {}

@@ -187,7 +187,7 @@ func TestTransform_pollOverItsShare(t *testing.T) {
 	})
 }
 
-// INV dispatch-webhook-id-stable: 033c351 sent [0.1] under the usual id.
+// INV dispatch-webhook-id-stable: release 0.2 sent [0.1] under the usual id.
 func TestTransform_revised(t *testing.T) {
 	bubble(t, func(w *world) {
 		const source = `[payload.n]`

@@ -7,6 +7,8 @@ import (
 	"io"
 	"os"
 	"time"
+
+	"example.com/belfry/fsm/job"
 )
 
 // wipeBytes is how much is wiped between two looks at the clock.
@@ -41,9 +43,7 @@ func (w *wiper) run(ctx context.Context, idle func(step func() error) error) err
 		if err := w.open((*os.File).Sync); err != nil || w.done {
 			return err
 		}
-		select {
-		case <-time.After(MaxSweep):
-		case <-ctx.Done():
+		if !job.Sleep(ctx, MaxSweep) {
 			return context.Cause(ctx)
 		}
 	}

@@ -16,18 +16,9 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// Level is the feature level from which a valid filter or transform may be stored: every node
-// has to be able to evaluate it.
-func Level(source string) uint64 {
-	if _, err := checkReleased(source); err != nil {
-		return model.LevelThree
-	}
-	return model.LevelTwo
-}
-
 // check finds what is wrong with an expression whatever the event, and returns it with its types.
 //
-// INV expr-released-stays-valid: what the released build 033c351 accepts is accepted.
+// INV expr-released-stays-valid: what release 0.2 accepted is accepted.
 func (p *program) check() (*cel.Ast, error) {
 	checked, err := checkReleased(p.source)
 	if err != nil {
@@ -42,15 +33,6 @@ func (p *program) check() (*cel.Ast, error) {
 	}
 	p.once.Do(p.compile)
 	return checked, p.err
-}
-
-func checkReleased(source string) (*cel.Ast, error) {
-	parsed, err := parse(releasedLanguage(), source)
-	if err != nil {
-		return nil, err
-	}
-	checked, issues := releasedLanguage().Check(parsed)
-	return checked, firstIssue(issues)
 }
 
 // checkExtended knows the extensions, and what calls take beyond the declarations of cel-go.

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/fsm/model"
 )
 
 func posted(payload string) *Input { return NewInput(&event.Event{Payload: []byte(payload)}) }
@@ -112,7 +111,7 @@ func TestTimestamp(t *testing.T) {
 	}
 }
 
-// Results that 033c351 had too are the same bytes unless they are revised.
+// Results that release 0.2 had too are the same bytes unless they are revised.
 func TestTransform_results(t *testing.T) {
 	t.Parallel()
 	const payload = `{"sim":89490200001234567891,"sum":1.000000000000000123,"p":0.10,"half":0.5,"e":1E400,"z":-0,"x":null,"data":" {\"b\":0.10,\"a\":null}","o":{"z":1,"a":2.0}}`
@@ -150,16 +149,11 @@ func TestTransform_results(t *testing.T) {
 }
 
 // INV expr-released-stays-valid.
-func TestLevel(t *testing.T) {
+func TestCheckReleased(t *testing.T) {
 	t.Parallel()
 	for _, c := range filters {
-		if Level(c.source) != model.LevelTwo {
-			t.Errorf("%s needs level %d", c.source, Level(c.source))
-		}
-	}
-	for _, source := range []string{`math.abs(payload.a) > 1`, `base64.decode(payload.a)`, `payload.all(k, v, v)`, `payload.a / 2.0 == 1`, `timestamp("2026-05-02T10:00:00+0000")`} {
-		if Level(source) != model.LevelThree {
-			t.Errorf("%s needs level %d", source, Level(source))
+		if _, err := checkReleased(c.source); err != nil {
+			t.Errorf("%s: %v", c.source, err)
 		}
 	}
 }

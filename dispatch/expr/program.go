@@ -35,11 +35,8 @@ const (
 // errNoTurn ends what a Work evaluates once that is refused. Nobody sees it: Work.End says why.
 var errNoTurn = errors.New("it was not evaluated")
 
-// releasedLanguage is CEL with its string functions and optional members, which is all that the
-// released build 033c351 has. The versions are pinned, so that a stored expression keeps its meaning.
-var releasedLanguage = sync.OnceValue(func() *cel.Env { return newLanguage() })
-
-// language adds the extensions.
+// language is CEL with its string functions, optional members and extensions. The versions are pinned, so that a
+// stored expression keeps its meaning.
 var language = sync.OnceValue(func() *cel.Env {
 	return newLanguage(ext.Math(ext.MathVersion(2)), ext.Encoders(ext.EncodersVersion(2)), ext.TwoVarComprehensions(ext.TwoVarComprehensionsVersion(0)))
 })

@@ -91,7 +91,7 @@ func checkNames(b *bolt.Bucket, named int) error {
 }
 
 // Event returns the pending and dead deliveries of an event, in acceptance
-// order. Delivered and dropped ones are in the attempt log of the node that
+// order. Delivered and dropped ones are in the history of the node that
 // sent them.
 func (s *Store) Event(account, eventID string) ([]Delivery, error) {
 	// No flush may run in between: every row is in memory's lists or in the

@@ -10,6 +10,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -80,12 +81,10 @@ func paced(ctx context.Context, work func() error) error {
 	if err := work(); err != nil {
 		return err
 	}
-	select {
-	case <-time.After(time.Since(began)):
-		return nil
-	case <-ctx.Done():
+	if !job.Sleep(ctx, time.Since(began)) {
 		return context.Cause(ctx)
 	}
+	return nil
 }
 
 // step reads the events seqs, up to coveredBytes, and returns those that the erasures select.

@@ -54,11 +54,6 @@ type Hastened struct {
 	Next uint64
 }
 
-// ErrLevelTwo refuses a resend while nodes of the first release may be in the cluster.
-func ErrLevelTwo() *model.Error {
-	return model.Errorf(model.CodeConflict, "only dead letters can be resent until all servers run this version: the operator has to upgrade the others first")
-}
-
 // hasten gives each selected request a due time of its own, just before the proposer's
 // time. Log time would not do: it may be ahead of the clock that Take goes by.
 //

@@ -5,7 +5,6 @@ import (
 
 	"example.com/belfry/dispatch/outbox/idfile"
 	"example.com/belfry/fsm/datafile"
-	"example.com/belfry/fsm/model"
 )
 
 // From feature level 2 on an event id is remembered while a delivery of its
@@ -154,21 +153,6 @@ func (st *state) dropPart(p *part, end uint64) {
 	st.parts.dirty[p.first] = nil
 }
 
-// beginParts moves the remembered ids into parts when level 2 begins.
-func (st *state) beginParts() {
-	st.parts.stamp = st.lastAt
-	for ref := st.receipts.oldest; ref != 0; {
-		r := st.receipts.get(ref)
-		next := r.younger
-		if r.forgetAt > st.lastAt {
-			st.enter(r, st.lastAt)
-		} else {
-			st.forget(ref, r)
-		}
-		ref = next
-	}
-}
-
 // recalled is what is known of an event id, if it is remembered.
 type recalled struct {
 	digest     key // of the event's content
@@ -227,9 +211,6 @@ func (st *state) may(k key) bool {
 	}
 	return false
 }
-
-// levelTwo reports whether feature level 2 is in force.
-func (st *state) levelTwo() bool { return st.level >= model.LevelTwo }
 
 // remembered is how many event ids are remembered.
 func (st *state) remembered() int {

@@ -150,14 +150,7 @@ func (st *state) retire(ref receiptRef, now int64) {
 		st.enter(r, now)
 		return
 	}
-	for rs.settled > 0 {
-		first := rs.oldest
-		r := rs.get(first)
-		if r.forgetAt > now && rs.settled <= st.limits.Receipts {
-			return
-		}
-		st.forget(first, r)
-	}
+	st.forgetOldest(now)
 }
 
 // settledOne records that a delivery of the event was resolved. After a replay

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/fsm/model"
 )
 
 // doubleClick is how long after the start of a recovery an identical request returns the running job, instead
@@ -21,11 +20,6 @@ type Recovering struct {
 }
 
 func (c *Recovering) isZero() bool { return len(c.Dead)+len(c.Failed)+c.Elsewhere.Total() == 0 }
-
-// ErrRecoveryLevel returns the error for a recovery below feature level 4.
-func ErrRecoveryLevel() *model.Error {
-	return model.Errorf(model.CodeConflict, "events cannot be recovered until the upgrade of this service is complete: try again later, or resend them")
-}
 
 // sameRecovery reports whether a and b are recovery jobs with the same parameters.
 func sameRecovery(a, b *event.ReplayJob) bool {

@@ -81,11 +81,6 @@ func errCountsLevel() *model.Error {
 	return model.Errorf(model.CodeConflict, "a replay can count what it skips once all servers run this version")
 }
 
-// ErrCatchUpLevel is the refusal of a catch-up below feature level 3.
-func ErrCatchUpLevel() *model.Error {
-	return model.Errorf(model.CodeConflict, "catching up %s", model.NeedsUpgrade)
-}
-
 func (j *replay) position() event.Ref {
 	return event.Ref{AcceptedAt: fromNano(j.cursor), EventID: j.cursorID}
 }

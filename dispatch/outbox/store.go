@@ -30,10 +30,7 @@ const (
 	// one begins at once. A running flush takes several times as much memory.
 	DefaultUnwritten     = 8 << 20
 	DefaultFlushInterval = 5 * time.Second
-	// MaxReceipts is how many settled event ids are remembered below feature
-	// level 2. It is part of the replicated rules: equal on all nodes.
-	MaxReceipts = 1_000_000
-	openTimeout = 5 * time.Second
+	openTimeout          = 5 * time.Second
 	// initialMmap is address space, not memory. Remapping waits for readers
 	// such as a snapshot; with this much the file can grow for a long time
 	// without.

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -127,16 +128,13 @@ func (h *handovers) ask(ctx context.Context, id string) {
 		call, cancel := context.WithTimeout(ctx, h.lease)
 		holding, err := h.holders.Holding(call, id)
 		cancel()
-		if err != nil { // it is unreachable or of an older build, so its lease decides
+		if err != nil { // it is unreachable, so its lease decides
 			holding = Holding{}
 		}
 		if !h.take(id, holding) {
 			return
 		}
-		select {
-		case <-time.After(handoverInterval):
-		case <-ctx.Done():
-		}
+		job.Sleep(ctx, handoverInterval)
 	}
 }
 

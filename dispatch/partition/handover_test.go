@@ -32,7 +32,7 @@ func TestDutyHandsOver(t *testing.T) {
 	}{
 		"confirmed":               {before: draining, after: draining, holding: Holding{Version: 2}},
 		"an older table":          {before: draining, after: draining, holding: Holding{Version: 1}, first: over, last: over},
-		"an older build":          {before: draining, after: draining, err: model.Errorf(model.CodeNotFound, "no such method"), first: over, last: over},
+		"an error":                {before: draining, after: draining, err: model.Errorf(model.CodeNotFound, "no such method"), first: over, last: over},
 		"no answer":               {before: draining, after: draining, hangs: true, first: over, last: over},
 		"a request":               {before: draining, after: draining, holding: Holding{Version: 2, Sending: 1 << last}, last: 3 * lease},
 		"a request, older table":  {before: draining, after: draining, holding: Holding{Version: 1, Sending: 1 << last}, first: over, last: 3*lease + lease/2 - handoverInterval},

@@ -117,15 +117,5 @@ func (p *Publisher) sameEvent(ctx context.Context, e *event.Event, digest [16]by
 	if event.IsIdentity(digest) || p.opts.First == nil {
 		return false, nil
 	}
-	first, err := p.opts.First(ctx, e.Account, e.ID)
-	switch {
-	case ctx.Err() != nil:
-		return false, unavailable("the request ended before its events were compared with earlier ones").WithCause(ctx.Err())
-	case model.CodeOf(err) == model.CodeNotFound:
-		return false, nil
-	case err != nil:
-		return false, unavailable("the earlier event with the same id could not be read").WithCause(err)
-	}
-	was := event.Digest(&first.Event)
-	return [16]byte(was[:16]) == digest && event.Identity(&first.Event) == identity, nil
+	return p.sameAsFirst(ctx, e, digest)
 }

@@ -50,14 +50,6 @@ type Tables interface {
 	Snapshot() *index.Table
 }
 
-// Tail is the live view of events. It is a tail.Ring. Neither method blocks.
-type Tail interface {
-	// Wanted reports whether anybody follows the account; if not, entries can
-	// be skipped.
-	Wanted(account string) bool
-	Append(account string, e event.TailEntry)
-}
-
 // Options of New. NodeID, Index and Groups are required.
 type Options struct {
 	NodeID string
@@ -84,7 +76,7 @@ type Options struct {
 	Processors *expr.Processors
 
 	Admission Admission
-	Tail      Tail // nil: none
+	Tail      report.Tail // nil: none
 	// Unmatched is called with each accepted event that has no deliveries, and must
 	// not block. nil: they are forgotten.
 	Unmatched func(e *event.Event)
@@ -92,7 +84,7 @@ type Options struct {
 	Censors func(e *event.Event, acceptedAt time.Time) bool
 	// History and OnNotice report deliveries that are dead letters from the start, as the
 	// Dispatcher reports others. nil: not reported.
-	History  History
+	History  report.History
 	OnNotice func(n report.Notice)
 	// Billed is told of new events and of those dead letters; repeated events do not count. nil: not reported.
 	Billed Billed

@@ -14,11 +14,6 @@ import (
 // later, it still counts in the usage, and the outbox's Witness is told of its dead letters.
 const lateWait = time.Minute
 
-// History records the deliveries that are dead letters from the start. history.Log implements it.
-type History interface {
-	Record(ev *event.Event, e history.Entry)
-}
-
 // Billed counts the events and deliveries that the outbox already has in its usage. stats.Billed
 // implements it.
 type Billed interface {

@@ -25,8 +25,9 @@ type Figures interface {
 	Deliveries(account, profileID string, status event.Status, n int)
 }
 
-// Tail is the live view of events. It is implemented by tail.Ring.
+// Tail is the live view of events. It is implemented by tail.Ring. Neither method blocks.
 type Tail interface {
+	// Wanted reports whether anybody follows the account; if not, entries can be skipped.
 	Wanted(account string) bool
 	Append(account string, e event.TailEntry)
 }

@@ -109,10 +109,6 @@ type Observation struct {
 	Reading  Reading
 }
 
-// Sign is another name for Observation. It stays because outbox.OutageChange was released with a field of
-// this type.
-type Sign = Observation
-
 // Run is the consecutive failures of a webhook since its last success.
 type Run struct {
 	Subject
@@ -147,7 +143,7 @@ type Notice struct {
 
 // Change is the part of a Settle command that changes a Tracker. Its fields are applied in their order.
 type Change struct {
-	Signs []Sign
+	Signs []Observation
 	// Forget ends the runs of deleted profiles and accounts without a notice.
 	Forget []Subject
 	// Report queues a notice for each run that is failing and not yet reported.

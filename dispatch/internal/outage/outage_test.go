@@ -236,7 +236,7 @@ func TestTracker_oneRule(t *testing.T) {
 	}
 }
 
-// Level four stores what older nodes store. Afterwards, accounts hear of what is still failing.
+// Level four stores what release 0.4 stored. Afterwards, accounts hear of what is still failing.
 func TestTracker_upgrade(t *testing.T) {
 	t.Parallel()
 	l, rows := New(), map[string][]byte{}

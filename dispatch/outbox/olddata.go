@@ -1,0 +1,59 @@
+package outbox
+
+// This file serves the logs and files of releases 0.1 to 0.3, which ran below feature level 4. Apply must give
+// their entries the same results for ever, refusals included. Its other rules for old logs are single
+// conditions on the level.
+
+import (
+	"example.com/belfry/fsm/model"
+)
+
+// MaxReceipts is how many settled event ids are remembered below feature
+// level 2. It is part of the replicated rules: equal on all nodes.
+const MaxReceipts = 1_000_000
+
+// levelTwo reports whether feature level 2 is in force.
+func (st *state) levelTwo() bool { return st.level >= model.LevelTwo }
+
+// forgetOldest limits the settled ids below level 2, where there are no parts: the first settled goes first.
+func (st *state) forgetOldest(now int64) {
+	rs := &st.receipts
+	for rs.settled > 0 {
+		first := rs.oldest
+		r := rs.get(first)
+		if r.forgetAt > now && rs.settled <= st.limits.Receipts {
+			return
+		}
+		st.forget(first, r)
+	}
+}
+
+// beginParts moves the remembered ids into parts when level 2 begins.
+func (st *state) beginParts() {
+	st.parts.stamp = st.lastAt
+	for ref := st.receipts.oldest; ref != 0; {
+		r := st.receipts.get(ref)
+		next := r.younger
+		if r.forgetAt > st.lastAt {
+			st.enter(r, st.lastAt)
+		} else {
+			st.forget(ref, r)
+		}
+		ref = next
+	}
+}
+
+// ErrLevelTwo is the refusal of a resend below feature level 2.
+func ErrLevelTwo() *model.Error {
+	return model.Errorf(model.CodeConflict, "only dead letters can be resent until all servers run this version: the operator has to upgrade the others first")
+}
+
+// ErrCatchUpLevel is the refusal of a catch-up below feature level 3.
+func ErrCatchUpLevel() *model.Error {
+	return model.Errorf(model.CodeConflict, "catching up %s", model.NeedsUpgrade)
+}
+
+// ErrRecoveryLevel returns the error for a recovery below feature level 4.
+func ErrRecoveryLevel() *model.Error {
+	return model.Errorf(model.CodeConflict, "events cannot be recovered until the upgrade of this service is complete: try again later, or resend them")
+}
