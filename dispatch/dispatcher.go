@@ -146,10 +146,6 @@ type DispatcherOptions struct {
 	// samples, and nil for other profiles. The function may be nil.
 	NoticeSample func(account, profileID, name string) []byte
 
-	// BeforeClaim may block to delay the start of a partition that this node was given, but must return when ctx
-	// ends. It is called once for each event group. nil: no delay.
-	BeforeClaim func(ctx context.Context, partition int)
-
 	// OnWebhookGone is called when a receiver answered 410, to disable the profile. createdIndex distinguishes the
 	// profile from a later one with the same id, and url is the one that answered, which the profile may have left
 	// since. It runs on its own goroutine and may block for a while; Run waits for it. nil: nothing happens.

@@ -147,12 +147,6 @@ func (s *scheduler) reassign(ctx context.Context) {
 // claim raises the epoch in an event group. When it returns without error,
 // this node has applied everything that previous owners settled there.
 func (d *Dispatcher) claim(ctx context.Context, group, partition int, epoch uint64) {
-	if d.opts.BeforeClaim != nil {
-		d.opts.BeforeClaim(ctx, partition)
-		if ctx.Err() != nil {
-			return
-		}
-	}
 	c := claim{group: group, partition: partition, epoch: epoch}
 	cmd := outbox.Encode(&outbox.Claim{Partition: partition, Owner: d.opts.NodeID, Epoch: epoch})
 	for {

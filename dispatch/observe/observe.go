@@ -18,7 +18,6 @@ import (
 type Ownership struct {
 	table   atomic.Pointer[model.PartitionTable]
 	holders atomic.Pointer[model.PartitionTable]
-	taken   [model.Partitions]atomic.Value // string
 	changed chan struct{}
 }
 
@@ -39,13 +38,6 @@ func (o *Ownership) Slot(partition int) model.Assignment { return o.table.Load()
 // Holders returns the current table, except that a revoked partition keeps its last owner if this node has seen
 // that owner. The last owner may be finishing its requests until the partition is assigned again.
 func (o *Ownership) Holders() model.PartitionTable { return *o.holders.Load() }
-
-// TakenFrom returns the node that owned a partition before its last change. It returns "" if the partition was
-// revoked first, or if this node has not seen the change.
-func (o *Ownership) TakenFrom(p int) string {
-	id, _ := o.taken[p].Load().(string)
-	return id
-}
 
 // Changed has a value whenever the table may have changed.
 func (o *Ownership) Changed() <-chan struct{} { return o.changed }
@@ -74,11 +66,6 @@ func (o *Ownership) Committed(v model.View, ch model.ChangeSet) {
 // Restored takes over the table of the restored state.
 func (o *Ownership) Restored(v model.View) {
 	t := v.Partitions()
-	for p, was := range o.table.Load().Slots {
-		if was != t.Slots[p] {
-			o.taken[p].Store(was.Owner)
-		}
-	}
 	holders := t
 	for p, was := range o.holders.Load().Slots {
 		if t.Slots[p] == (model.Assignment{Epoch: was.Epoch}) {

@@ -10,7 +10,6 @@ import (
 
 	"example.com/belfry/api"
 	"example.com/belfry/cluster"
-	"example.com/belfry/cluster/drain"
 	"example.com/belfry/cmd/internal/node/consistency"
 	"example.com/belfry/cmd/internal/node/destination"
 	"example.com/belfry/cmd/internal/node/identity"
@@ -103,7 +102,6 @@ func (n *Node) openDelivery() (err error) {
 		Subscriptions: n.index, Lease: n.drainer.Guard(keyring.Lease{Next: identity.Lease{Next: n.cluster, Cluster: n.identity}, Keys: n.keys}), Ownership: n.ownership, OnWebhookGone: updater.DisableGone,
 		OnNotice: n.notices.Notify, Figures: n.stats, Billed: n.stats.Billed(), Tail: n.tail, Tracer: n.tracer, Processors: n.processors, Catalogue: n.store.Catalogue, NoticeSample: n.platform.Sample,
 		OnAbandoned: updater.DisableAbandoned, CheckProxy: n.sender.CheckProxy, PlainHTTP: n.plainHTTP.Has,
-		BeforeClaim: drain.Unrevoked{TakenFrom: n.ownership.TakenFrom, Level: n.store.FeatureLevel, Members: n.cluster.Members, LeaseTTL: n.cfg.LeaseTTL}.Await,
 		MaxInFlight: n.sizes.Slots, MaxInFlightBytes: n.sizes.BodyBytes, MaxIdleBytes: n.sizes.IdleBytes,
 		DrainTimeout: n.cfg.DrainTimeout / inFlightShare,
 		Registerer:   n.reg, Logger: n.log,

@@ -45,7 +45,7 @@ func (h *simHandover) receive(n *simNode, r *webhook.Request) webhook.Result {
 	profile, started := r.Destination.ProfileID, time.Now()
 	sight := n.sight(r.Destination)
 	h.seen.Lock()
-	if !h.overlap && (sight.strange && !sight.revoked && !h.older || slices.ContainsFunc(h.open[profile], func(id string) bool { return id != n.id })) {
+	if !h.overlap && (sight.strange && !sight.revoked || slices.ContainsFunc(h.open[profile], func(id string) bool { return id != n.id })) {
 		h.overlap = true
 		h.t.Errorf("two nodes at once: %s has requests of %v, and gets one of %+v", profile, h.open[profile], sight)
 	}
@@ -255,32 +255,5 @@ func TestSim_takeover(t *testing.T) {
 		if time.Since(begin) > margin {
 			c.t.Errorf("a confirmed handover took %v", time.Since(begin))
 		}
-	})
-}
-
-// TestSim_olderLeader: under a leader that does not revoke, the next owner waits by itself,
-// but not for a node that is dead.
-func TestSim_olderLeader(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		h := newHandover(t, 300*time.Millisecond)
-		defer h.close()
-		h.older = true
-		h.crashAll(h.ids)
-		h.heal()
-		time.Sleep(5 * time.Second)
-		h.run(func(h *simHandover) {
-			h.crash(h.victim)
-			h.waitMoved(h.victim)
-			time.Sleep(h.knobs.lease / 4)
-			n := h.node(h.leader)
-			for p, slot := range n.ownership.Table().Slots {
-				if claim := n.outboxes.Store(0).Claimed(p); claim != slot {
-					t.Errorf("partition %d is %+v, but claimed by %+v", p, slot, claim)
-				}
-			}
-			h.Start(h.victim)
-			h.waitBalanced()
-		})
 	})
 }

@@ -62,7 +62,6 @@ type sim struct {
 	knobs simKnobs
 	clock map[string]*atomic.Int64 // by how much, in ns, a node's wall clock is off
 
-	older  bool // nodes that start lead as those of 0.3 do
 	rounds int
 	// growth is the number of event groups that is asked for as each round begins.
 	growth []int
@@ -330,10 +329,6 @@ func (n *simNode) start(c *cluster.Node) {
 	n.cluster = c
 	n.writer = fsm.NewWriter(fsm.WriterOptions{Proposer: consistency.Proposer{Group: mortal{n, groupConfig}, Cluster: c}, Sealer: n.sealer, Store: n.store, Now: n.cluster.Now, CatchUp: n.catchUp})
 	lease := n.s.knobs.lease
-	unrevoked := drain.Unrevoked{TakenFrom: n.ownership.TakenFrom, Level: n.store.FeatureLevel, Members: c.Members, LeaseTTL: lease}
-	if n.s.older {
-		lease, unrevoked.Level = 0, func() (uint64, error) { return model.LevelThree, nil }
-	}
 	duty, err := partition.NewDuty(partition.DutyOptions{
 		Members: candidates{c}, Tables: n.ownership, Proposer: n.writer, Changed: c.CandidatesChanged(), Logger: n.s.log.Named(n.id),
 		LeaseTTL: lease, Holders: drain.ServeHolders(c, n.waker.Holding, drain.MaxPatience),
@@ -352,7 +347,7 @@ func (n *simNode) start(c *cluster.Node) {
 	if n.dispatcher, err = dispatch.NewDispatcher(dispatch.DispatcherOptions{
 		SettleSpacing: dispatch.SettleSpacing, ReuseRequests: true,
 		NodeID: n.id, Groups: n.outboxes, Attempts: noHistory{}, Sender: simSender{n}, Resolver: n.resolver, Subscriptions: n.index,
-		Lease: c, Ownership: n.ownership, Slot: n.ownership.Slot, BeforeClaim: unrevoked.Await, DrainTimeout: time.Millisecond,
+		Lease: c, Ownership: n.ownership, Slot: n.ownership.Slot, DrainTimeout: time.Millisecond,
 		OnProfileGone: n.gone, Logger: n.s.log.Named(n.id),
 	}); err != nil {
 		t.Fatal(err)
