@@ -88,13 +88,12 @@ func TestDispatcher_maxAgeGoesOnInAPause(t *testing.T) {
 func TestPull_paused(t *testing.T) {
 	bubble(t, func(w *world) {
 		p := w.startPulling()
-		aging := func(p *model.Profile) { pulls(p); agesInAnHour(p) }
-		w.switches(true, aging)
+		w.switches(true, pulls)
 		ids := w.accept("p", flatEvent(`1`))
-		pass(2 * time.Hour)
+		pass(2 * model.DefaultPullAge)
 		p.confirms(p.polls(event.Poll{}), 0)
-		w.switches(false, aging)
-		pass(time.Hour - time.Minute)
+		w.switches(false, pulls)
+		pass(model.DefaultPullAge - time.Minute)
 		p.polls(event.Poll{}, ids...)
 		pass(2 * time.Minute)
 		w.wantPending(0)

@@ -8,10 +8,10 @@ import (
 )
 
 // FailingSince implements stats.Options.FailingSince from the outbox. It ignores the failures of an earlier
-// profile with the same id and, once Decided is true, failures that do not yet make the webhook count as failing.
+// profile with the same id and failures that do not yet make the webhook count as failing.
 func FailingSince(outboxes *outbox.Set, profile func(account, id string) (model.Profile, error), account, id string, now time.Time) (since, keptFrom time.Time) {
 	run, group, ok := outboxes.Outage(account, id)
-	if !ok || Decided(outboxes) && !run.Failing(now) {
+	if !ok || !run.Failing(now) {
 		return since, keptFrom
 	}
 	if p, err := profile(account, id); err != nil || p.CreatedIndex != run.Created {
@@ -20,7 +20,3 @@ func FailingSince(outboxes *outbox.Set, profile func(account, id string) (model.
 	outboxes.Outages(group, func(l *outbox.OutageLedger) { keptFrom = l.Began() })
 	return run.Since, keptFrom
 }
-
-// Decided implements stats.Options.Decided. From feature level 5, the outbox alone decides which webhooks are
-// failing.
-func Decided(outboxes *outbox.Set) bool { return outboxes.Levels.Due() >= model.LevelFive }
