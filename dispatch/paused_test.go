@@ -88,12 +88,19 @@ func TestDispatcher_maxAgeGoesOnInAPause(t *testing.T) {
 func TestPull_paused(t *testing.T) {
 	bubble(t, func(w *world) {
 		p := w.startPulling()
+		leap := func(d time.Duration) { // a running dispatcher would check the lane every few seconds
+			w.stop()
+			pass(d - time.Minute)
+			w.start()
+			p = w.poller()
+			pass(time.Minute)
+		}
 		w.switches(true, pulls)
 		ids := w.accept("p", flatEvent(`1`))
-		pass(2 * model.DefaultPullAge)
+		leap(2 * model.DefaultPullAge)
 		p.confirms(p.polls(event.Poll{}), 0)
 		w.switches(false, pulls)
-		pass(model.DefaultPullAge - time.Minute)
+		leap(model.DefaultPullAge - time.Minute)
 		p.polls(event.Poll{}, ids...)
 		pass(2 * time.Minute)
 		w.wantPending(0)

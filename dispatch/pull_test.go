@@ -28,6 +28,10 @@ func (w *world) startPulling() poller {
 	w.partition = pulledLane("acme", "p").Partition
 	w.profile("p", pulls)
 	w.start()
+	return w.poller()
+}
+
+func (w *world) poller() poller {
 	return poller{w, NewPuller(PullerOptions{Dispatcher: w.d, OnPoll: func(*model.Profile) {}, CatchUp: func(context.Context, int) error { return nil }})}
 }
 

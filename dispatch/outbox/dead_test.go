@@ -14,11 +14,11 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// die makes a dead letter of an event of its own with a payload of n bytes.
+// die makes a dead letter of an event of its own with a payload of n bytes. Accepting it takes a
+// nanosecond of log time, so it dies that much after at.
 func (d *driver) die(at time.Time, account, id string, n, attempt int) {
 	d.t.Helper()
-	// Accepting takes a nanosecond of log time.
-	d.accept(at.Add(-1), event.Event{Account: account, ID: id, Channel: "SMS", Name: "DELIVERY", Payload: make([]byte, n)}, 1, 0, id)
+	d.accept(at, event.Event{Account: account, ID: id, Channel: "SMS", Name: "DELIVERY", Payload: make([]byte, n)}, 1, 0, id)
 	d.settle(at, Settlement{
 		DeliveryID: id, Status: event.StatusDead, Attempt: attempt, WebhookID: id,
 		Failure: event.Failure{Outcome: "client-error", StatusCode: 404, Error: "no"},
@@ -60,8 +60,8 @@ func TestRetain(t *testing.T) {
 		{"count above", func(r *Retention) { r.Count = 2 }, 0, []string{"d2", "d1"}},
 		{"bytes at", func(r *Retention) { r.Bytes = 3 * size }, 0, []string{"d2", "d1", "d0"}},
 		{"bytes above", func(r *Retention) { r.Bytes = 3*size - 1 }, 0, []string{"d2", "d1"}},
-		{"age at", func(*Retention) {}, time.Hour - 1, []string{"d2", "d1", "d0"}},
-		{"age above", func(*Retention) {}, time.Hour, []string{"d2", "d1"}},
+		{"age at", func(*Retention) {}, time.Hour, []string{"d2", "d1", "d0"}},
+		{"age above", func(*Retention) {}, time.Hour + 1, []string{"d2", "d1"}},
 		{"all", func(r *Retention) { r.Bytes = 1 }, 0, []string{}},
 	} {
 		reg := prometheus.NewRegistry()
@@ -121,7 +121,7 @@ func TestRetain_age(t *testing.T) {
 	d.apply(&Retain{At: testEpoch, Retention: Retention{Age: time.Minute, Bytes: 1 << 20, Count: 10}})
 	d.die(testEpoch, "acme", "d0", 1, 1)
 	d.die(testEpoch.Add(time.Second), "acme", "d1", 1, 1)
-	end := testEpoch.Add(time.Minute)
+	end := testEpoch.Add(time.Minute + 1)
 	if d.s.RetentionDue(end.Add(-1)) || !d.s.RetentionDue(end) {
 		t.Error("RetentionDue is wrong at the edge")
 	}
@@ -148,7 +148,7 @@ func TestRetain_persists(t *testing.T) {
 		t.Errorf("restored: %+v, %d bytes", b.Retention(), b.Stats().DeadBytes)
 	}
 	got, err := b.DeadLetter("acme", "d0")
-	if err != nil || got.Failure != (event.Failure{Outcome: "client-error", StatusCode: 404, Error: "no"}) || !got.DeadAt.Equal(testEpoch) {
+	if err != nil || got.Failure != (event.Failure{Outcome: "client-error", StatusCode: 404, Error: "no"}) || !got.DeadAt.Equal(testEpoch.Add(1)) {
 		t.Errorf("restored: %+v, %v", got, err)
 	}
 	if _, err := b.DeadLetter("bolt", "d0"); model.CodeOf(err) != model.CodeNotFound {

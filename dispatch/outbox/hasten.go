@@ -61,7 +61,7 @@ type Hastened struct {
 // request together. So order, members and webhook-id stay as they are.
 func (st *state) hasten(c *Hasten) (h Hastened, err *model.Error) {
 	if !st.levelTwo() {
-		return h, ErrLevelTwo()
+		return h, errLevelTwo()
 	}
 	st.clock(c.At)
 	l := st.lanes[c.Lane.Partition][laneName{c.Lane.Account, c.Lane.Destination}]

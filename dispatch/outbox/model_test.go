@@ -284,9 +284,13 @@ func openTest(t *testing.T, o Options) *Store {
 // flush, restart, snapshot and restore at random. It checks the invariants of
 // DESIGN.md by equality with the reference and between replicas.
 //
-//test:long seed[1-4]
+//test:long seed[0-4]
 func TestStore_model(t *testing.T) {
 	t.Parallel()
+	t.Run("short", func(t *testing.T) {
+		t.Parallel()
+		runModel(t, 0, 3000)
+	})
 	for seed := range uint64(5) {
 		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
 			t.Parallel()

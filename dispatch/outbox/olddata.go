@@ -43,17 +43,12 @@ func (st *state) beginParts() {
 	}
 }
 
-// ErrLevelTwo is the refusal of a resend below feature level 2.
-func ErrLevelTwo() *model.Error {
+// errLevelTwo is the refusal of a resend below feature level 2.
+func errLevelTwo() *model.Error {
 	return model.Errorf(model.CodeConflict, "only dead letters can be resent until all servers run this version: the operator has to upgrade the others first")
 }
 
-// ErrCatchUpLevel is the refusal of a catch-up below feature level 3.
-func ErrCatchUpLevel() *model.Error {
+// errCatchUpLevel is the refusal of a catch-up below feature level 3.
+func errCatchUpLevel() *model.Error {
 	return model.Errorf(model.CodeConflict, "catching up %s", model.NeedsUpgrade)
-}
-
-// ErrRecoveryLevel returns the error for a recovery below feature level 4.
-func ErrRecoveryLevel() *model.Error {
-	return model.Errorf(model.CodeConflict, "events cannot be recovered until the upgrade of this service is complete: try again later, or resend them")
 }

@@ -27,7 +27,8 @@ func TestReceipts_placeInUseAgain(t *testing.T) {
 	d.settle(testEpoch, Settlement{DeliveryID: "d-old", Status: event.StatusDead, Attempt: 1})
 	flush()
 	d.accept(testEpoch, given("next"), 1, time.Hour, "d-next")
-	d.settle(testEpoch, Settlement{DeliveryID: "d-next", Status: event.StatusDelivered, Attempt: 1}) // one too many: the first is forgotten
+	d.settle(testEpoch, Settlement{DeliveryID: "d-next", Status: event.StatusDelivered, Attempt: 1})
+	d.apply(&Settle{At: testEpoch}) // one too many: the next command forgets the first
 	flush()
 	d.accept(testEpoch, given("young"), 1, time.Hour, "d-young") // takes its place
 	if s.Knows("acme", "old") || !s.Knows("acme", "next") || !s.Knows("acme", "young") {
@@ -132,7 +133,8 @@ func TestStore_findsByGivenID(t *testing.T) {
 	d.settle(testEpoch, Settlement{DeliveryID: "a1", Status: event.StatusDelivered, Attempt: 1})
 	d.settle(testEpoch, Settlement{DeliveryID: "a2", Status: event.StatusDead, Attempt: 1})
 	check("dead, and not flushed", "a2")
-	d.settle(testEpoch, Settlement{DeliveryID: "b1", Status: event.StatusDelivered, Attempt: 1}) // the receipt of a makes room
+	d.settle(testEpoch, Settlement{DeliveryID: "b1", Status: event.StatusDelivered, Attempt: 1})
+	d.apply(&Settle{At: testEpoch}) // the receipt of a makes room
 	if s.Knows("acme", "a") {
 		t.Fatal("the receipt is still there")
 	}

@@ -67,7 +67,7 @@ func (st *state) markReplay(j *replay) {
 
 func (st *state) startReplay(c *StartReplay) (event.ReplayJob, *model.Error) {
 	if levelThree(&c.Job) && st.level < model.LevelThree {
-		return c.Job, ErrCatchUpLevel()
+		return c.Job, errCatchUpLevel()
 	}
 	if levelFour(&c.Job) && st.level < countsLevel(c.Job.Skipped) {
 		return c.Job, errCountsLevel()

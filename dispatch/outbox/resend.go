@@ -87,10 +87,10 @@ func (j *replay) position() event.Ref {
 
 func (st *state) resend(c *Resend) (vs []Verdict, err *model.Error) {
 	if !st.levelTwo() {
-		return nil, ErrLevelTwo()
+		return nil, errLevelTwo()
 	}
 	if c.extended() && st.level < model.LevelThree {
-		return nil, ErrCatchUpLevel()
+		return nil, errCatchUpLevel()
 	}
 	if c.Step.levelFour() && st.level < countsLevel(c.Step.Skipped) {
 		return nil, errCountsLevel()

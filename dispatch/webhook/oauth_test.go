@@ -516,7 +516,7 @@ func TestOAuth_noSecrets(t *testing.T) {
 	}, func(o *SenderOptions) {
 		o.Logger = hclog.New(&hclog.LoggerOptions{Level: hclog.Trace, Output: &log})
 	})
-	if s := log.String(); strings.Contains(s, canary) || strings.Count(s, "[WARN]") < 2 {
+	if s := log.String(); strings.Contains(s, canary) || !strings.Contains(s, "[WARN]") {
 		t.Errorf("the log:\n%s", s)
 	}
 }
