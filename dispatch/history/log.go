@@ -76,10 +76,6 @@ type Options struct {
 
 	// NodeID is the Origin of the segments that this log records.
 	NodeID string
-	// Downgradable reports whether a release that reads only the file at Path may still run
-	// here. Until then that file is kept and written too. If it is set, Run moves a large
-	// file's records into the folder; nil: Open does.
-	Downgradable func() bool
 	// Retention says for how long after an attempt an account's payloads and responses are
 	// kept; 0: no payload is stored. It is called often. nil: no account has a limit.
 	Retention func(account string) (keep time.Duration, limited bool)
@@ -92,6 +88,7 @@ type Options struct {
 
 	hash      func(account, id string) uint64 // nil: hashOf; tests let events collide
 	unmatched bool                            // see OpenUnmatched
+	shrinking bool                            // see Shrink; the file at Path is left alone, because migrating it needs space
 }
 
 func (o *Options) validate() error {
@@ -234,6 +231,9 @@ func (l *Log) open(path string) (err error) {
 	for _, s := range found {
 		err = errors.Join(err, l.adopt(s))
 	}
+	if l.opts.shrinking {
+		return err
+	}
 	return errors.Join(err, l.beginMigration())
 }
 
@@ -275,7 +275,7 @@ func (l *Log) Sync() error {
 	for _, p := range l.table.all() {
 		err = errors.Join(err, p.Sync())
 	}
-	return errors.Join(err, l.old.sync(), l.manifest.save())
+	return errors.Join(err, l.manifest.save())
 }
 
 // Close writes what is left, syncs and closes the files. It is idempotent.

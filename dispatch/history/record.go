@@ -7,7 +7,7 @@ import (
 	"example.com/belfry/dispatch/event"
 )
 
-// format is the first byte of an entry, and of an event in the file of the releases.
+// format is the first byte of an entry, and of an event in the file of releases 0.1 and 0.2.
 // Records of other formats are omitted.
 const format = 4
 

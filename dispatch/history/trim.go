@@ -38,10 +38,6 @@ func (l *Log) Limit(bytes int64) error {
 	if bytes >= l.opts.MaxBytes || l.table.bytes() <= bytes {
 		return nil
 	}
-	size := l.old.size()
-	if l.old.giveWay() && bytes > 0 {
-		l.limit.Add(size)
-	}
 	return l.makeRoom(0)
 }
 
@@ -51,7 +47,7 @@ func Shrink(path string, bytes int64) error {
 	if _, err := os.Stat(path + FolderSuffix); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	l, err := Open(Options{Path: path, MaxAge: math.MaxInt64 / 4, MaxBytes: maxNumber, Downgradable: func() bool { return true }})
+	l, err := Open(Options{Path: path, MaxAge: math.MaxInt64 / 4, MaxBytes: maxNumber, shrinking: true})
 	if err != nil {
 		return err
 	}

@@ -110,7 +110,6 @@ func (l *Log) write() error {
 		}
 		return fmt.Errorf("history: %w", err)
 	}
-	l.old.append(items, min(l.limit.Load(), l.opts.MaxBytes))
 	l.buffer.release(items)
 	return nil
 }

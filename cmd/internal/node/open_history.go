@@ -16,18 +16,13 @@ import (
 	"example.com/belfry/dispatch/publish"
 	"example.com/belfry/dispatch/stats"
 	"example.com/belfry/fsm"
-	"example.com/belfry/fsm/model"
 )
 
 // openHistory opens the logs of attempts and of unmatched events. looked has the result of checking the first.
 func (n *Node) openHistory(attempts string, looked <-chan error) (err error) {
-	downgradable := func() bool {
-		level, err := n.store.FeatureLevel()
-		return err != nil || level < model.LevelThree
-	}
 	if n.attempts, err = history.Open(history.Options{
 		Path: attempts, MaxAge: n.cfg.AttemptLogAge, MaxBytes: int64(n.cfg.AttemptLogBytes), Check: func(string) error { return <-looked },
-		NodeID: n.cfg.NodeID, Downgradable: downgradable, Retention: fsm.Shared{Store: n.store}.PayloadRetention, Logger: n.log.Named("attempts"), Reg: n.reg,
+		NodeID: n.cfg.NodeID, Retention: fsm.Shared{Store: n.store}.PayloadRetention, Logger: n.log.Named("attempts"), Reg: n.reg,
 		GoneBy: fsm.Shared{Store: n.store}.PayloadsGoneBy, Held: n.outboxes.Held, Now: n.time.Now, Agreed: n.time.Agreed,
 	}); err != nil {
 		return err
@@ -37,7 +32,7 @@ func (n *Node) openHistory(attempts string, looked <-chan error) (err error) {
 	// It is opened even if no events are to be kept, so that earlier ones are removed.
 	if n.unmatched, err = history.OpenUnmatched(history.Options{
 		Path: filepath.Join(n.cfg.DataDir, diskguard.UnmatchedFile), MaxBytes: max(1, int64(n.cfg.UnmatchedBytes)), Check: boltfile.Check,
-		NodeID: n.cfg.NodeID, Downgradable: downgradable, Retention: fsm.Shared{Store: n.store}.PayloadRetention, Logger: n.log.Named("unmatched"), Reg: n.reg,
+		NodeID: n.cfg.NodeID, Retention: fsm.Shared{Store: n.store}.PayloadRetention, Logger: n.log.Named("unmatched"), Reg: n.reg,
 		GoneBy: fsm.Shared{Store: n.store}.PayloadsGoneBy, Now: n.time.Now, Agreed: n.time.Agreed,
 	}); err != nil {
 		return err

@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -20,10 +19,11 @@ import (
 	"example.com/belfry/fsm/datafile"
 )
 
+// Releases 0.1 and 0.2 kept the history in one bbolt file. This file opens it, olddata_format.go reads its records,
+// and olddata_migrate.go moves them to segments.
+
 const (
 	openTimeout = 5 * time.Second
-	// pageSize of a new file. Pages of 4 KiB would hold few records of 1 KiB.
-	pageSize = 16 << 10
 	// asideSuffix follows the name of a damaged file.
 	asideSuffix = ".corrupt-"
 )
@@ -31,21 +31,19 @@ const (
 var (
 	// errDamaged means that the file is inconsistent.
 	errDamaged = errors.New("the file is damaged")
-	// errOlder means that the file has a layout that is no longer read.
+	// errOlder means that the file has a layout that no release has.
 	errOlder = errors.New("the file is of an older layout")
 )
 
 // released is the file of releases 0.1 and 0.2. No query reads it. Its records are moved to
-// segments, and while one of these releases may come back, it gets the new ones too.
+// segments, and then it is removed.
 type released struct {
 	opts *Options
 	log  hclog.Logger
 
-	mu      sync.Mutex // guards what follows
-	db      *bolt.DB   // nil: there is no file
-	runs    []run
-	dirty   bool // written since the last sync
-	failing bool // the last write failed, which has been logged
+	mu   sync.Mutex // guards what follows
+	db   *bolt.DB   // nil: there is no file
+	runs []run
 }
 
 // guard converts what bbolt does with a damaged file into errDamaged: a panic,
@@ -97,12 +95,12 @@ func (r *released) check() error {
 	return nil
 }
 
-// open opens or creates the file. The caller holds mu, as for all that do not take it.
+// open opens the file. The caller holds mu, as for all that do not take it.
 func (r *released) open() error {
 	err := guard(func() (err error) {
 		// With the free list in the file, opening does not walk all pages.
 		// bbolt does that on a goroutine whose panic cannot be caught.
-		r.db, err = bolt.Open(r.opts.Path, 0o600, &bolt.Options{Timeout: openTimeout, FreelistType: bolt.FreelistMapType, PageSize: pageSize})
+		r.db, err = bolt.Open(r.opts.Path, 0o600, &bolt.Options{Timeout: openTimeout, FreelistType: bolt.FreelistMapType})
 		if err != nil {
 			return err
 		}
@@ -170,7 +168,7 @@ func (r *released) shut() (err error) {
 	if r.db != nil {
 		err = guard(r.db.Close)
 	}
-	r.db, r.runs, r.dirty = nil, nil, false
+	r.db, r.runs = nil, nil
 	return err
 }
 
@@ -178,97 +176,6 @@ func (r *released) close() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.shut()
-}
-
-func (r *released) sync() error {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if !r.dirty {
-		return nil
-	}
-	r.dirty = false
-	return r.db.Sync()
-}
-
-func (r *released) needed() bool { return r.opts.Downgradable != nil && r.opts.Downgradable() }
-
-// update changes the file and, if that succeeds, runs.
-func (r *released) update(durable bool, f func(tx *bolt.Tx, runs []run) ([]run, error)) error {
-	r.db.NoSync = !durable
-	return guard(func() error {
-		var runs []run
-		err := r.db.Update(func(tx *bolt.Tx) (err error) {
-			runs, err = f(tx, slices.Clone(r.runs))
-			return err
-		})
-		if err == nil {
-			r.runs, r.dirty = runs, !durable
-		}
-		return err
-	})
-}
-
-// append writes items that a segment has got, if a release may need them. A failure is logged:
-// this build loses nothing by it.
-func (r *released) append(items []*item, most int64) {
-	if !r.needed() {
-		return
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	var err error
-	if r.db == nil {
-		err = r.open()
-	}
-	if err == nil {
-		err = r.update(false, func(tx *bolt.Tx, runs []run) (_ []run, err error) {
-			if runs, err = r.add(tx, runs, items); err != nil {
-				return nil, err
-			}
-			return r.trim(tx, runs, most)
-		})
-	}
-	if err != nil && !r.failing {
-		r.log.Error("the attempt log for earlier releases could not be written: after a downgrade, history would be incomplete", "error", err)
-	}
-	if r.failing = err != nil; r.failing && r.next() < 0 {
-		_ = r.remove() // the next write begins a new one, or fails like this
-	}
-}
-
-func (r *released) add(tx *bolt.Tx, runs []run, items []*item) ([]run, error) {
-	for _, it := range items {
-		last := &run{first: 1, closed: true}
-		if len(runs) > 0 {
-			last = &runs[len(runs)-1]
-		}
-		if !last.closed && (last.taken < last.count || last.bytes > r.opts.segmentBytes() || timeOf(it.made).Sub(last.from).Abs() > r.opts.span()) {
-			if err := last.close(tx); err != nil {
-				return nil, err
-			}
-		}
-		if last.closed {
-			runs = append(runs, run{first: last.first + last.count, from: timeOf(it.made)})
-		}
-		if err := runs[len(runs)-1].add(tx, &it.stored, r.opts.unmatched); err != nil {
-			return nil, err
-		}
-	}
-	return runs, runs[len(runs)-1].save(tx)
-}
-
-// trim removes the oldest runs, once the folder has them, for their age or for room.
-func (r *released) trim(tx *bolt.Tx, runs []run, most int64) ([]run, error) {
-	for _, each := range runs {
-		most -= each.bytes
-	}
-	for ; len(runs) > 0 && runs[0].taken >= runs[0].count && (most < 0 || r.opts.agreed() && r.opts.Now().Sub(runs[0].to) >= r.opts.MaxAge); runs = runs[1:] {
-		if err := runs[0].remove(tx); err != nil {
-			return nil, err
-		}
-		most += runs[0].bytes
-	}
-	return runs, nil
 }
 
 // next returns the newest run with records that the folder lacks; -1: there is none.
@@ -294,11 +201,4 @@ func (r *released) size() int64 {
 		return info.Size()
 	}
 	return 0
-}
-
-// giveWay removes the file if the folder has all of it, and reports whether it did.
-func (r *released) giveWay() bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.db != nil && r.next() < 0 && r.discard(syscall.ENOSPC) == nil
 }

@@ -15,15 +15,17 @@ import (
 	"example.com/belfry/fsm/datafile"
 )
 
+// This file moves the records that releases 0.1 and 0.2 wrote to segments.
+
 const (
 	// startMigration is how long a node's start waits for the migration.
 	startMigration = time.Second
-	// migrationStep is how many records of the released file are read at a time. The writer
-	// waits for them if it writes that file too.
+	// migrationStep is how many records of the old file are read at a time.
 	migrationStep = 32_768
 )
 
 // beginMigration opens the file of a release, notes what it lacks, and moves its newest records.
+// Run moves the rest.
 func (l *Log) beginMigration() error {
 	lost, err := l.old.load()
 	if err != nil {
@@ -52,7 +54,7 @@ func (l *Log) beginMigration() error {
 		}
 	})
 	err = l.manifest.save()
-	for end, more := time.Now().Add(startMigration), true; more && err == nil && (l.opts.Downgradable == nil || time.Now().Before(end)); {
+	for end, more := time.Now().Add(startMigration), true; more && err == nil && time.Now().Before(end); {
 		more, err = l.migrateOne()
 	}
 	if err != nil {
@@ -61,20 +63,19 @@ func (l *Log) beginMigration() error {
 	return nil
 }
 
-// migrateOne moves some records of the released file to a segment, and reports whether there
-// were any. At the end it removes the file, unless a release may come back. The caller holds
+// migrateOne moves some records of the old file to a segment, and reports whether there
+// were any. At the end it removes the file. The caller holds
 // tidyMu, or is Open.
 //
 // INV history-migrated-whole: records count as taken only once their segment is durable. A
 // crash in between takes them twice, and a read shows them once.
 func (l *Log) migrateOne() (bool, error) {
 	r := &l.old
-	needed := r.needed()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	i := r.next()
 	if i < 0 {
-		if needed || r.db == nil {
+		if r.db == nil {
 			return false, nil
 		}
 		l.log.Info("the history has been migrated, and the file of earlier releases removed", "path", l.opts.Path)
@@ -96,7 +97,7 @@ func (l *Log) migrateOne() (bool, error) {
 	}
 	if err == nil {
 		r.runs[i].taken = end // also if the disk has no room to note it
-		err = r.update(true, func(tx *bolt.Tx, runs []run) ([]run, error) { return runs, runs[i].save(tx) })
+		err = guard(func() error { return r.db.Update(r.runs[i].save) })
 	}
 	if errors.Is(err, errDamaged) {
 		l.AddLosses(Loss{Gap: event.Gap{Reason: event.GapDamaged, To: from.to}})
@@ -111,9 +112,6 @@ func (l *Log) migrateOne() (bool, error) {
 
 // finishMigration returns when the folder alone has records.
 func (l *Log) finishMigration(ctx context.Context) (err error) {
-	if l.old.needed() {
-		return errors.New("not all nodes support erasure")
-	}
 	for more := true; more && err == nil; {
 		l.tidyMu.Lock()
 		if err = ctx.Err(); err == nil {

@@ -1,12 +1,10 @@
 package history
 
 import (
-	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
@@ -19,14 +17,12 @@ import (
 // The file of releases 0.1 and 0.2 has runs of numbered records, keyed by their first number.
 var (
 	bucketRuns    = []byte("segments") // → run
-	bucketRecords = []byte("records")  // → a bucket: number → record, indexKey → index
-	bucketLists   = []byte("lists")    // → a bucket: timeKey → number of the event's record
+	bucketRecords = []byte("records")  // → a bucket: number → record
+	bucketLists   = []byte("lists")    // → a bucket: the account and time of an event → number of its record
 	// bucketTaken, which the releases ignore, has how many records of a run the folder has too.
 	bucketTaken = []byte("taken")
 	// bucketOlder exists in files of a layout that no release has.
 	bucketOlder = []byte("age")
-
-	indexKey = bytes.Repeat([]byte{0xff}, 9) // sorts after all numbers
 )
 
 const (
@@ -34,8 +30,6 @@ const (
 	segmentFormat = 1
 	// maxNumber limits the numbers in a row, so that sums do not overflow.
 	maxNumber = 1 << 60
-	// overhead is what the releases count for a record beside its bytes.
-	overhead = 96
 )
 
 // run is what the releases call a segment.
@@ -90,14 +84,6 @@ func record(records *bolt.Bucket, number uint64) (ofEvent uint64, rec []byte) {
 	return number - distance, v[n:]
 }
 
-func appendEvent(b []byte, e *event.Event, acceptedAt time.Time) []byte {
-	head := *e
-	head.Payload = nil
-	b = codec.AppendTime(append(b, format), acceptedAt)
-	b = codec.AppendBytes(b, outbox.AppendEvent(make([]byte, 0, usualHead), &head))
-	return codec.AppendBytes(b, e.Payload)
-}
-
 func decodeEvent(b []byte) (e event.Event, acceptedAt time.Time, err error) {
 	r := codec.NewReader(b)
 	if r.Byte() != format {
@@ -110,14 +96,6 @@ func decodeEvent(b []byte) (e event.Event, acceptedAt time.Time, err error) {
 	}
 	e.Payload = r.Bytes(maxCount)
 	return e, acceptedAt, r.Done()
-}
-
-// timeKey is the key of an event in its account's list, ordered by time and id.
-func timeKey(account string, at time.Time, eventID string) []byte {
-	b := codec.AppendString(make([]byte, 0, len(account)+len(eventID)+16), account)
-	b = binary.BigEndian.AppendUint64(b, uint64(at.Unix())^1<<63) //nolint:gosec // orders the negative ones before
-	b = binary.BigEndian.AppendUint32(b, uint32(at.Nanosecond())) //nolint:gosec // below 1e9
-	return append(b, eventID...)
 }
 
 // read passes on the records from taken up to end. Those that cannot be read are left out.
@@ -150,55 +128,4 @@ func (r *run) read(tx *bolt.Tx, end uint64, unmatched bool, visit func(*stored) 
 		}
 	}
 	return nil
-}
-
-// add writes an entry, after its event unless the run lists that.
-func (r *run) add(tx *bolt.Tx, s *stored, unmatched bool) error {
-	records, errRecords := tx.Bucket(bucketRecords).CreateBucketIfNotExists(r.key())
-	list, errList := tx.Bucket(bucketLists).CreateBucketIfNotExists(r.key())
-	if err := errors.Join(errRecords, errList); err != nil {
-		return err
-	}
-	records.FillPercent, r.to = 1, timeOf(s.made)
-	put := func(rec []byte) error {
-		r.count, r.taken, r.bytes = r.count+1, r.taken+1, r.bytes+int64(len(rec))+overhead
-		return records.Put(number8(r.first+r.count-1), rec)
-	}
-	e, at := &s.event, s.entry.AcceptedAt
-	key := timeKey(e.Account, at, e.ID)
-	ofEvent := list.Get(key)
-	if len(ofEvent) != 8 || unmatched {
-		ofEvent = number8(r.first + r.count)
-		err := put(appendEvent([]byte{0}, e, at))
-		if !at.IsZero() {
-			err = errors.Join(err, list.Put(key, ofEvent))
-		}
-		if err != nil || unmatched {
-			return err
-		}
-	}
-	distance := r.first + r.count - binary.BigEndian.Uint64(ofEvent)
-	return put(appendEntry(codec.AppendUint(nil, distance), &s.entry, appendHeaders(nil, e.ID, &s.entry)))
-}
-
-// close writes the index of a run: sorted rows of the hash of an event and the place of a record.
-func (r *run) close(tx *bolt.Tx) error {
-	records := tx.Bucket(bucketRecords).Bucket(r.key())
-	var rows [][]byte
-	hashes := map[uint64]uint64{}
-	for number := r.first; number < r.first+r.count; number++ {
-		of, rec := record(records, number)
-		if e, _, err := decodeEvent(rec); of == number && err == nil {
-			hashes[of] = hashOf(e.Account, e.ID)
-		}
-		rows = append(rows, binary.BigEndian.AppendUint32(number8(hashes[of]), uint32(number-r.first))) //nolint:gosec // see loadRuns
-	}
-	slices.SortFunc(rows, bytes.Compare)
-	r.closed = true
-	return errors.Join(records.Put(indexKey, slices.Concat(rows...)), r.save(tx))
-}
-
-func (r *run) remove(tx *bolt.Tx) error {
-	return errors.Join(tx.Bucket(bucketRecords).DeleteBucket(r.key()), tx.Bucket(bucketLists).DeleteBucket(r.key()),
-		tx.Bucket(bucketRuns).Delete(r.key()), tx.Bucket(bucketTaken).Delete(r.key()))
 }

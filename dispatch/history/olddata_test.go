@@ -7,44 +7,25 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
 	"time"
 
 	gocmp "github.com/google/go-cmp/cmp"
-	bolt "go.etcd.io/bbolt"
 
 	"example.com/belfry/dispatch/event"
 )
 
-func yes() bool { return true }
-
-// releasedFile returns the path of a file with n events as the releases write it, and the log
-// that wrote it. Tests in cmd/internal/node and chaos/drill use the releases themselves.
-func releasedFile(t *testing.T, n int) (string, *Log) {
-	t.Helper()
-	l := open(t, Options{Downgradable: yes, MaxBytes: 4 << 20})
-	for i := range n {
-		note(l, "acme", fmt.Sprint("e", i), i, report(i))
-		note(l, "acme", fmt.Sprint("e", i), i, report(i), func(_ *event.Event, e *Entry) { e.DeliveryID += "b" })
-	}
-	must(t, l.Flush(), l.old.update(true, func(tx *bolt.Tx, runs []run) (_ []run, err error) {
-		return runs, tx.DeleteBucket(bucketTaken)
-	}))
-	b, err := os.ReadFile(l.opts.Path)
-	path := filepath.Join(t.TempDir(), "attempts.db")
-	must(t, err, os.WriteFile(path, b, 0o600))
-	return path, l
-}
+// These tests migrate the file of releases 0.1 and 0.2.
 
 // INV history-migrated-whole.
 func TestOpen_migrates(t *testing.T) {
 	t.Parallel()
-	const n = 300
-	path, source := releasedFile(t, n)
+	const n = 2*runEvents + 10
+	path, source := releasedFile(t, n, 0)
 	original, err := os.ReadFile(path)
 	must(t, err)
-	level := 2
-	o := Options{Path: path, Downgradable: func() bool { return level < 3 }}
+	o := Options{Path: path}
 	l := open(t, o)
 	check := func(records int64) {
 		t.Helper()
@@ -59,43 +40,55 @@ func TestOpen_migrates(t *testing.T) {
 		for _, s := range l.Segments() {
 			records -= s.Records
 		}
-		if _, err := os.Stat(path); records != 0 || errors.Is(err, fs.ErrNotExist) != (level == 3) || len(l.Gaps("acme")) > 0 {
-			t.Errorf("level %d: %d records are missing, gaps %v, the file: %v", level, records, l.Gaps("acme"), err)
+		if _, err := os.Stat(path); records != 0 || !errors.Is(err, fs.ErrNotExist) || len(l.Gaps("acme")) > 0 {
+			t.Errorf("%d records are missing, gaps %v, the file: %v", records, l.Gaps("acme"), err)
 		}
 	}
 	check(2 * n)
 	note(l, "acme", "new", n)
-	if err := l.Erase(t.Context(), epoch, erasure(t, "new", ""), nil); err == nil {
-		t.Error("an erasure ends while the released file is kept")
-	}
 	must(t, l.Close())
 	l = open(t, o)
 	check(2*n + 1) // nothing is taken twice
 
 	must(t, l.Close(), os.WriteFile(path, original, 0o600)) // a crash before it was noted as taken
-	level = 3
 	l = open(t, o)
 	check(4*n + 1)
 }
 
-// While a release may come back, its file gets new records too.
-func TestLog_downgradable(t *testing.T) {
+// A migration that was interrupted goes on where it was. Shrink, which has no space, does not migrate.
+func TestOpen_resumesMigration(t *testing.T) {
 	t.Parallel()
-	path, _ := releasedFile(t, 3)
-	l := open(t, Options{Path: path, Downgradable: yes})
-	noteBlocks(t, l, 3, 2)
-	must(t, l.Flush(), l.old.update(true, func(tx *bolt.Tx, runs []run) ([]run, error) { return runs, tx.DeleteBucket(bucketTaken) }))
-	must(t, l.Close(), os.RemoveAll(path+FolderSuffix))
-	if n := has(t, open(t, Options{Path: path}), 5, false); n != 5 {
-		t.Errorf("the file has %d events", n)
+	const n = 2*runEvents + 10
+	path, _ := releasedFile(t, n, 0)
+	l := open(t, Options{Path: path, shrinking: true})
+	_, err := l.old.load()
+	must(t, err)
+	_, err = l.migrateOne()
+	must(t, err)
+	wantGap(t, l, "acme", epoch, event.GapMigrating)
+	must(t, l.Close())
+	before, err := os.ReadFile(path)
+	must(t, err, Shrink(path, 0))
+	if after, err := os.ReadFile(path); err != nil || !bytes.Equal(before, after) {
+		t.Errorf("Shrink has changed the file (%v)", err)
+	}
+	l = open(t, Options{Path: path})
+	must(t, l.finishMigration(t.Context()))
+	var records int64
+	for _, s := range l.Segments() {
+		records += s.Records
+	}
+	if records != 2*n {
+		t.Errorf("%d records, want %d", records, 2*n)
 	}
 }
 
 // What a release has removed for room, or a start on a full disk, is a gap.
 func TestOpen_trimmedFile(t *testing.T) {
 	t.Parallel()
-	path, _ := releasedFile(t, 4000)
+	path, _ := releasedFile(t, 2*runEvents, 1)
 	l := open(t, Options{Path: path})
+	tidy(t, l)
 	if _, ok := lookup(t, l, "acme", "e0"); ok {
 		t.Fatal("the file was not trimmed")
 	}
@@ -112,7 +105,7 @@ func TestOpen_trimmedFile(t *testing.T) {
 
 func TestLog_corruptFileIsMovedAside(t *testing.T) {
 	t.Parallel()
-	path, _ := releasedFile(t, 500)
+	path, _ := releasedFile(t, 100, 0)
 	good, err := os.ReadFile(path)
 	must(t, err)
 	garbage := append(good[:8192:8192], bytes.Repeat([]byte{0xa5}, len(good)-8192)...)
@@ -139,33 +132,47 @@ func TestLog_corruptFileIsMovedAside(t *testing.T) {
 }
 
 // INV history-damaged-file-unopened: what Options.Check refuses is moved
-// aside unopened; what it passes stays, and it is not asked about a file that
+// aside unopened; what it passes is migrated, and it is not asked about a file that
 // is not there.
 func TestLog_checkedFile(t *testing.T) {
 	t.Parallel()
-	path := filepath.Join(t.TempDir(), "a.db")
-	asked := 0
-	for i, step := range []struct {
+	for name, c := range map[string]struct {
 		verdict      error
 		asked, aside int
 	}{
-		{errors.New("there is none"), 0, 0},
-		{nil, 1, 0},
-		{errors.New("page 3 makes no sense"), 2, 1},
-		{nil, 3, 1},
+		"missing": {errors.New("there is none"), 0, 0},
+		"whole":   {nil, 1, 0},
+		"damaged": {errors.New("page 3 makes no sense"), 1, 1},
 	} {
-		l := open(t, Options{Path: path, Downgradable: yes, Check: func(p string) error {
+		path, _ := releasedFile(t, 1, 0)
+		if name == "missing" {
+			must(t, os.Remove(path))
+		}
+		asked := 0
+		l := open(t, Options{Path: path, Check: func(p string) error {
 			asked++
 			if p != path {
 				t.Errorf("asked about %s", p)
 			}
-			return step.verdict
+			return c.verdict
 		}})
+		tidy(t, l)
+		_, found := lookup(t, l, "acme", "e0")
 		aside, err := filepath.Glob(path + ".corrupt-*")
-		if err != nil || asked != step.asked || len(aside) != step.aside {
-			t.Errorf("start %d: asked %d times, moved aside: %v (%v); want %+v", i, asked, aside, err, step)
+		if err != nil || asked != c.asked || len(aside) != c.aside || found != (c.verdict == nil) {
+			t.Errorf("%s: asked %d times, moved aside: %v (%v), migrated: %t; want %+v", name, asked, aside, err, found, c)
 		}
-		l.Record(sampleEvent("e"), sampleEntry(1))
-		must(t, l.Close())
+	}
+}
+
+// INV datafile-lack-is-no-damage: a file that cannot be checked stays where it is.
+func TestLog_lackIsNoDamage(t *testing.T) {
+	t.Parallel()
+	path, _ := releasedFile(t, 1, 0)
+	for _, lack := range []error{syscall.ENOMEM, syscall.EMFILE, syscall.EACCES} {
+		_, err := Open(Options{Path: path, Check: func(string) error { return fmt.Errorf("map: %w", lack) }})
+		if aside, _ := filepath.Glob(path + ".corrupt-*"); !errors.Is(err, lack) || errors.Is(err, errDamaged) || len(aside) > 0 {
+			t.Errorf("%v: %v, moved aside: %v", lack, err, aside)
+		}
 	}
 }
