@@ -10,26 +10,26 @@ import (
 	"example.com/belfry/dispatch/history/query"
 )
 
-// settledHistory wraps the attempt log for queries. Each read first waits for the records of outbox commands that
+// settledHistory wraps the log of attempts for queries. Each read first waits for the records of outbox commands that
 // are still in progress.
 type settledHistory struct {
 	*history.Log
 	dispatcher *dispatch.Dispatcher
 }
 
-// Lookup returns an event from the attempt log.
+// Lookup returns an event from the log.
 func (h settledHistory) Lookup(account, eventID string) (event.Record, bool, error) {
 	h.dispatcher.AwaitRecords(account, eventID)
 	return h.Log.Lookup(account, eventID)
 }
 
-// Scan implements query.Attempts.
+// Scan implements query.Log.
 func (h settledHistory) Scan(account string, f *event.Filter, after event.Ref, limit int) (event.Scan, error) {
 	h.dispatcher.AwaitRecords(account, "")
 	return h.Log.Scan(account, f, after, limit)
 }
 
-// Find implements query.Finder.
+// Find implements query.Log.
 func (h settledHistory) Find(ctx context.Context, account string, f *event.Filter, after event.Ref, limit int) (event.Hits, error) {
 	h.dispatcher.AwaitRecords(account, "")
 	return h.Log.Find(ctx, account, f, after, limit)

@@ -11,11 +11,6 @@ import (
 // methodBody is the peer call for the body of a request.
 const methodBody = "events.body"
 
-// BodyLog returns the bodies of requests. Options.Attempts may implement it; otherwise no body is found.
-type BodyLog interface {
-	Body(event.RequestRef) (body []byte, kept bool, err error)
-}
-
 // Body returns the body of an attempt, from any node that has it. CodeNotFound: there is
 // no such attempt, or its body is not kept.
 func (s *Service) Body(ctx context.Context, account string, ref event.AttemptRef) (event.SentBody, error) {
@@ -58,11 +53,7 @@ func (s *Service) Body(ctx context.Context, account string, ref event.AttemptRef
 
 // serveBody answers methodBody; nil: it is not kept.
 func (s *Service) serveBody(_ context.Context, q event.RequestRef) ([]byte, error) {
-	log, ok := s.o.Attempts.(BodyLog)
-	if !ok {
-		return nil, nil
-	}
-	body, kept, err := log.Body(q)
+	body, kept, err := s.o.Attempts.Body(q)
 	if !kept {
 		return nil, err
 	}

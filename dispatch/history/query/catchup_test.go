@@ -26,17 +26,13 @@ func (h *nodeLog) LookupAt(_, eventID string, at time.Time) (event.Record, bool,
 
 // expiring is a log of unmatched events that has none, and reaches back to a time.
 type expiring struct {
-	Unmatched
+	emptyLog
 	to time.Time
 }
 
 func (e expiring) Gaps(string) []event.Gap { return []event.Gap{{Reason: event.GapExpired, To: e.to}} }
 
 func (expiring) Lookup(_, _ string) (event.Record, bool, error) { return event.Record{}, false, nil }
-
-func (expiring) Scan(string, *event.Filter, event.Ref, int) (event.Scan, error) {
-	return event.Scan{Done: true}, nil
-}
 
 // catcher is a resender with the subscription s of the profile p, which is younger than all events.
 // Its histories never learn of what it sends, like those of nodes that were lost.

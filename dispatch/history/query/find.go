@@ -15,11 +15,6 @@ import (
 // PendingSearch is how long one search reads pending events, which have no index.
 const PendingSearch = time.Second
 
-// Finder finds events of this node by a value. It is history.Log.
-type Finder interface {
-	Find(ctx context.Context, account string, f *event.Filter, after event.Ref, limit int) (event.Hits, error)
-}
-
 // Find returns the newest events with a value, of one account or of event.AnyAccount.
 // Unlike a page of Search it has all that was found, however far each source has looked.
 func (s *Service) Find(ctx context.Context, account, text string, limit int) (event.Found, error) {
@@ -100,7 +95,7 @@ func (q *inquiry) find(ctx context.Context, x scanQuery) (sources []event.Hits, 
 
 // serveFind answers methodFind.
 func (s *Service) serveFind(ctx context.Context, q scanQuery) (sources []event.Hits, err error) {
-	for _, log := range []Finder{s.o.Attempted, s.o.Unmatched} {
+	for _, log := range []Log{s.o.Attempts, s.o.Unmatched} {
 		if log == nil {
 			continue
 		}

@@ -113,7 +113,10 @@ func TestService_Event_foundWhileOutboxBehind(t *testing.T) {
 }
 
 // searchedLog has no events. after is called when it has been searched.
-type searchedLog struct{ after func() }
+type searchedLog struct {
+	emptyLog
+	after func()
+}
 
 func (l searchedLog) Find(context.Context, string, *event.Filter, event.Ref, int) (event.Hits, error) {
 	l.after()
@@ -129,7 +132,7 @@ func TestService_Find_deliveredMeanwhile(t *testing.T) {
 	deliver := func() {
 		gs.Must(0, &outbox.Settle{At: ref(2).AcceptedAt, Settlements: []outbox.Settlement{{DeliveryID: "d", Epoch: 1, Attempt: 1, Status: event.StatusDelivered}}})
 	}
-	s := newService(t, Options{Outbox: gs.Set, Peers: func() []string { return nil }, Deliveries: dispatcher{record: event.Record{Event: e}}, Attempted: searchedLog{deliver}})
+	s := newService(t, Options{Outbox: gs.Set, Peers: func() []string { return nil }, Deliveries: dispatcher{record: event.Record{Event: e}}, Attempts: searchedLog{after: deliver}})
 	if found, err := s.Find(t.Context(), "a", "m-1", 5); err != nil || len(found.Records) != 1 || gs.Store(0).Pending() != 0 {
 		t.Errorf("%+v, %v, with %d pending", found, err, gs.Store(0).Pending())
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"time"
 
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/event"
@@ -41,6 +42,25 @@ func (d dispatcher) Destinations(_ context.Context, account string, profileIDs [
 	return d.destinations(account, profileIDs)
 }
 
+// emptyLog is a history log without records. Fakes embed it for what they are not asked.
+type emptyLog struct{}
+
+func (emptyLog) Scan(string, *event.Filter, event.Ref, int) (event.Scan, error) {
+	return event.Scan{Done: true}, nil
+}
+
+func (emptyLog) Find(context.Context, string, *event.Filter, event.Ref, int) (event.Hits, error) {
+	return event.Hits{}, nil
+}
+
+func (emptyLog) LookupAt(string, string, time.Time) (event.Record, bool, error) {
+	return event.Record{}, false, nil
+}
+
+func (emptyLog) Gaps(string) []event.Gap { return nil }
+
+func (emptyLog) Body(event.RequestRef) (body []byte, kept bool, _ error) { return nil, false, nil }
+
 // newService is New for a node whose outbox and history are empty, unless o has them.
 func newService(tb testing.TB, o Options) *Service {
 	tb.Helper()
@@ -48,7 +68,7 @@ func newService(tb testing.TB, o Options) *Service {
 		o.Outbox = outbox.NewSet(dispatchtest.OpenOutbox(tb), nil)
 	}
 	if o.Attempts == nil {
-		o.Attempts = &nodeLog{}
+		o.Attempts = emptyLog{}
 	}
 	return New(o)
 }

@@ -92,12 +92,6 @@ func (q *inquiry) absence() (c event.Coverage) {
 	return c
 }
 
-// GapLog knows which parts of an account's history it lacks. Options.Attempts and
-// Options.Unmatched may implement it; otherwise their gaps are not reported.
-type GapLog interface {
-	Gaps(account string) []event.Gap
-}
-
 // logGaps are those of a node's two logs.
 type logGaps struct {
 	Attempts  []event.Gap `json:"attempts"`
@@ -106,14 +100,12 @@ type logGaps struct {
 
 // serveGaps answers methodGaps.
 func (s *Service) serveGaps(_ context.Context, account string) (g logGaps, _ error) {
-	if log, ok := s.o.Attempts.(GapLog); ok {
-		g.Attempts = log.Gaps(account)
-	}
+	g.Attempts = s.o.Attempts.Gaps(account)
 	if s.o.Uncopied != nil { // first, since these become losses of the log
 		g.Unmatched = s.o.Uncopied(account, nil)
 	}
-	if log, ok := s.o.Unmatched.(GapLog); ok {
-		g.Unmatched = append(g.Unmatched, log.Gaps(account)...)
+	if s.o.Unmatched != nil {
+		g.Unmatched = append(g.Unmatched, s.o.Unmatched.Gaps(account)...)
 	}
 	return g, nil
 }

@@ -21,6 +21,7 @@ import (
 
 // holder is the history of one node, which may have event e1 of account a.
 type holder struct {
+	emptyLog
 	Deliveries
 	record event.Record
 	body   []byte
@@ -56,6 +57,9 @@ func (h *holder) Scan(_ string, f *event.Filter, after event.Ref, _ int) (event.
 }
 
 func (h *holder) Find(context.Context, string, *event.Filter, event.Ref, int) (event.Hits, error) {
+	if h.record.ID == "" {
+		return event.Hits{}, nil
+	}
 	return event.Hits{Hits: []event.Hit{{Account: "a", Ref: hitOf(&h.record).Ref}}}, nil
 }
 
@@ -64,10 +68,6 @@ type unmatchedLog struct{ holder }
 
 func (*unmatchedLog) Lookup(string, string) (event.Record, bool, error) {
 	return event.Record{}, false, nil
-}
-
-func (*unmatchedLog) Find(context.Context, string, *event.Filter, event.Ref, int) (event.Hits, error) {
-	return event.Hits{}, nil
 }
 
 // trio is n1, which asks, with n2 and n3. Each record is on two of them. Account a was created at ref(0).
@@ -305,7 +305,7 @@ func TestService_unknownEndIsAGap(t *testing.T) {
 	t.Parallel()
 	for status, want := range map[event.Status][]event.GapReason{event.StatusRetrying: {event.GapLost}, event.StatusDelivered: nil} {
 		c := newTrio(t)
-		c.logs[0].record, c.o.Attempted = tried(status), &c.logs[0]
+		c.logs[0].record = tried(status)
 		for _, f := range []event.Filter{{}, {EventID: "e1"}, {Search: "e1"}} {
 			page, err := c.Search(t.Context(), "a", f, event.Ref{}, 10)
 			if err != nil || len(page.Records) != 1 || !slices.Equal(reasons(page.Coverage), want) {

@@ -101,12 +101,6 @@ type occurrenceQuery struct {
 	At      event.Ref `json:"at"`
 }
 
-// DatedLog tells events with the same id apart by when they were accepted. Options.Attempts and
-// Options.Unmatched may implement it; otherwise only one event of an id is read from them.
-type DatedLog interface {
-	LookupAt(account, eventID string, acceptedAt time.Time) (event.Record, bool, error)
-}
-
 // serveOccurrence answers methodOccurrence with the event that has an id and a time. For deliveries in the outbox
 // it returns only their ids.
 func (s *Service) serveOccurrence(_ context.Context, q occurrenceQuery) (rec event.Record, _ error) {
@@ -116,8 +110,8 @@ func (s *Service) serveOccurrence(_ context.Context, q occurrenceQuery) (rec eve
 			rec.Event, rec.Deliveries = held[i].Event, append(rec.Deliveries, event.Delivery{DeliveryID: held[i].ID})
 		}
 	}
-	for _, log := range []Attempts{s.o.Attempts, s.o.Unmatched} {
-		if log, ok := log.(DatedLog); ok {
+	for _, log := range []Log{s.o.Attempts, s.o.Unmatched} {
+		if log != nil {
 			logged, _, failed := log.LookupAt(q.Account, q.At.EventID, q.At.AcceptedAt)
 			mergeRecord(&rec, logged)
 			err = cmp.Or(err, failed)

@@ -168,7 +168,7 @@ func (q *inquiry) searchID(ctx context.Context, x scanQuery) (page event.Page, e
 
 // serveScan answers methodScan.
 func (s *Service) serveScan(_ context.Context, q scanQuery) (event.Scan, error) {
-	var logs []Attempts
+	var logs []Log
 	if q.Filter.Status != event.OnlyUnmatched {
 		logs = append(logs, s.o.Attempts)
 	}

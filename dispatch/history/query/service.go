@@ -53,9 +53,27 @@ type Deliveries interface {
 	Test(ctx context.Context, account, profileID, channel, name string) (event.TestReport, error)
 }
 
-// Attempts searches the attempts of this node. It is history.Log.
-type Attempts interface {
+// Log is what both history logs of this node can be asked; see history.Log.
+type Log interface {
+	// Scan lists the events that fit a filter, and Find those with a value.
 	Scan(account string, f *event.Filter, after event.Ref, limit int) (event.Scan, error)
+	Find(ctx context.Context, account string, f *event.Filter, after event.Ref, limit int) (event.Hits, error)
+	// LookupAt tells events with the same id apart by when they were accepted.
+	LookupAt(account, eventID string, acceptedAt time.Time) (event.Record, bool, error)
+	// Gaps returns the parts of an account's history that the log lacks.
+	Gaps(account string) []event.Gap
+}
+
+// Attempts is the log of attempts, which also has the bodies of requests.
+type Attempts interface {
+	Log
+	Body(event.RequestRef) (body []byte, kept bool, err error)
+}
+
+// Unmatched is the log of events without deliveries.
+type Unmatched interface {
+	Log
+	Lookup(account, eventID string) (event.Record, bool, error)
 }
 
 // Config is the configuration that a match is explained from.
@@ -107,8 +125,6 @@ type Options struct {
 	// LookupHistory reads an event from Attempts alone, for Recorded. If it is nil, Deliveries is asked, which adds
 	// the state of the outbox.
 	LookupHistory func(account, eventID string) (event.Record, bool, error)
-	// Attempted finds the events of Attempts by a value. nil: none are found.
-	Attempted Finder
 	// Unmatched nil: events without deliveries are not kept.
 	Unmatched Unmatched
 	// Subscription and ListProfiles read the config: for events without deliveries, and

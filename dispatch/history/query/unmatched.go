@@ -9,14 +9,6 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// Unmatched has the events without deliveries. It is
-// history.Unmatched.
-type Unmatched interface {
-	Attempts
-	Finder
-	Lookup(account, eventID string) (event.Record, bool, error)
-}
-
 // lookup is what this node alone knows of an event. Its Channel is empty if that is nothing.
 func (s *Service) lookup(account, eventID string) (rec event.Record, found bool, err error) {
 	if rec, found = s.o.Deliveries.Lookup(account, eventID); !found && s.o.Unmatched != nil {

@@ -20,6 +20,7 @@ import (
 
 // delivered is a history that has the same delivered events for every account.
 type delivered struct {
+	emptyLog
 	Deliveries
 	since time.Time
 	sizes []int // of their payloads, oldest first

@@ -20,6 +20,7 @@ import (
 
 // nodeLog is the history of one node.
 type nodeLog struct {
+	emptyLog
 	Deliveries
 	records []event.Record
 }
