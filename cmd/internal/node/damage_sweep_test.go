@@ -17,8 +17,6 @@ import (
 	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/dispatch/boltfile"
 	"example.com/belfry/dispatch/dispatchtest"
-	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/history"
 	"example.com/belfry/fsm/keyring"
 )
 
@@ -59,17 +57,14 @@ func openAll(t *testing.T, tn *nodetest.Node) (is whatIsStored, err error) {
 	return is, nil
 }
 
-// writeReleasedHistory makes the file that a node keeps until all are upgraded.
+// writeReleasedHistory puts the history file of a node of release 0.1 at path.
 func writeReleasedHistory(t *testing.T, path string) {
 	t.Helper()
-	l, err := history.Open(history.Options{Path: path, Downgradable: func() bool { return true }})
+	b, err := os.ReadFile(filepath.Join(releasedNode(t, releasedFolder), "attempts.db"))
+	if err == nil {
+		err = os.WriteFile(path, b, 0o600)
+	}
 	if err != nil {
-		t.Fatal(err)
-	}
-	for i := range 20 {
-		l.Record(&event.Event{Account: "default", ID: fmt.Sprint("e", i), Payload: []byte(`{}`)}, history.Entry{AcceptedAt: time.Now()})
-	}
-	if err := l.Close(); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -77,7 +72,7 @@ func writeReleasedHistory(t *testing.T, path string) {
 // One bit, wherever it is, and a file that was cut off anywhere, change nothing
 // that a node knows, or it does not start and says which file it is and what to
 // do. INV fsm-file-intact, outbox-rows-checksummed,
-// attemptlog-damaged-file-unopened.
+// history-damaged-file-unopened.
 //
 //test:long
 func TestOpenStores_damaged(t *testing.T) {
@@ -114,7 +109,7 @@ func TestOpenStores_damaged(t *testing.T) {
 			broken := boltfile.Check(path) != nil
 			is, err := openAll(t, tn)
 			aside, gerr := filepath.Glob(path + ".corrupt-*")
-			if gerr != nil || broken && err == nil && len(aside) != 1 { // INV attemptlog-damaged-file-unopened
+			if gerr != nil || broken && err == nil && len(aside) != 1 { // INV history-damaged-file-unopened
 				t.Errorf("%s: bbolt was given the file (%v)", what, gerr)
 			}
 			for _, p := range aside {

@@ -45,6 +45,20 @@ func (crowdedRecords) Scan(string, *event.Filter, event.Ref, int) (event.Scan, e
 	return event.Scan{Done: true}, nil
 }
 
+func (crowdedRecords) Find(context.Context, string, *event.Filter, event.Ref, int) (event.Hits, error) {
+	return event.Hits{}, nil
+}
+
+func (crowdedRecords) LookupAt(string, string, time.Time) (event.Record, bool, error) {
+	return event.Record{}, false, nil
+}
+
+func (crowdedRecords) Gaps(string) []event.Gap { return nil }
+
+func (crowdedRecords) Body(event.RequestRef) (body []byte, kept bool, _ error) {
+	return nil, false, nil
+}
+
 // crowdedFigures are the event plane of one node, whose config is still missing: figures of n profiles for the
 // last minutes, p00000 the one that fails most, and a backlog of as many of them
 // as an answer tells of.
