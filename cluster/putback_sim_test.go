@@ -85,6 +85,8 @@ func TestPutBack_restarted(t *testing.T) {
 
 // INV cluster-asks-before-denial. Two machines are put back to when they were the whole cluster. They
 // elect a leader that does not know the third node, which alone has the later entries.
+//
+//test:long
 func TestPutBack_formerMajority(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

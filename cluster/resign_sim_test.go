@@ -139,7 +139,7 @@ func intakeReturns(t *testing.T, s *sim, links badLinks) {
 
 // TestResign: INV cluster-resign-without-links, intake is back within five seconds and stays.
 //
-//test:long 5_nodes.*
+//test:long (5_nodes.*|.*_in|.*_out)
 func TestResign(t *testing.T) {
 	t.Parallel()
 	eachBadLinks(t, 3, intakeReturns)
@@ -147,6 +147,8 @@ func TestResign(t *testing.T) {
 }
 
 // TestResign_oneGroup: the same when the slow node leads only one group, even an idle one.
+//
+//test:long not_(config|events)/.*KiB.*
 func TestResign_oneGroup(t *testing.T) {
 	t.Parallel()
 	for _, other := range []string{"config", "events"} {

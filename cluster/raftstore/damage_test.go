@@ -210,7 +210,7 @@ func filled(t *testing.T, kind string, entries uint64) (string, image, answers) 
 
 // INV raftstore-entry-intact, raftstore-vote-remembered: one bit, wherever it is, changes no answer.
 //
-//test:long wal
+//test:long
 func TestOpen_bits(t *testing.T) {
 	t.Parallel()
 	for _, kind := range []string{LogBolt, LogWAL} {
