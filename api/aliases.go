@@ -4,14 +4,42 @@ import (
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/cluster"
 	"example.com/belfry/api/internal/rest"
-	"example.com/belfry/api/internal/subscriptions"
 )
 
+// What a node fills in to make a Server. Package rest declares these, since all areas read them.
 type (
-	// ConnectionTest is the outcome of a connection test: Success, or FailReasons and a Hint.
-	ConnectionTest = subscriptions.ConnectionTest
-	// SignOut is the end of a session that no quorum has confirmed yet: its Token, Actor and Account.
-	SignOut = rest.SignOut
+	// Options says what a Server works with.
+	Options = rest.Options
+	// Limits bounds what one request and one caller can take.
+	Limits = rest.Limits
+	// Check is one named readiness check.
+	Check = rest.Check
+	// MetricsAccess says who may read GET /metrics.
+	MetricsAccess = rest.MetricsAccess
+	// SingleSignOn lets the operator's staff sign in through an OpenID Connect provider.
+	SingleSignOn = rest.SingleSignOn
+	// ConnectionTest is the outcome of a connection test.
+	ConnectionTest = rest.ConnectionTest
+	// Members is what the API asks of the node's membership.
+	Members = rest.Members
+	// Tracer records posts of events in distributed traces.
+	Tracer = rest.Tracer
+	// Puller serves the receivers of pull profiles.
+	Puller = rest.Puller
+	// MasterKeys looks at the master keys of all nodes, and changes the one in use.
+	MasterKeys = rest.MasterKeys
+	// Cluster is the node's membership, and how current its reads are.
+	Cluster = rest.Cluster
+	// ConfigWriter proposes changes.
+	ConfigWriter = rest.ConfigWriter
+	// Events is the event plane as the API sees it.
+	Events = rest.Events
+	// Erasures starts and reads the jobs that erase events.
+	Erasures = rest.Erasures
+)
+
+// The types of package client that a node fills in.
+type (
 	// NodeStatus is a member of the cluster.
 	NodeStatus = client.Node
 	// PartitionStatus is a group of destinations and the node that delivers to them.
@@ -65,6 +93,3 @@ const (
 	GroupConfig = cluster.GroupConfig
 	GroupEvents = cluster.GroupEvents
 )
-
-// AnyOrigin as one of Options.Origins allows every page.
-const AnyOrigin = rest.AnyOrigin

@@ -1,12 +1,12 @@
 package api
 
 import (
-	"example.com/belfry/api/internal/passhash"
-	"example.com/belfry/api/internal/rest"
-)
+	"github.com/hashicorp/go-hclog"
 
-// MinAdminKey is the least length of a key that was not made by NewKey.
-const MinAdminKey = rest.MinAdminKey
+	"example.com/belfry/api/internal/accounts"
+	"example.com/belfry/api/internal/rest"
+	"example.com/belfry/fsm/model"
+)
 
 // HashKey gives the id that finds the row of an API key and the SHA-256 that
 // proves it. Keys made by NewKey carry their id; any other string gets the
@@ -17,5 +17,5 @@ func HashKey(key string) (id string, hash []byte) { return rest.HashKey(key) }
 // be shown once; only id and hash are stored.
 func NewKey() (key, id string, hash []byte) { return rest.NewKey() }
 
-// HashPassword hashes a password with argon2id and returns the PHC string.
-func HashPassword(password string) string { return passhash.Hash(password) }
+// LogAuditRecord writes r to log at level info, with the field names that the API uses.
+func LogAuditRecord(log hclog.Logger, r model.AuditRecord) { accounts.LogRecord(log, r) }

@@ -9,8 +9,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
-
 	"example.com/belfry/api/internal/rest"
 )
 
@@ -33,25 +31,13 @@ func (h *healthHandler) routes() []rest.Route {
 	}
 }
 
-// StartingServer returns an http.Server like [Server.HTTPServer], for a node that cannot call [New]
-// yet. GET /livez succeeds, GET /readyz fails with the error of reason, and all other requests
-// get 503 with Retry-After.
-func StartingServer(nodeID string, limits Limits, log hclog.Logger, reason func(context.Context) error) *http.Server {
-	limits.fill()
-	s := &Server{o: Options{Limits: limits}, log: log.Named("api")}
-	probes := &healthHandler{checks: []Check{{Name: "start", Run: reason}}, draining: &s.draining}
-	server := s.HTTPServer("")
-	server.Handler = rest.StartingHandler(nodeID, s.log, probes.routes())
-	return server
-}
-
 // SetDraining makes GET /readyz fail, so that load balancers send no more
 // requests, and ends the live tails, which would hold up the end of the node,
 // while all other routes still answer. It is safe at any time.
 func (s *Server) SetDraining(draining bool) {
 	s.draining.Store(draining)
-	s.tails.Drain(draining)
-	s.polls.Drain(draining)
+	s.router.Tails.Drain(draining)
+	s.router.Polls.Drain(draining)
 }
 
 // livez answers 200 as long as the node works, be it slow or without a quorum.
@@ -150,11 +136,4 @@ func (h *healthHandler) check(ctx context.Context, balancer bool) readyOut {
 		}
 	}
 	return out
-}
-
-// Check is one named readiness check.
-type Check struct {
-	Name string
-	// Run returns nil when the check passes. Its error text is shown.
-	Run func(ctx context.Context) error
 }

@@ -175,7 +175,7 @@ func TestReady_balancer(t *testing.T) {
 
 func TestStartingServer(t *testing.T) {
 	t.Parallel()
-	server := api.StartingServer("n1", api.Limits{IdleTimeout: time.Hour}, hclog.NewNullLogger(), func(context.Context) error { return errors.New("it waits") })
+	server := api.StartingServer("n1", time.Hour, hclog.NewNullLogger(), func(context.Context) error { return errors.New("it waits") })
 	if server.IdleTimeout != time.Hour || server.ReadHeaderTimeout == 0 {
 		t.Errorf("timeouts: idle %s, header %s", server.IdleTimeout, server.ReadHeaderTimeout)
 	}

@@ -86,7 +86,6 @@ func (c slowCollector) Collect(chan<- prometheus.Metric) { <-c }
 // at once.
 func TestMetrics_page(t *testing.T) {
 	t.Parallel()
-	apitest.New(t, func(o *api.Options) { o.Gatherer, o.Registerer = nil, nil }).Must(t, "GET", "/metrics", "", "", 503)
 	synctest.Test(t, func(t *testing.T) {
 		gate := make(chan struct{})
 		h := apitest.New(t)

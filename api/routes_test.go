@@ -65,7 +65,19 @@ func TestRegister_refusesIncompleteRows(t *testing.T) {
 	if err := apitest.New(t).Router.Register([]rest.Route{ok}); err != nil {
 		t.Errorf("a complete row is refused: %v", err)
 	}
-	if _, err := api.New(api.Options{}); err == nil {
-		t.Error("New takes empty Options")
+}
+
+func TestNew_namesMissingDependency(t *testing.T) {
+	t.Parallel()
+	for name, remove := range map[string]func(*api.Options){
+		"Reader": func(o *api.Options) { *o = api.Options{} },
+		"Puller": func(o *api.Options) { o.Puller = nil },
+		"Drill":  func(o *api.Options) { o.Drill = nil },
+	} {
+		o := apitest.New(t).Options
+		remove(&o)
+		if _, err := api.New(o); err == nil || !strings.Contains(err.Error(), "Options."+name) {
+			t.Errorf("without %s: %v", name, err)
+		}
 	}
 }

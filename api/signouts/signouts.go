@@ -10,7 +10,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"example.com/belfry/api"
+	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/fsm/datafile"
 )
 
@@ -24,18 +24,18 @@ const (
 // File is the path of the file. It holds no secrets: a token cannot be made from its id.
 type File string
 
-var _ api.SignOutStore = File("")
+var _ rest.SignOutStore = File("")
 
 // In returns the file of a data directory.
 func In(dataDir string) File { return File(filepath.Join(dataDir, fileName)) }
 
 type content struct {
-	Format   int           `json:"format"`
-	SignOuts []api.SignOut `json:"signOuts"`
+	Format   int            `json:"format"`
+	SignOuts []rest.SignOut `json:"signOuts"`
 }
 
 // Load returns nothing when there is no file.
-func (f File) Load() ([]api.SignOut, error) {
+func (f File) Load() ([]rest.SignOut, error) {
 	b, err := os.ReadFile(string(f))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -54,7 +54,7 @@ func (f File) Load() ([]api.SignOut, error) {
 }
 
 // Save replaces the file atomically, or removes it if there are no sign-outs.
-func (f File) Save(all []api.SignOut) error {
+func (f File) Save(all []rest.SignOut) error {
 	if len(all) == 0 {
 		if err := os.Remove(string(f)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err

@@ -8,22 +8,22 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"example.com/belfry/api"
+	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/fsm/model"
 )
 
 func TestFile(t *testing.T) {
 	t.Parallel()
 	f := In(t.TempDir())
-	want := func(all []api.SignOut) {
+	want := func(all []rest.SignOut) {
 		t.Helper()
 		if got, err := f.Load(); err != nil || !cmp.Equal(got, all) {
 			t.Errorf("kept %+v, %v; want %+v", got, err, all)
 		}
 	}
 	want(nil)
-	one := api.SignOut{Token: model.RevokedToken{ID: "t1", Until: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}, Actor: model.Actor{Name: "user:ana", From: "192.0.2.1"}, Account: "acme"}
-	for _, all := range [][]api.SignOut{{one}, {one, {Token: model.RevokedToken{ID: "t2"}}}, nil, nil} {
+	one := rest.SignOut{Token: model.RevokedToken{ID: "t1", Until: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}, Actor: model.Actor{Name: "user:ana", From: "192.0.2.1"}, Account: "acme"}
+	for _, all := range [][]rest.SignOut{{one}, {one, {Token: model.RevokedToken{ID: "t2"}}}, nil, nil} {
 		if err := f.Save(all); err != nil {
 			t.Fatal(err)
 		}

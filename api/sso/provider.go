@@ -134,7 +134,7 @@ func authStyle(provider *oidc.Provider) oauth2.AuthStyle {
 	return oauth2.AuthStyleInHeader
 }
 
-// SignInURL implements api.IdentityProvider.
+// SignInURL implements rest.IdentityProvider.
 func (p *Provider) SignInURL(ctx context.Context, state, nonce, verifier string) (string, error) {
 	d, err := p.discover(ctx, p.current.Load())
 	if err != nil {
@@ -143,7 +143,7 @@ func (p *Provider) SignInURL(ctx context.Context, state, nonce, verifier string)
 	return d.oauth.AuthCodeURL(state, oidc.Nonce(nonce), oauth2.S256ChallengeOption(verifier)), nil
 }
 
-// Identify implements api.IdentityProvider.
+// Identify implements rest.IdentityProvider.
 func (p *Provider) Identify(ctx context.Context, code model.Secret, nonce, verifier string) (model.Person, error) {
 	s := p.current.Load()
 	ctx, cancel := context.WithTimeout(oidc.ClientContext(ctx, s.client), stepTimeout)

@@ -19,7 +19,7 @@ const (
 // is half of the time allowed for the warning about a single deletion.
 const maxDropWait = 125 * time.Millisecond
 
-// Drops implements api.Drops with the replicas of this node.
+// Drops implements the API's Drops with the replicas of this node.
 type Drops struct {
 	Config        Accounts
 	Outboxes      *outbox.Set

@@ -10,19 +10,25 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// Events implements api.Events.
+// Publisher accepts events under the names that they are stored with.
+type Publisher interface {
+	Publish(ctx context.Context, es []*event.Event) ([]event.Receipt, error)
+	PublishInParts(ctx context.Context, es []*event.Event) ([]event.Receipt, error)
+	Repeats(e *event.Event) bool
+	CountUnpublished(rejected, refused int)
+}
+
+// Events implements the API's Events.
 type Events struct {
 	Queries
 
-	Publisher interface {
-		Publish(ctx context.Context, es []*event.Event) ([]event.Receipt, error)
-		Repeats(e *event.Event) bool
-	}
+	Publisher Publisher
+	Recorder  *stats.Recorder
 	// MatchedAt returns the config index at which events are matched.
 	MatchedAt func() uint64
 }
 
-// Publish implements api.Events. It rejects the whole request while one of its accounts is
+// Publish implements the API's Events. It rejects the whole request while one of its accounts is
 // newer than MatchedAt: the event would be matched against a config without the account.
 func (t Events) Publish(ctx context.Context, es []*event.Event) ([]event.Receipt, error) {
 	return t.publish(ctx, es, t.Publisher.Publish)
@@ -75,27 +81,17 @@ func (t Events) Repeats(e *event.Event) bool {
 	return t.Publisher.Repeats(&of)
 }
 
-// Batches implements api.Batches.
-type Batches struct {
-	Events    Events
-	Publisher interface {
-		PublishInParts(ctx context.Context, es []*event.Event) ([]event.Receipt, error)
-		CountUnpublished(rejected, refused int)
-	}
-	Recorder *stats.Recorder
-}
-
-// PublishInParts is like Events.Publish, for events that need not be accepted atomically.
-func (t Batches) PublishInParts(ctx context.Context, es []*event.Event) ([]event.Receipt, error) {
-	return t.Events.publish(ctx, es, t.Publisher.PublishInParts)
+// PublishInParts is like Publish, for events that need not be accepted atomically.
+func (t Events) PublishInParts(ctx context.Context, es []*event.Event) ([]event.Receipt, error) {
+	return t.publish(ctx, es, t.Publisher.PublishInParts)
 }
 
 // Count counts events that were not published.
-func (t Batches) Count(rejected, refused int) { t.Publisher.CountUnpublished(rejected, refused) }
+func (t Events) Count(rejected, refused int) { t.Publisher.CountUnpublished(rejected, refused) }
 
 // Rejected counts rejected events for the health report of their account.
-func (t Batches) Rejected(r event.Rejection) {
-	r.Account = t.Events.name(r.Account)
+func (t Events) Rejected(r event.Rejection) {
+	r.Account = t.name(r.Account)
 	t.Recorder.Rejected(r)
 }
 

@@ -8,19 +8,19 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// Stats implements api.Watcher. Deleted accounts count in the total of all, but are not listed.
+// Stats implements the API's Watcher. Deleted accounts count in the total of all, but are not listed.
 func (q Queries) Stats(ctx context.Context, account string, window time.Duration) (event.Stats, error) {
 	st, err := q.Service.Stats(ctx, q.name(account), window)
 	st.Accounts = firstKept(st.Accounts, len(st.Accounts), func(a *event.AccountStats) bool { return q.identify(&a.Account, &a.AccountName) })
 	return st, err
 }
 
-// Series implements api.Watcher.
+// Series implements the API's Watcher.
 func (q Queries) Series(ctx context.Context, account, profileID string, window time.Duration) (event.Series, error) {
 	return q.Service.Series(ctx, q.name(account), profileID, window)
 }
 
-// Usage implements api.Meter. That of a deleted account is only among that of all.
+// Usage implements the API's Watcher. That of a deleted account is only among that of all.
 func (q Queries) Usage(ctx context.Context, account string, first, last time.Time) event.Usage {
 	u := q.Service.Usage(ctx, q.name(account), first, last)
 	days := u.Days

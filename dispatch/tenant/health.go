@@ -5,7 +5,7 @@ import (
 	"example.com/belfry/dispatch/stats"
 )
 
-// Health implements api.EventHealth.
+// Health implements the API's EventHealth.
 type Health struct {
 	Queries
 

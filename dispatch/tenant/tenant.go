@@ -7,7 +7,6 @@ import (
 	"context"
 	"slices"
 
-	"example.com/belfry/api"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -52,18 +51,21 @@ func eventName(config Accounts, id string) string {
 	return a.EventName()
 }
 
-// Puller implements api.Puller.
+// Puller implements the API's Puller.
 type Puller struct {
 	Config Accounts
-	Next   api.Puller
+	Next   interface {
+		Poll(ctx context.Context, account, profileID string, q event.Poll) (event.PollPage, error)
+		Confirm(ctx context.Context, account, profileID, cursor string) (event.Confirmation, error)
+	}
 }
 
-// Poll implements api.Puller.
+// Poll implements the API's Puller.
 func (p Puller) Poll(ctx context.Context, account, profileID string, q event.Poll) (event.PollPage, error) {
 	return p.Next.Poll(ctx, eventName(p.Config, account), profileID, q)
 }
 
-// Confirm implements api.Puller.
+// Confirm implements the API's Puller.
 func (p Puller) Confirm(ctx context.Context, account, profileID, cursor string) (event.Confirmation, error) {
 	return p.Next.Confirm(ctx, eventName(p.Config, account), profileID, cursor)
 }

@@ -36,6 +36,8 @@ func TestLookup(t *testing.T) {
 
 // takes notes under which names events are published.
 type takes struct {
+	Publisher
+
 	accounts []string
 }
 
@@ -53,7 +55,7 @@ func TestEvents(t *testing.T) {
 	p := &takes{}
 	config := accountsOf{"old": {ID: "old"}, "new": {ID: "new", Generation: 17, Meta: model.Meta{CreatedIndex: 17}}}
 	index := uint64(16)
-	plane := Events{Queries{config, query.New(query.Options{Stats: stats.New(stats.Options{})})}, p, func() uint64 { return index }}
+	plane := Events{Queries: Queries{config, query.New(query.Options{Stats: stats.New(stats.Options{})})}, Publisher: p, MatchedAt: func() uint64 { return index }}
 	publish := func(account string, want model.Code) {
 		t.Helper()
 		e := &event.Event{Account: account}

@@ -17,8 +17,8 @@ const (
 
 // accountHandler serves accounts.
 type accountHandler struct {
-	reader   ConfigReader
-	writer   ConfigWriter
+	reader   rest.ConfigReader
+	writer   rest.ConfigWriter
 	lists    *rest.Lister
 	warnings *rest.Reviewer
 }
@@ -56,9 +56,9 @@ func (h *accountHandler) listAccounts(r *rest.Request) error {
 		return err
 	}
 	if r.Sorts() {
-		return rest.RespondSorted(r, l, accountWire, rest.SortedLists.SortedAccounts)
+		return rest.RespondSorted(r, l, accountWire, rest.ConfigReader.SortedAccounts)
 	}
-	return rest.RespondList(r, l, accountWire, h.reader.ListAccounts, rest.OlderLists.AccountsBefore)
+	return rest.RespondList(r, l, accountWire, h.reader.ListAccounts, rest.ConfigReader.AccountsBefore)
 }
 
 func (h *accountHandler) createAccount(r *rest.Request) error {

@@ -19,23 +19,11 @@ type auditLog struct {
 }
 
 func (l auditLog) page(page, size int) (model.Page[model.AuditRecord], error) {
-	switch {
-	case l.q.Of != model.AuditOfCurrent:
-		return l.h.deleted.QueryAudit(l.q, page, size)
-	case l.q.In != (model.Period{}):
-		return l.h.periods.ListAuditIn(l.q.Account, l.q.In, page, size)
-	}
-	return l.h.reader.ListAudit(l.q.Account, page, size)
+	return l.h.reader.QueryAudit(l.q, page, size)
 }
 
-func (l auditLog) older(o rest.OlderLists, before uint64, size int) (model.Part[model.AuditRecord], error) {
-	switch {
-	case l.q.Of != model.AuditOfCurrent:
-		return l.h.deleted.QueryAuditBefore(l.q, before, size)
-	case l.q.In != (model.Period{}):
-		return l.h.periods.AuditInBefore(l.q.Account, l.q.In, before, size)
-	}
-	return o.AuditBefore(l.q.Account, before, size)
+func (l auditLog) older(o rest.ConfigReader, before uint64, size int) (model.Part[model.AuditRecord], error) {
+	return o.QueryAuditBefore(l.q, before, size)
 }
 
 // hasDeleted reports whether there are records of deleted accounts among them.
@@ -50,10 +38,8 @@ func (l auditLog) hasDeleted() (bool, error) {
 
 // auditHandler serves audit logs and deleted accounts.
 type auditHandler struct {
-	reader    ConfigReader
-	periods   AuditPeriods
+	reader    rest.ConfigReader
 	named     bool // there is an identity provider, so CSV files get a last column with the names of its users
-	deleted   DeletedAccounts
 	retention time.Duration
 	lists     *rest.Lister
 	exports   *rest.Exporter
@@ -71,7 +57,7 @@ func (h *auditHandler) routes() []rest.Route {
 // INV api-deleted-audit-for-admins: the records of a deleted account need admin:accounts.
 func (h *auditHandler) listAudit(r *rest.Request) error {
 	q := model.AuditQuery{Account: r.Caller.Account}
-	if h.deleted != nil && model.ScopeAdminAccounts.Allows(r.Caller.Scopes) && r.HTTP.Header.Get(rest.HeaderAccount) == "" {
+	if model.ScopeAdminAccounts.Allows(r.Caller.Scopes) && r.HTTP.Header.Get(rest.HeaderAccount) == "" {
 		q.Of = model.AuditOfAll
 	}
 	return h.answerAudit(r, q)
@@ -84,9 +70,6 @@ func (h *auditHandler) answerAudit(r *rest.Request, q model.AuditQuery) error {
 	rest.CheckRange(q.In.From, q.In.To, "", &v)
 	if err := v.Err(); err != nil {
 		return err
-	}
-	if q.In != (model.Period{}) && h.periods == nil {
-		return model.Errorf(model.CodeUnavailable, "this node cannot filter the audit log: omit from and to")
 	}
 	log := auditLog{h, q}
 	if form := r.ExportForm(); form != rest.FormPage {

@@ -18,8 +18,8 @@ type credentialKind[T rest.Versioned, Out any] struct {
 	account     func(T) string
 	read        func(id string) (T, error)
 	page        func(account string, page, size int) (model.Page[T], error)
-	older       func(o rest.OlderLists, account string, before uint64, size int) (model.Part[T], error)
-	sorted      func(lists rest.SortedLists, account string, o model.Order) (model.Page[T], error)
+	older       func(o rest.ConfigReader, account string, before uint64, size int) (model.Part[T], error)
+	sorted      func(lists rest.ConfigReader, account string, o model.Order) (model.Page[T], error)
 	remove      func(ctx context.Context, by model.Actor, account, id string) error
 	removed     func(*rest.Request) // adds warnings; may be nil
 	wire        func(T) Out
@@ -61,12 +61,12 @@ func (k credentialKind[T, Out]) list(r *rest.Request) error {
 		return err
 	}
 	if r.Sorts() {
-		return rest.RespondSorted(r, l, k.wire, func(lists rest.SortedLists, o model.Order) (model.Page[T], error) {
+		return rest.RespondSorted(r, l, k.wire, func(lists rest.ConfigReader, o model.Order) (model.Page[T], error) {
 			return k.sorted(lists, account, o)
 		})
 	}
 	return rest.RespondList(r, l, k.wire, func(page, size int) (model.Page[T], error) { return k.page(account, page, size) },
-		func(o rest.OlderLists, before uint64, size int) (model.Part[T], error) {
+		func(o rest.ConfigReader, before uint64, size int) (model.Part[T], error) {
 			return k.older(o, account, before, size)
 		})
 }
@@ -101,7 +101,7 @@ func (k credentialKind[T, Out]) created(r *rest.Request, account, id string, out
 }
 
 // decodeCredentials reads the body, then what the caller may give away.
-func decodeCredentials(r *rest.Request, config ConfigReader, in any) (by model.Reach, err error) {
+func decodeCredentials(r *rest.Request, config rest.ConfigReader, in any) (by model.Reach, err error) {
 	if err := r.Decode(in); err != nil {
 		return model.Reach{}, err
 	}

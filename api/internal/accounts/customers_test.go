@@ -26,7 +26,7 @@ const (
 // linksOfAccounts refuses links into missing and disabled accounts, as the state machine does.
 type linksOfAccounts struct {
 	apitest.FakePortal
-	reader api.ConfigReader
+	reader rest.ConfigReader
 }
 
 func (f linksOfAccounts) CreatePortalLink(ctx context.Context, by model.Actor, l model.PortalLink) error {
@@ -43,7 +43,8 @@ func (f linksOfAccounts) CreatePortalLink(ctx context.Context, by model.Actor, l
 func customersHarness(t *testing.T) *apitest.Harness {
 	t.Helper()
 	h := apitest.New(t, func(o *api.Options) {
-		o.PortalLinks, o.ReplayAudit = linksOfAccounts{apitest.SamplePortal(), o.Reader}, &apitest.AuditTrail{}
+		o.PortalLinks = linksOfAccounts{apitest.SamplePortal(), o.Reader}
+		new(apitest.AuditTrail).Use(o)
 	})
 	h.AddKey(t, keyCustomers, model.Key{Account: model.DefaultAccount, Scopes: []model.Scope{model.ScopeAdminCustomers}})
 	h.AddKey(t, keyBackend, model.Key{Account: model.DefaultAccount, Scopes: []model.Scope{model.ScopeAdminCustomers, model.ScopeEventsWrite, model.ScopeAdminEvents}})

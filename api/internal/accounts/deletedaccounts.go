@@ -18,32 +18,20 @@ func (h *auditHandler) deletedAccountRoutes() []rest.Route {
 	}
 }
 
-func errNoDeletedAccounts() error {
-	return model.Errorf(model.CodeUnavailable, "this node cannot show deleted accounts")
-}
-
 func (h *auditHandler) listDeletedAccounts(r *rest.Request) error {
 	l, err := h.lists.Listing(r)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case h.deleted == nil:
-		return errNoDeletedAccounts()
 	}
 	return rest.RespondList(r, l, func(d model.DeletedAccount) client.DeletedAccount {
 		return client.DeletedAccount{AccountID: d.ID, Name: d.Name, DeletedAt: d.DeletedAt, DeletedBy: d.DeletedBy, Records: d.Records, KeptUntil: d.CreatedAt.Add(h.retention)}
-	}, h.deleted.ListDeletedAccounts, func(_ rest.OlderLists, before uint64, size int) (model.Part[model.DeletedAccount], error) {
-		return h.deleted.DeletedAccountsBefore(before, size)
-	})
+	}, h.reader.ListDeletedAccounts, rest.ConfigReader.DeletedAccountsBefore)
 }
 
 // listDeletedAudit shows the records of the deleted accounts that had an id.
 func (h *auditHandler) listDeletedAudit(r *rest.Request) error {
-	if h.deleted == nil {
-		return errNoDeletedAccounts()
-	}
 	q := model.AuditQuery{Account: r.Param("deletedId"), Of: model.AuditOfDeleted}
-	kept, err := h.deleted.QueryAudit(q, 0, 1)
+	kept, err := h.reader.QueryAudit(q, 0, 1)
 	if err != nil {
 		return err
 	}

@@ -16,7 +16,7 @@ import (
 func TestAudit_ofDeletedAccounts(t *testing.T) {
 	t.Parallel()
 	h := apitest.New(t, func(o *api.Options) {
-		o.DeletedAccounts, o.DeletedAuditAge = apitest.FakeDeleted{}, 48*time.Hour
+		o.Reader, o.DeletedAuditAge = apitest.FakeDeleted{ConfigReader: o.Reader}, 48*time.Hour
 	})
 	admin := apitest.ClientOf(t, h, apitest.KeyAdmin)
 	for name, tc := range map[string]struct {

@@ -49,7 +49,7 @@ func holds(c *rest.Caller, scopes []model.Scope) error {
 
 // reachOf is what the credentials of the caller open, as far as this node knows. The
 // state machine looks again when the change is made.
-func reachOf(c *rest.Caller, config ConfigReader) (model.Reach, error) {
+func reachOf(c *rest.Caller, config rest.ConfigReader) (model.Reach, error) {
 	if c.KeyID != "" {
 		k, err := config.Key(c.KeyID)
 		if err != nil {

@@ -11,8 +11,8 @@ import (
 
 // keyHandler serves API keys.
 type keyHandler struct {
-	reader      ConfigReader
-	writer      ConfigWriter
+	reader      rest.ConfigReader
+	writer      rest.ConfigWriter
 	now         func() time.Time
 	defaultRate int
 	lists       *rest.Lister
@@ -21,7 +21,7 @@ type keyHandler struct {
 func (h *keyHandler) kind() credentialKind[model.Key, client.Key] {
 	return credentialKind[model.Key, client.Key]{
 		path: "keys", param: "keyId", missing: "there is no such key", account: func(k model.Key) string { return k.Account },
-		lists: h.lists, read: h.reader.Key, page: h.reader.ListKeys, older: rest.OlderLists.KeysBefore, sorted: rest.SortedLists.SortedKeys, remove: h.writer.DeleteKey, wire: keyWire,
+		lists: h.lists, read: h.reader.Key, page: h.reader.ListKeys, older: rest.ConfigReader.KeysBefore, sorted: rest.ConfigReader.SortedKeys, remove: h.writer.DeleteKey, wire: keyWire,
 	}
 }
 

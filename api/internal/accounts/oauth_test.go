@@ -184,7 +184,9 @@ func TestToken_forged(t *testing.T) {
 	h.With(t, "Bearer "+apitest.Issue(h.Router.Tokens, authtoken.Bearer, "nobody", 1, time.Hour), 401)
 	h.With(t, "Bearer "+apitest.Issue(h.Router.Tokens, authtoken.Bearer, "key:none", 1, time.Hour), 401)
 	h.With(t, "IBSSO "+apitest.Issue(h.Router.Tokens, authtoken.Session, "user:none", 1, time.Hour), 401)
-	if _, err := api.New(api.Options{Reader: h.Config, Writer: h.Config, Cluster: h.Cluster, TokenKey: make([]byte, apitest.ShortestTokenKey-1)}); err == nil {
+	short := h.Options
+	short.TokenKey, short.Registerer = make([]byte, apitest.ShortestTokenKey-1), nil
+	if _, err := api.New(short); err == nil {
 		t.Error("a token key of 31 bytes is taken")
 	}
 	h.With(t, "Bearer "+token, 200)

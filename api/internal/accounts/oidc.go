@@ -17,18 +17,12 @@ const oidcPath = "/auth/1/oidc"
 
 // oidcHandler signs the operator's staff in through an OpenID Connect provider.
 type oidcHandler struct {
-	provider IdentityProvider // nil: there is none
-	users    ProviderUsers
-	reader   ConfigReader
+	provider rest.IdentityProvider // nil: there is none
+	writer   rest.ConfigWriter
+	reader   rest.ConfigReader
 	auth     *rest.Authenticator
 	tokens   *authtoken.Signer
 	lifetime time.Duration // of a session's first token
-}
-
-func newOIDCHandler(o Options) *oidcHandler {
-	return &oidcHandler{
-		provider: o.Provider, users: o.ProviderUsers, reader: o.Reader, auth: o.Auth, tokens: o.Tokens, lifetime: min(o.SessionLifetime, o.ProviderSessionLimit),
-	}
 }
 
 func (h *oidcHandler) routes() []rest.Route {
@@ -133,7 +127,7 @@ func (h *oidcHandler) sync(r *rest.Request, p model.Person) (model.User, error) 
 	}
 	ctx, cancel := r.WriteContext()
 	defer cancel()
-	return h.users.SyncUser(ctx, model.Actor{Name: model.SystemActor, From: rest.RemoteText(r.Caller.Remote), RequestID: r.ID}, p)
+	return h.writer.SyncUser(ctx, model.Actor{Name: model.SystemActor, From: rest.RemoteText(r.Caller.Remote), RequestID: r.ID}, p)
 }
 
 // failed records a failure. Its cause can name internal addresses, so only the log gets that.

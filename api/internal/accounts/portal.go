@@ -53,9 +53,9 @@ type (
 
 // portalHandler serves portal links and opens their sessions.
 type portalHandler struct {
-	reader       ConfigReader
-	writer       ConfigWriter
-	links        PortalLinks
+	reader       rest.ConfigReader
+	writer       rest.ConfigWriter
+	links        rest.PortalLinks
 	origin       string
 	proxies      forwarded.Proxies
 	now          func() time.Time
@@ -66,11 +66,11 @@ type portalHandler struct {
 
 func (h *portalHandler) routes() []rest.Route {
 	const manage = model.ScopeAccountsManage
-	return rest.Requires(h.links, "the portal is not available on this node", []rest.Route{
+	return []rest.Route{
 		{Method: http.MethodPost, Path: portalLinksPath, Scope: manage, ForCustomers: true, Handle: h.createPortalLink},
 		{Method: http.MethodDelete, Path: portalLinksPath + "/{linkId}", Scope: manage, ForCustomers: true, Handle: h.revokePortalLink},
 		{Method: http.MethodPost, Path: portalSessionPath, Scope: rest.ScopePublic, Account: rest.ByCredentials, Handle: h.openPortalSession},
-	})
+	}
 }
 
 func (h *portalHandler) createPortalLink(r *rest.Request) error {

@@ -16,16 +16,19 @@ const (
 )
 
 // quotaHandler serves quotas.
-type quotaHandler struct{ quotas Quotas }
+type quotaHandler struct {
+	reader rest.ConfigReader
+	writer rest.ConfigWriter
+}
 
 func (h *quotaHandler) routes() []rest.Route {
 	const admin = model.ScopeAdminAccounts
-	return rest.Requires(h.quotas, "quotas are not available on this node", []rest.Route{
+	return []rest.Route{
 		{Method: http.MethodGet, Path: quotasPath, Scope: admin, Linearize: true, Handle: h.getQuotas},
 		{Method: http.MethodPut, Path: quotasPath, Scope: admin, Handle: h.setQuotas},
 		{Method: http.MethodGet, Path: accountQuotasPath, Scope: rest.ScopeCaller, Linearize: true, Handle: h.getQuotas},
 		{Method: http.MethodPut, Path: accountQuotasPath, Scope: admin, Handle: h.setQuotas},
-	})
+	}
 }
 
 // quotaOut is one quota. Used is absent where a default says what accounts may
@@ -97,7 +100,7 @@ func (h *quotaHandler) quotasOf(r *rest.Request) string {
 
 func (h *quotaHandler) getQuotas(r *rest.Request) error {
 	account := h.quotasOf(r)
-	qs, err := h.quotas.Quotas(account)
+	qs, err := h.reader.Quotas(account)
 	if err != nil {
 		return err
 	}
@@ -121,7 +124,7 @@ func (h *quotaHandler) setQuotas(r *rest.Request) error {
 	}
 	ctx, cancel := r.WriteContext()
 	defer cancel()
-	qs, err := h.quotas.SetQuotas(ctx, r.Caller.Actor, account, in)
+	qs, err := h.writer.SetQuotas(ctx, r.Caller.Actor, account, in)
 	if err != nil {
 		return err
 	}
@@ -141,7 +144,7 @@ func (h *quotaHandler) keepDefaults(r *rest.Request, p model.QuotaPatch, default
 	if err := r.CatchUp(); err != nil {
 		return err
 	}
-	current, err := h.quotas.Quotas(h.quotasOf(r))
+	current, err := h.reader.Quotas(h.quotasOf(r))
 	if err != nil {
 		return err
 	}

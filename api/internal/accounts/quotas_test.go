@@ -9,7 +9,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"example.com/belfry/api"
 	"example.com/belfry/api/internal/apitest"
 	"example.com/belfry/fsm/model"
 )
@@ -78,8 +77,6 @@ func TestQuotas_refused(t *testing.T) {
 	h.Must(t, "GET", apitest.AccountsPath+"/other/quotas", apitest.KeyManage, "", 404)
 	h.Must(t, "GET", apitest.AccountsPath+"/none/quotas", apitest.KeyAdmin, "", 404)
 	h.Must(t, "PUT", apitest.AccountsPath+"/none/quotas", apitest.KeyAdmin, `{"keys":1}`, 404)
-	without := apitest.New(t, func(o *api.Options) { o.Quotas = nil })
-	without.Must(t, "GET", own, apitest.KeyManage, "", 503)
 }
 
 // The manual lists all quotas with their defaults.

@@ -4,72 +4,42 @@ package accounts
 
 import (
 	"slices"
-	"time"
 
-	"example.com/belfry/api/forwarded"
-	"example.com/belfry/api/internal/authtoken"
 	"example.com/belfry/api/internal/rest"
 )
 
-// Options says what the routes work with. api.Options and api.Limits explain the fields, and which may be nil.
-type Options struct {
-	Reader          ConfigReader
-	Writer          ConfigWriter
-	Quotas          Quotas
-	AuditPeriods    AuditPeriods
-	DeletedAccounts DeletedAccounts
-	PortalLinks     PortalLinks
-	KeyCreators     KeyCreators
-
-	Provider             IdentityProvider
-	ProviderUsers        ProviderUsers
-	ProviderSessionLimit time.Duration
-
-	Auth     *rest.Authenticator
-	Tokens   *authtoken.Signer
-	SignOuts *rest.SignOuts
-	Lists    *rest.Lister
-	Exports  *rest.Exporter
-	Reviewer *rest.Reviewer
-	Now      func() time.Time
-
-	PortalOrigin    string
-	TrustedProxies  forwarded.Proxies
-	KeyRequests     int
-	DeletedAuditAge time.Duration
-	SessionLifetime time.Duration
-	BearerLifetime  time.Duration
-	SessionLimit    time.Duration
-}
-
 // Routes gives each handler its dependencies and joins their tables.
-func Routes(o Options) []rest.Route {
+func Routes(o rest.Options, s *rest.Router) []rest.Route {
 	sessions := &sessionHandler{
-		reader: o.Reader, writer: o.Writer, auth: o.Auth, tokens: o.Tokens, signOuts: o.SignOuts,
-		sessionLifetime: o.SessionLifetime, bearerLifetime: o.BearerLifetime, sessionLimit: o.SessionLimit, providerLimit: o.ProviderSessionLimit,
+		reader: o.Reader, writer: o.Writer, auth: s.Auth, tokens: s.Tokens, signOuts: s.SignOuts,
+		sessionLifetime: o.Limits.SessionLifetime, bearerLifetime: o.Limits.BearerLifetime, sessionLimit: o.Limits.SessionLimit, providerLimit: o.SingleSignOn.SessionLimit,
 	}
-	userKeys := &userKeysHandler{creators: o.KeyCreators}
+	provider := &oidcHandler{
+		provider: o.SingleSignOn.Provider, reader: o.Reader, writer: o.Writer, auth: s.Auth, tokens: s.Tokens,
+		lifetime: min(o.Limits.SessionLifetime, o.SingleSignOn.SessionLimit),
+	}
+	userKeys := &userKeysHandler{reader: o.Reader}
 	audit := &auditHandler{
-		reader: o.Reader, periods: o.AuditPeriods, deleted: o.DeletedAccounts, retention: o.DeletedAuditAge,
-		lists: o.Lists, exports: o.Exports, named: o.Provider != nil,
+		reader: o.Reader, retention: o.DeletedAuditAge,
+		lists: s.Lists, exports: s.Exports, named: o.SingleSignOn.Provider != nil,
 	}
 	return slices.Concat(
-		rest.WithAccount(rest.ByCredentials, sessions.passwordRoutes(), sessions.oauthRoutes(), newOIDCHandler(o).routes()),
+		rest.WithAccount(rest.ByCredentials, sessions.passwordRoutes(), sessions.oauthRoutes(), provider.routes()),
 		rest.WithAccount(rest.ByHeader, sessions.routes()),
 		rest.WithAccount(rest.ByPath,
-			(&keyHandler{reader: o.Reader, writer: o.Writer, now: o.Now, defaultRate: o.KeyRequests, lists: o.Lists}).routes(),
-			(&userHandler{reader: o.Reader, writer: o.Writer, lists: o.Lists, auth: o.Auth, keys: userKeys}).routes(),
+			(&keyHandler{reader: o.Reader, writer: o.Writer, now: o.Now, defaultRate: o.Limits.KeyRequests, lists: s.Lists}).routes(),
+			(&userHandler{reader: o.Reader, writer: o.Writer, lists: s.Lists, auth: s.Auth, keys: userKeys}).routes(),
 			userKeys.routes(),
 			(&portalHandler{
 				reader: o.Reader, writer: o.Writer, links: o.PortalLinks, origin: o.PortalOrigin, proxies: o.TrustedProxies,
-				now: o.Now, auth: o.Auth, tokens: o.Tokens, sessionLimit: o.SessionLimit,
+				now: o.Now, auth: s.Auth, tokens: s.Tokens, sessionLimit: o.Limits.SessionLimit,
 			}).routes(),
 			audit.routes(),
 		),
 		rest.WithAccount(rest.NoAccount,
-			(&accountHandler{reader: o.Reader, writer: o.Writer, lists: o.Lists, warnings: o.Reviewer}).routes(),
+			(&accountHandler{reader: o.Reader, writer: o.Writer, lists: s.Lists, warnings: s.Reviewer}).routes(),
 			audit.deletedAccountRoutes(),
-			(&quotaHandler{quotas: o.Quotas}).routes(),
+			(&quotaHandler{reader: o.Reader, writer: o.Writer}).routes(),
 		),
 	)
 }

@@ -16,8 +16,8 @@ const sessionPath = "/auth/1/session"
 
 // sessionHandler serves sign-ins, sessions, password changes and OAuth2 tokens.
 type sessionHandler struct {
-	reader          ConfigReader
-	writer          ConfigWriter
+	reader          rest.ConfigReader
+	writer          rest.ConfigWriter
 	auth            *rest.Authenticator
 	tokens          *authtoken.Signer
 	signOuts        *rest.SignOuts

@@ -14,13 +14,13 @@ const maxWarnedKeys = 10
 
 // userKeysHandler finds the API keys that a user has created, which outlive the user.
 type userKeysHandler struct {
-	creators KeyCreators // nil: none are known
+	reader rest.ConfigReader
 }
 
 func (h *userKeysHandler) routes() []rest.Route {
-	return rest.Requires(h.creators, "this node cannot list keys by their creator", []rest.Route{
+	return []rest.Route{
 		{Method: http.MethodGet, Path: accountPath + "/users/{username}/keys", Scope: model.ScopeAccountsManage, Linearize: true, Handle: h.list},
-	})
+	}
 }
 
 // page finds the keys in the accounts whose keys the caller may see.
@@ -29,7 +29,7 @@ func (h *userKeysHandler) page(r *rest.Request, page, size int) (model.Page[mode
 	if model.ScopeAdminAccounts.Allows(r.Caller.Scopes) {
 		account = ""
 	}
-	return h.creators.KeysCreatedBy(r.Param("username"), account, page, size)
+	return h.reader.KeysCreatedBy(r.Param("username"), account, page, size)
 }
 
 // list also answers for a deleted user, whose keys matter most.
@@ -47,9 +47,6 @@ func (h *userKeysHandler) list(r *rest.Request) error {
 
 // warn names the keys of the user who has just been deleted or disabled.
 func (h *userKeysHandler) warn(r *rest.Request) {
-	if h.creators == nil {
-		return
-	}
 	keys, err := h.page(r, 0, maxWarnedKeys)
 	if err != nil || keys.Total == 0 { // the change is made, and its response must say so
 		return

@@ -8,13 +8,17 @@ import (
 	"sync/atomic"
 	"time"
 
-	"example.com/belfry/api"
+	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/fsm/model"
 )
 
 // FakeConfig is a small config store in memory: ConfigReader, ConfigWriter and
 // Opener, with the rules of the hierarchy that the HTTP layer must pass on.
 type FakeConfig struct {
+	// ConfigReader is nil. It stands for the sorted lists and the deleted accounts, which tests of whole
+	// nodes and FakeDeleted cover.
+	rest.ConfigReader
+
 	Catalogue atomic.Pointer[model.Catalogue]
 
 	Mu    sync.Mutex
@@ -75,12 +79,12 @@ func hasFold(part string, texts ...string) bool {
 	return slices.ContainsFunc(texts, func(s string) bool { return strings.Contains(strings.ToLower(s), strings.ToLower(part)) })
 }
 
-// Subscription implements api.ConfigReader.
+// Subscription implements rest.ConfigReader.
 func (f *FakeConfig) Subscription(account, channel, id string) (model.Subscription, error) {
 	return pick(f, f.Subs, "subscription", account, channel, id)
 }
 
-// ListSubscriptions implements api.ConfigReader.
+// ListSubscriptions implements rest.ConfigReader.
 func (f *FakeConfig) ListSubscriptions(account, channel string, fl model.SubscriptionFilter, page, size int) (model.Page[model.Subscription], error) {
 	return list(f, f.Subs, func(s model.Subscription) bool {
 		has := func(want []string, got func(model.Criterion) string) bool {
@@ -113,12 +117,12 @@ func (f *FakeConfig) ListSubscriptions(account, channel string, fl model.Subscri
 	}, func(s model.Subscription) uint64 { return s.CreatedIndex }, page, size)
 }
 
-// Profile implements api.ConfigReader.
+// Profile implements rest.ConfigReader.
 func (f *FakeConfig) Profile(account, id string) (model.Profile, error) {
 	return pick(f, f.Profiles, "profile", account, id)
 }
 
-// ListProfiles implements api.ConfigReader.
+// ListProfiles implements rest.ConfigReader.
 func (f *FakeConfig) ListProfiles(account string, fl model.ProfileFilter, page, size int) (model.Page[model.Profile], error) {
 	return list(f, f.Profiles, func(p model.Profile) bool {
 		return p.Account == account && hasFold(fl.Search, p.ID, p.URL, p.SecurityID, p.CertificateID) &&
@@ -126,12 +130,12 @@ func (f *FakeConfig) ListProfiles(account string, fl model.ProfileFilter, page, 
 	}, func(p model.Profile) uint64 { return p.CreatedIndex }, page, size)
 }
 
-// Security implements api.ConfigReader.
+// Security implements rest.ConfigReader.
 func (f *FakeConfig) Security(account, id string) (model.Security, error) {
 	return pick(f, f.StoredSecurity, "security setting", account, id)
 }
 
-// ListSecurity implements api.ConfigReader.
+// ListSecurity implements rest.ConfigReader.
 func (f *FakeConfig) ListSecurity(account string, fl model.SecurityFilter, page, size int) (model.Page[model.Security], error) {
 	used := map[string]bool{}
 	if fl.Unused {
@@ -146,12 +150,12 @@ func (f *FakeConfig) ListSecurity(account string, fl model.SecurityFilter, page,
 	}, func(s model.Security) uint64 { return s.CreatedIndex }, page, size)
 }
 
-// Certificate implements api.ConfigReader.
+// Certificate implements rest.ConfigReader.
 func (f *FakeConfig) Certificate(account, id string) (model.Certificate, error) {
 	return pick(f, f.Certs, "certificate", account, id)
 }
 
-// ListCertificates implements api.ConfigReader.
+// ListCertificates implements rest.ConfigReader.
 func (f *FakeConfig) ListCertificates(account string, fl model.CertificateFilter, page, size int) (model.Page[model.Certificate], error) {
 	p, err := list(f, f.Certs, func(c model.Certificate) bool {
 		used := !fl.InUse
@@ -171,40 +175,40 @@ func (f *FakeConfig) ListCertificates(account string, fl model.CertificateFilter
 	return p, err
 }
 
-// Account implements api.ConfigReader.
+// Account implements rest.ConfigReader.
 func (f *FakeConfig) Account(id string) (model.Account, error) {
 	return pick(f, f.Accounts, "account", id)
 }
 
-// ListAccounts implements api.ConfigReader.
+// ListAccounts implements rest.ConfigReader.
 func (f *FakeConfig) ListAccounts(page, size int) (model.Page[model.Account], error) {
 	return list(f, f.Accounts, func(model.Account) bool { return true }, func(a model.Account) uint64 { return a.CreatedIndex }, page, size)
 }
 
-// Key implements api.ConfigReader.
+// Key implements rest.ConfigReader.
 func (f *FakeConfig) Key(id string) (model.Key, error) { return pick(f, f.Keys, "key", id) }
 
-// ListKeys implements api.ConfigReader.
+// ListKeys implements rest.ConfigReader.
 func (f *FakeConfig) ListKeys(account string, page, size int) (model.Page[model.Key], error) {
 	return list(f, f.Keys, func(k model.Key) bool { return k.Account == account }, func(k model.Key) uint64 { return k.CreatedIndex }, page, size)
 }
 
-// User implements api.ConfigReader.
+// User implements rest.ConfigReader.
 func (f *FakeConfig) User(name string) (model.User, error) { return pick(f, f.Users, "user", name) }
 
-// ListUsers implements api.ConfigReader.
+// ListUsers implements rest.ConfigReader.
 func (f *FakeConfig) ListUsers(account string, page, size int) (model.Page[model.User], error) {
 	return list(f, f.Users, func(u model.User) bool { return u.Account == account }, func(u model.User) uint64 { return u.CreatedIndex }, page, size)
 }
 
-// TokenRevoked implements api.ConfigReader.
+// TokenRevoked implements rest.ConfigReader.
 func (f *FakeConfig) TokenRevoked(id string) bool {
 	f.Mu.Lock()
 	defer f.Mu.Unlock()
 	return !f.Revoked[id].IsZero()
 }
 
-// ListAudit implements api.ConfigReader.
+// ListAudit lists the records of an account, newest first.
 func (f *FakeConfig) ListAudit(account string, page, size int) (model.Page[model.AuditRecord], error) {
 	f.Mu.Lock()
 	defer f.Mu.Unlock()
@@ -236,9 +240,9 @@ func (f *FakeConfig) change(by model.Actor, account, action, object string, do f
 }
 
 var (
-	_ api.ConfigReader = (*FakeConfig)(nil)
-	_ api.ConfigWriter = (*FakeConfig)(nil)
-	_ api.Opener       = (*FakeConfig)(nil)
+	_ rest.ConfigReader = (*FakeConfig)(nil)
+	_ rest.ConfigWriter = (*FakeConfig)(nil)
+	_ rest.Opener       = (*FakeConfig)(nil)
 )
 
 // partOf makes a part of a whole list.
@@ -259,50 +263,58 @@ func partOf[T any](all model.Page[T], created func(T) uint64, before uint64, siz
 
 const wholeList = 1 << 20
 
-// SubscriptionsBefore implements api.OlderLists.
+// SubscriptionsBefore implements rest.ConfigReader.
 func (f *FakeConfig) SubscriptionsBefore(account, channel string, fl model.SubscriptionFilter, before uint64, size int) (model.Part[model.Subscription], error) {
 	all, _ := f.ListSubscriptions(account, channel, fl, 0, wholeList)
 	return partOf(all, func(s model.Subscription) uint64 { return s.CreatedIndex }, before, size), nil
 }
 
-// ProfilesBefore implements api.OlderLists.
+// ProfilesBefore implements rest.ConfigReader.
 func (f *FakeConfig) ProfilesBefore(account string, fl model.ProfileFilter, before uint64, size int) (model.Part[model.Profile], error) {
 	all, _ := f.ListProfiles(account, fl, 0, wholeList)
 	return partOf(all, func(p model.Profile) uint64 { return p.CreatedIndex }, before, size), nil
 }
 
-// SecurityBefore implements api.OlderLists.
+// SecurityBefore implements rest.ConfigReader.
 func (f *FakeConfig) SecurityBefore(account string, fl model.SecurityFilter, before uint64, size int) (model.Part[model.Security], error) {
 	all, _ := f.ListSecurity(account, fl, 0, wholeList)
 	return partOf(all, func(s model.Security) uint64 { return s.CreatedIndex }, before, size), nil
 }
 
-// CertificatesBefore implements api.OlderLists.
+// CertificatesBefore implements rest.ConfigReader.
 func (f *FakeConfig) CertificatesBefore(account string, fl model.CertificateFilter, before uint64, size int) (model.Part[model.Certificate], error) {
 	all, _ := f.ListCertificates(account, fl, 0, wholeList)
 	return partOf(all, func(c model.Certificate) uint64 { return c.CreatedIndex }, before, size), nil
 }
 
-// AccountsBefore implements api.OlderLists.
+// AccountsBefore implements rest.ConfigReader.
 func (f *FakeConfig) AccountsBefore(before uint64, size int) (model.Part[model.Account], error) {
 	all, _ := f.ListAccounts(0, wholeList)
 	return partOf(all, func(a model.Account) uint64 { return a.CreatedIndex }, before, size), nil
 }
 
-// KeysBefore implements api.OlderLists.
+// KeysBefore implements rest.ConfigReader.
 func (f *FakeConfig) KeysBefore(account string, before uint64, size int) (model.Part[model.Key], error) {
 	all, _ := f.ListKeys(account, 0, wholeList)
 	return partOf(all, func(k model.Key) uint64 { return k.CreatedIndex }, before, size), nil
 }
 
-// UsersBefore implements api.OlderLists.
+// UsersBefore implements rest.ConfigReader.
 func (f *FakeConfig) UsersBefore(account string, before uint64, size int) (model.Part[model.User], error) {
 	all, _ := f.ListUsers(account, 0, wholeList)
 	return partOf(all, func(u model.User) uint64 { return u.CreatedIndex }, before, size), nil
 }
 
-// AuditBefore implements api.OlderLists.
-func (f *FakeConfig) AuditBefore(account string, before uint64, size int) (model.Part[model.AuditRecord], error) {
-	all, _ := f.ListAudit(account, 0, wholeList)
+// QueryAudit implements rest.ConfigReader, without periods and deleted accounts.
+func (f *FakeConfig) QueryAudit(q model.AuditQuery, page, size int) (model.Page[model.AuditRecord], error) {
+	if q.Of == model.AuditOfDeleted {
+		return model.Page[model.AuditRecord]{Page: page, Size: size}, nil
+	}
+	return f.ListAudit(q.Account, page, size)
+}
+
+// QueryAuditBefore implements rest.ConfigReader.
+func (f *FakeConfig) QueryAuditBefore(q model.AuditQuery, before uint64, size int) (model.Part[model.AuditRecord], error) {
+	all, _ := f.QueryAudit(q, 0, wholeList)
 	return partOf(all, func(a model.AuditRecord) uint64 { return a.Index }, before, size), nil
 }

@@ -12,7 +12,7 @@ func exists(what, id string) error {
 	return model.Errorf(model.CodeExists, "there is a %s %s already", what, id)
 }
 
-// CreateAccount implements api.ConfigWriter.
+// CreateAccount implements rest.ConfigWriter.
 func (f *FakeConfig) CreateAccount(_ context.Context, by model.Actor, a model.Account) (model.Account, error) {
 	err := f.change(by, a.ID, "account.create", a.ID, func(m model.Meta) error {
 		if _, ok := f.Accounts[a.ID]; ok {
@@ -25,7 +25,7 @@ func (f *FakeConfig) CreateAccount(_ context.Context, by model.Actor, a model.Ac
 	return a, err
 }
 
-// UpdateAccount implements api.ConfigWriter.
+// UpdateAccount implements rest.ConfigWriter.
 func (f *FakeConfig) UpdateAccount(_ context.Context, by model.Actor, id string, p model.AccountPatch) (a model.Account, err error) {
 	err = f.change(by, id, "account.update", id, func(m model.Meta) error {
 		var ok bool
@@ -47,7 +47,7 @@ func (f *FakeConfig) UpdateAccount(_ context.Context, by model.Actor, id string,
 	return a, err
 }
 
-// DeleteAccount implements api.ConfigWriter.
+// DeleteAccount implements rest.ConfigWriter.
 func (f *FakeConfig) DeleteAccount(_ context.Context, by model.Actor, id string) error {
 	return f.change(by, id, "account.delete", id, func(model.Meta) error {
 		if _, ok := f.Accounts[id]; !ok {
@@ -63,7 +63,7 @@ func (f *FakeConfig) DeleteAccount(_ context.Context, by model.Actor, id string)
 	})
 }
 
-// CreateKey implements api.ConfigWriter.
+// CreateKey implements rest.ConfigWriter.
 func (f *FakeConfig) CreateKey(_ context.Context, by model.Actor, k model.Key) (model.Key, error) {
 	err := f.change(by, k.Account, "key.create", k.ID, func(m model.Meta) error {
 		if _, ok := f.Keys[k.ID]; ok {
@@ -76,7 +76,7 @@ func (f *FakeConfig) CreateKey(_ context.Context, by model.Actor, k model.Key) (
 	return k, err
 }
 
-// UpdateKey implements api.ConfigWriter.
+// UpdateKey implements rest.ConfigWriter.
 func (f *FakeConfig) UpdateKey(_ context.Context, by model.Actor, account, id string, p model.KeyPatch) (k model.Key, err error) {
 	err = f.change(by, account, "key.update", id, func(m model.Meta) error {
 		var ok bool
@@ -113,7 +113,7 @@ func (f *FakeConfig) UpdateKey(_ context.Context, by model.Actor, account, id st
 	return k, err
 }
 
-// DeleteKey implements api.ConfigWriter.
+// DeleteKey implements rest.ConfigWriter.
 func (f *FakeConfig) DeleteKey(_ context.Context, by model.Actor, account, id string) error {
 	return f.change(by, account, "key.delete", id, func(model.Meta) error {
 		if k, ok := f.Keys[id]; !ok || k.Account != account {
@@ -124,7 +124,7 @@ func (f *FakeConfig) DeleteKey(_ context.Context, by model.Actor, account, id st
 	})
 }
 
-// CreateUser implements api.ConfigWriter.
+// CreateUser implements rest.ConfigWriter.
 func (f *FakeConfig) CreateUser(_ context.Context, by model.Actor, u model.User) (model.User, error) {
 	err := f.change(by, u.Account, "user.create", u.Username, func(m model.Meta) error {
 		if _, ok := f.Users[u.Username]; ok {
@@ -137,7 +137,7 @@ func (f *FakeConfig) CreateUser(_ context.Context, by model.Actor, u model.User)
 	return u, err
 }
 
-// UpdateUser implements api.ConfigWriter.
+// UpdateUser implements rest.ConfigWriter.
 func (f *FakeConfig) UpdateUser(_ context.Context, by model.Actor, account, name string, p model.UserPatch) (u model.User, err error) {
 	err = f.change(by, account, "user.update", name, func(m model.Meta) error {
 		var ok bool
@@ -154,7 +154,7 @@ func (f *FakeConfig) UpdateUser(_ context.Context, by model.Actor, account, name
 	return u, err
 }
 
-// DeleteUser implements api.ConfigWriter.
+// DeleteUser implements rest.ConfigWriter.
 func (f *FakeConfig) DeleteUser(_ context.Context, by model.Actor, account, name string) error {
 	return f.change(by, account, "user.delete", name, func(model.Meta) error {
 		if u, ok := f.Users[name]; !ok || u.Account != account {
@@ -165,7 +165,7 @@ func (f *FakeConfig) DeleteUser(_ context.Context, by model.Actor, account, name
 	})
 }
 
-// RevokeToken implements api.ConfigWriter.
+// RevokeToken implements rest.ConfigWriter.
 func (f *FakeConfig) RevokeToken(_ context.Context, by model.Actor, account string, t model.RevokedToken) error {
 	return f.change(by, account, "token.revoke", t.ID, func(model.Meta) error {
 		f.Revoked[t.ID] = t.Until

@@ -6,7 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"example.com/belfry/api"
+	"example.com/belfry/api/client"
+	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/fsm/model"
 )
 
@@ -16,7 +17,7 @@ func (c *FakeCluster) Calls() int { return c.Transfers + len(c.Removed) + len(c.
 // FakeBackup writes its parts one after the other.
 type FakeBackup []string
 
-// Backup implements api.Backup.
+// Backup implements rest.Backup.
 func (f FakeBackup) Backup(_ context.Context, w io.Writer) (uint64, error) {
 	for _, s := range f {
 		if _, err := io.WriteString(w, s); err != nil {
@@ -26,11 +27,8 @@ func (f FakeBackup) Backup(_ context.Context, w io.Writer) (uint64, error) {
 	return 7, nil
 }
 
-// FakeEventsBackup looks whether the node is current between events and configuration.
-type FakeEventsBackup struct{}
-
-// BackupEvents implements api.EventsBackup.
-func (FakeEventsBackup) BackupEvents(ctx context.Context, current func(context.Context) error, w io.Writer) (uint64, error) {
+// BackupEvents looks whether the node is current between events and configuration.
+func (FakeBackup) BackupEvents(ctx context.Context, current func(context.Context) error, w io.Writer) (uint64, error) {
 	if err := current(ctx); err != nil {
 		return 0, err
 	}
@@ -40,21 +38,21 @@ func (FakeEventsBackup) BackupEvents(ctx context.Context, current func(context.C
 
 // FakeEventGroups keeps a number of event groups.
 type FakeEventGroups struct {
-	api.Fleet
+	rest.Fleet
 	have model.EventGroups
 	Free int64 // on a disk with a reserve of 10
 	Err  error
 }
 
-// EventGroups implements api.EventGroups.
-func (f *FakeEventGroups) EventGroups() (groups []api.EventGroup, _ error) {
+// EventGroups implements rest.EventGroups.
+func (f *FakeEventGroups) EventGroups() (groups []client.EventGroup, _ error) {
 	for g := range f.have.Count() {
-		groups = append(groups, api.EventGroup{Group: model.EventGroupName(g), Leader: "n1", Pending: 3})
+		groups = append(groups, client.EventGroup{Group: model.EventGroupName(g), Leader: "n1", Pending: 3})
 	}
 	return groups, nil
 }
 
-// SetEventGroups implements api.EventGroups.
+// SetEventGroups implements rest.EventGroups.
 func (f *FakeEventGroups) SetEventGroups(_ context.Context, _ model.Actor, count int) error {
 	if f.Err != nil {
 		return f.Err
@@ -66,23 +64,23 @@ func (f *FakeEventGroups) SetEventGroups(_ context.Context, _ model.Actor, count
 	return nil
 }
 
-// Health implements api.Fleet.
-func (f *FakeEventGroups) Health(context.Context) api.ClusterHealth {
-	return api.ClusterHealth{Nodes: []api.NodeHealth{{NodeID: "n2", Disk: api.DiskHealth{TotalBytes: 100, FreeBytes: f.Free, MinFreeBytes: 10}}}}
+// Health implements rest.Fleet.
+func (f *FakeEventGroups) Health(context.Context) client.ClusterHealth {
+	return client.ClusterHealth{Nodes: []client.NodeHealth{{NodeID: "n2", Disk: client.DiskHealth{TotalBytes: 100, FreeBytes: f.Free, MinFreeBytes: 10}}}}
 }
 
 // FakeFleet answers what tests set.
 type FakeFleet struct {
-	HealthResult  api.ClusterHealth
-	DigestsResult api.ClusterDigests
+	HealthResult  client.ClusterHealth
+	DigestsResult client.Digests
 	Asked         []string // group and node of Digests
 }
 
-// Health implements api.Fleet.
-func (f *FakeFleet) Health(context.Context) api.ClusterHealth { return f.HealthResult }
+// Health implements rest.Fleet.
+func (f *FakeFleet) Health(context.Context) client.ClusterHealth { return f.HealthResult }
 
-// Digests implements api.Fleet.
-func (f *FakeFleet) Digests(_ context.Context, group, nodeID string) api.ClusterDigests {
+// Digests implements rest.Fleet.
+func (f *FakeFleet) Digests(_ context.Context, group, nodeID string) client.Digests {
 	f.Asked = append(f.Asked, group+" "+nodeID)
 	return f.DigestsResult
 }
@@ -96,14 +94,14 @@ type FakeCluster struct {
 	Behind        bool   // AppliedEverywhere answers false
 	Stale         time.Duration
 	Unbounded     bool // StateAge knows no age
-	NodeList      []api.NodeStatus
-	PartitionList []api.PartitionStatus
+	NodeList      []client.Node
+	PartitionList []client.Partition
 	Removed       []string
 	Drains        []string // ids, with a minus for the end of a drain
 	Transfers     int
 }
 
-// Linearize implements api.Cluster.
+// Linearize implements rest.Cluster.
 func (c *FakeCluster) Linearize(context.Context) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -114,31 +112,37 @@ func (c *FakeCluster) Linearize(context.Context) error {
 	return c.Err
 }
 
-// StateAge implements api.Cluster.
+// Fresh implements rest.Cluster.
+func (c *FakeCluster) Fresh() bool { return !c.Unbounded }
+
+// Refresh implements rest.Cluster. Like a node without a leader, it leaves the refusal to the publisher.
+func (c *FakeCluster) Refresh(ctx context.Context) (context.Context, error) { return ctx, nil }
+
+// StateAge implements rest.Cluster.
 func (c *FakeCluster) StateAge() (time.Duration, bool) { return c.Stale, !c.Unbounded }
 
-// AppliedEverywhere implements api.Cluster.
+// AppliedEverywhere implements rest.Cluster.
 func (c *FakeCluster) AppliedEverywhere(uint64) bool { return !c.Behind }
 
-// Nodes implements api.Cluster.
-func (c *FakeCluster) Nodes() []api.NodeStatus { return c.NodeList }
+// Nodes implements rest.Cluster.
+func (c *FakeCluster) Nodes() []client.Node { return c.NodeList }
 
-// Partitions implements api.Cluster.
-func (c *FakeCluster) Partitions() []api.PartitionStatus { return c.PartitionList }
+// Partitions implements rest.Cluster.
+func (c *FakeCluster) Partitions() []client.Partition { return c.PartitionList }
 
-// NodeID implements api.Cluster.
+// NodeID implements rest.Cluster.
 func (c *FakeCluster) NodeID() string { return "n1" }
 
-// TransferLeadership implements api.Cluster.
+// TransferLeadership implements rest.Cluster.
 func (c *FakeCluster) TransferLeadership(context.Context) error { c.Transfers++; return c.Err }
 
-// RemoveNode implements api.Cluster.
+// RemoveNode implements rest.Cluster.
 func (c *FakeCluster) RemoveNode(_ context.Context, id string) error {
 	c.Removed = append(c.Removed, id)
 	return c.Err
 }
 
-// SetDraining implements api.Cluster.
+// SetDraining implements rest.Cluster.
 func (c *FakeCluster) SetDraining(_ context.Context, id string, on bool) error {
 	if !on {
 		id = "-" + id
@@ -150,18 +154,18 @@ func (c *FakeCluster) SetDraining(_ context.Context, id string, on bool) error {
 // FakeJoinTokens knows one token.
 type FakeJoinTokens struct{ By string }
 
-// CreateJoinToken implements api.JoinTokens.
+// CreateJoinToken implements rest.JoinTokens.
 func (f *FakeJoinTokens) CreateJoinToken(_ context.Context, by model.Actor) (model.JoinToken, model.Secret, error) {
 	f.By = by.Name
 	return model.JoinToken{ID: "j1"}, model.NewSecret("the-token"), nil
 }
 
-// JoinTokens implements api.JoinTokens.
+// JoinTokens implements rest.JoinTokens.
 func (*FakeJoinTokens) JoinTokens() ([]model.JoinToken, error) {
 	return []model.JoinToken{{ID: "j1", Hash: []byte("hash"), UsedBy: "n2"}}, nil
 }
 
-// RevokeJoinToken implements api.JoinTokens.
+// RevokeJoinToken implements rest.JoinTokens.
 func (*FakeJoinTokens) RevokeJoinToken(_ context.Context, _ model.Actor, id string) error {
 	if id != "j1" {
 		return model.Errorf(model.CodeNotFound, "there is no join token %s", id)
@@ -169,22 +173,22 @@ func (*FakeJoinTokens) RevokeJoinToken(_ context.Context, _ model.Actor, id stri
 	return nil
 }
 
-// Authority implements api.JoinTokens.
+// Authority implements rest.JoinTokens.
 func (*FakeJoinTokens) Authority() (string, error) { return "a certificate", nil }
 
 // FakeMasterKeys answers what tests set.
 type FakeMasterKeys struct {
-	StatusResult api.MasterKeyStatus
+	StatusResult client.MasterKeys
 	Err          error
 	By           []string
 }
 
-// MasterKeys implements api.MasterKeys.
-func (f *FakeMasterKeys) MasterKeys(context.Context) (api.MasterKeyStatus, error) {
+// MasterKeys implements rest.MasterKeys.
+func (f *FakeMasterKeys) MasterKeys(context.Context) (client.MasterKeys, error) {
 	return f.StatusResult, nil
 }
 
-// RotateMasterKey implements api.MasterKeys.
+// RotateMasterKey implements rest.MasterKeys.
 func (f *FakeMasterKeys) RotateMasterKey(_ context.Context, by model.Actor) error {
 	f.By = append(f.By, by.Name)
 	return f.Err
@@ -193,10 +197,10 @@ func (f *FakeMasterKeys) RotateMasterKey(_ context.Context, by model.Actor) erro
 // PassedOver is a cluster whose node has caught up once, and has missed changes since.
 type PassedOver struct{ *FakeCluster }
 
-// Fresh implements api.Freshness.
+// Fresh implements rest.Cluster.
 func (PassedOver) Fresh() bool { return false }
 
-// Refresh implements api.Freshness.
+// Refresh implements rest.Cluster.
 func (p PassedOver) Refresh(ctx context.Context) (context.Context, error) {
 	return ctx, p.Linearize(ctx)
 }

@@ -2,7 +2,6 @@ package apitest
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -18,7 +17,7 @@ type FakeDestinations struct {
 	only   string   // when set, the account that it knows anything of
 }
 
-// Destinations implements api.Destinations.
+// Destinations implements rest.Destinations.
 func (f *FakeDestinations) Destinations(_ context.Context, account string, ids []string) (event.DestinationStates, error) {
 	f.Asked = append([]string{account}, ids...)
 	if f.only != "" && account != f.only {
@@ -27,10 +26,15 @@ func (f *FakeDestinations) Destinations(_ context.Context, account string, ids [
 	return f.Answer, f.Err
 }
 
+// Activity implements rest.Destinations.
+func (*FakeDestinations) Activity(context.Context, string, []string) (map[string]event.Activity, []string) {
+	return nil, nil
+}
+
 // FakeEventHealth knows of trouble in acme.
 type FakeEventHealth struct{ Refusals []string }
 
-// Health implements api.EventHealth.
+// Health implements rest.EventHealth.
 func (*FakeEventHealth) Health(account string, _ int) (h event.Health, err error) {
 	at := time.Unix(1, 0).UTC()
 	if account == Acme || account == "" {
@@ -40,7 +44,7 @@ func (*FakeEventHealth) Health(account string, _ int) (h event.Health, err error
 	return h, nil
 }
 
-// Refused implements api.EventHealth.
+// Refused implements rest.EventHealth.
 func (f *FakeEventHealth) Refused(account, _, reason string) {
 	f.Refusals = append(f.Refusals, account+": "+reason)
 }
@@ -60,7 +64,7 @@ type FakePuller struct {
 	Waiting chan struct{} // when set, polls report here and wait for their end
 }
 
-// Poll implements api.Puller.
+// Poll implements rest.Puller.
 func (f *FakePuller) Poll(ctx context.Context, account, _ string, q event.Poll) (event.PollPage, error) {
 	if account != Acme {
 		return event.PollPage{}, model.Errorf(model.CodeNotFound, "there is no such profile")
@@ -74,7 +78,7 @@ func (f *FakePuller) Poll(ctx context.Context, account, _ string, q event.Poll) 
 	return event.PollPage{Cursor: "c", Events: []event.Polled{{DeliveryID: "d", Event: event.Event{ID: "e", Channel: "SMS", Name: "DELIVERY", Payload: []byte(`{}`)}}}}, f.Err
 }
 
-// Confirm implements api.Puller.
+// Confirm implements rest.Puller.
 func (f *FakePuller) Confirm(ctx context.Context, account, profileID, cursor string) (event.Confirmation, error) {
 	page, err := f.Poll(ctx, account, profileID, event.Poll{After: cursor})
 	return event.Confirmation{Confirmed: len(page.Events)}, err
@@ -117,15 +121,4 @@ func (fakeFinder) FindEvents(_ context.Context, account, text string, _ int) (ev
 		account = Other
 	}
 	return event.Found{Records: []event.Record{{Event: event.Event{Account: account, ID: text, Channel: "SMS", Name: "DELIVERY"}}}}, nil
-}
-
-// FakeSentBodies knows the delivery d1 of acme, whose body says how it was asked for.
-type FakeSentBodies struct{}
-
-// Body implements api.SentBodies.
-func (FakeSentBodies) Body(_ context.Context, account string, ref event.AttemptRef) (event.SentBody, error) {
-	if account != Acme || ref.DeliveryID != "d1" {
-		return event.SentBody{}, model.Errorf(model.CodeNotFound, "there is no such delivery")
-	}
-	return event.SentBody{Attempt: 1, WebhookID: "d1", Body: fmt.Sprint("acme.example&", ref)}, nil
 }

@@ -3,7 +3,7 @@ package apitest
 import (
 	"context"
 
-	"example.com/belfry/api"
+	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/fsm/model"
 )
 
@@ -11,7 +11,7 @@ import (
 type FakeErasures struct {
 	Job          model.Erasure
 	NodeProgress []model.ErasureProgress
-	audit        api.ReplayAudit
+	audit        rest.ConfigWriter
 	Fail, Behind error
 	Newest       []string
 	Terms        []model.ErasureOutcome
@@ -23,7 +23,7 @@ func NewFakeErasures() *FakeErasures {
 	return &FakeErasures{Job: model.Erasure{Account: Acme, ID: "x1", Kind: model.ErasureOfSearch, Search: model.Sealed(Canary), Order: FormerDeletedAt}}
 }
 
-// Start implements api.Erasures.
+// Start implements rest.Erasures.
 func (f *FakeErasures) Start(ctx context.Context, by model.Actor, id string, d model.ErasureDraft) (model.Erasure, error) {
 	if f.audit != nil {
 		f.Fail = f.audit.AuditReplay(ctx, by, d.Account, "erasure.start", id)
@@ -32,12 +32,12 @@ func (f *FakeErasures) Start(ctx context.Context, by model.Actor, id string, d m
 	return model.Erasure{Account: d.Account, ID: id, Kind: d.Kind(), Terms: d.Terms, EventID: d.EventID, Before: d.Before, CreatedBy: by.Name, Order: FormerDeletedAt}, f.Fail
 }
 
-// Preview implements api.Erasures.
+// Preview implements rest.Erasures.
 func (f *FakeErasures) Preview(context.Context, model.ErasureDraft) (model.ErasurePreview, error) {
 	return model.ErasurePreview{Before: FormerDeletedAt, ErasureOutcome: model.ErasureOutcome{Events: 7}, Unreachable: []string{"n2"}, Newest: f.Newest, Terms: f.Terms}, f.Fail
 }
 
-// Get implements api.Erasures.
+// Get implements rest.Erasures.
 func (f *FakeErasures) Get(account, id string) (model.Erasure, error) {
 	if account != f.Job.Account || id != f.Job.ID {
 		return model.Erasure{}, model.Errorf(model.CodeNotFound, "none")
@@ -45,7 +45,7 @@ func (f *FakeErasures) Get(account, id string) (model.Erasure, error) {
 	return f.Job, nil
 }
 
-// List implements api.Erasures.
+// List implements rest.Erasures.
 func (f *FakeErasures) List(account string, page, size int) (model.Page[model.Erasure], error) {
 	p := model.Page[model.Erasure]{Page: page, Size: size}
 	if account == f.Job.Account {
@@ -54,14 +54,14 @@ func (f *FakeErasures) List(account string, page, size int) (model.Page[model.Er
 	return p, nil
 }
 
-// ListBefore implements api.Erasures.
+// ListBefore implements rest.Erasures.
 func (f *FakeErasures) ListBefore(account string, _ uint64, size int) (model.Part[model.Erasure], error) {
 	p, err := f.List(account, 0, size)
 	return model.Part[model.Erasure]{Items: p.Items, Total: p.Total}, err
 }
 
-// Progress implements api.Erasures.
+// Progress implements rest.Erasures.
 func (f *FakeErasures) Progress() ([]model.ErasureProgress, error) { return f.NodeProgress, nil }
 
-// Serves implements api.Erasures.
+// Serves implements rest.Erasures.
 func (f *FakeErasures) Serves(context.Context) error { return f.Behind }

@@ -3,6 +3,7 @@ package apitest
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"testing"
@@ -51,7 +52,7 @@ func bounded(ctx context.Context) error {
 	return nil
 }
 
-// Search implements api.Archive.
+// Search implements rest.Archive.
 func (f *FakeArchive) Search(_ context.Context, account string, fl event.Filter, after event.Ref, limit int) (event.Page, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -59,7 +60,7 @@ func (f *FakeArchive) Search(_ context.Context, account string, fl event.Filter,
 	return f.Page[account], f.Fail
 }
 
-// DeadLetters implements api.Archive.
+// DeadLetters implements rest.Archive.
 func (f *FakeArchive) DeadLetters(_ context.Context, account string, fl event.DeadFilter, before time.Time, limit int) (event.DeadPage, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -67,7 +68,7 @@ func (f *FakeArchive) DeadLetters(_ context.Context, account string, fl event.De
 	return event.DeadPage{DeadLetters: f.Dead[account], Next: f.Next}, f.Fail
 }
 
-// DeadLetter implements api.Archive.
+// DeadLetter implements rest.Archive.
 func (f *FakeArchive) DeadLetter(_ context.Context, account, id string) (event.DeadLetter, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -81,7 +82,7 @@ func (f *FakeArchive) DeadLetter(_ context.Context, account, id string) (event.D
 	return f.Dead[account][i], nil
 }
 
-// Replay implements api.Archive.
+// Replay implements rest.Archive.
 func (f *FakeArchive) Replay(ctx context.Context, account, id string) error {
 	if _, err := f.DeadLetter(ctx, account, id); err != nil {
 		return err
@@ -92,7 +93,15 @@ func (f *FakeArchive) Replay(ctx context.Context, account, id string) error {
 	return bounded(ctx)
 }
 
-// StartReplay implements api.Archive.
+// Body knows the delivery d1 of acme, whose body says how it was asked for.
+func (*FakeArchive) Body(_ context.Context, account string, ref event.AttemptRef) (event.SentBody, error) {
+	if account != Acme || ref.DeliveryID != "d1" {
+		return event.SentBody{}, model.Errorf(model.CodeNotFound, "there is no such delivery")
+	}
+	return event.SentBody{Attempt: 1, WebhookID: "d1", Body: fmt.Sprint("acme.example&", ref)}, nil
+}
+
+// StartReplay implements rest.Archive.
 func (f *FakeArchive) StartReplay(ctx context.Context, job event.ReplayJob) (event.ReplayJob, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -104,7 +113,7 @@ func (f *FakeArchive) StartReplay(ctx context.Context, job event.ReplayJob) (eve
 	return job, bounded(ctx)
 }
 
-// CountReplay implements api.ReplayCounter.
+// CountReplay implements rest.Archive.
 func (f *FakeArchive) CountReplay(context.Context, string, event.DeadFilter) (n event.ReplayCount, _ error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -113,7 +122,7 @@ func (f *FakeArchive) CountReplay(context.Context, string, event.DeadFilter) (n 
 	return n, f.Fail
 }
 
-// Replays implements api.Archive.
+// Replays implements rest.Archive.
 func (f *FakeArchive) Replays(_ context.Context, account string) ([]event.ReplayJob, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -132,7 +141,7 @@ func (f *FakeArchive) job(account, id string) (*event.ReplayJob, error) {
 	return &f.Jobs[account][i], nil
 }
 
-// ReplayJob implements api.Archive.
+// ReplayJob implements rest.Archive.
 func (f *FakeArchive) ReplayJob(_ context.Context, account, id string) (event.ReplayJob, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -143,7 +152,7 @@ func (f *FakeArchive) ReplayJob(_ context.Context, account, id string) (event.Re
 	return *j, nil
 }
 
-// CancelReplay implements api.Archive.
+// CancelReplay implements rest.Archive.
 func (f *FakeArchive) CancelReplay(ctx context.Context, account, id string) (event.ReplayJob, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -178,7 +187,7 @@ type FakeWatcher struct {
 
 func (f *FakeWatcher) hides(account string) bool { return f.Only != "" && account != f.Only }
 
-// Tail implements api.Watcher.
+// Tail implements rest.Watcher.
 func (f *FakeWatcher) Tail(ctx context.Context, account string, fl event.TailFilter, send func(event.TailBatch) error) error {
 	f.mu.Lock()
 	f.Account, f.Filter = account, fl
@@ -200,7 +209,7 @@ func TailEntry(id string) event.TailEntry {
 	return event.TailEntry{Kind: event.TailAccepted, At: time.Unix(0, 0).UTC(), NodeID: "n1", EventID: id, Channel: "SMS", Name: "DELIVERY", Deliveries: new(2)}
 }
 
-// Match implements api.Watcher.
+// Match implements rest.Watcher.
 func (f *FakeWatcher) Match(_ context.Context, e *event.Event) (event.MatchReport, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -211,7 +220,7 @@ func (f *FakeWatcher) Match(_ context.Context, e *event.Event) (event.MatchRepor
 	return f.Report, f.Fail
 }
 
-// TestProfile implements api.Watcher.
+// TestProfile implements rest.Watcher.
 func (f *FakeWatcher) TestProfile(ctx context.Context, account, profile, channel, name string) (event.TestReport, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -225,7 +234,7 @@ func (f *FakeWatcher) TestProfile(ctx context.Context, account, profile, channel
 	return f.Result, bounded(ctx)
 }
 
-// Stats implements api.Watcher.
+// Stats implements rest.Watcher.
 func (f *FakeWatcher) Stats(_ context.Context, account string, window time.Duration) (event.Stats, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -236,7 +245,7 @@ func (f *FakeWatcher) Stats(_ context.Context, account string, window time.Durat
 	return f.StatsResult, f.Fail
 }
 
-// Series implements api.Watcher.
+// Series implements rest.Watcher.
 func (f *FakeWatcher) Series(_ context.Context, account, profile string, window time.Duration) (event.Series, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -268,7 +277,7 @@ func SampleDead() event.DeadLetter {
 	}
 }
 
-// Usage implements api.Meter.
+// Usage implements rest.Watcher.
 func (f *FakeWatcher) Usage(_ context.Context, account string, first, last time.Time) event.Usage {
 	f.mu.Lock()
 	defer f.mu.Unlock()

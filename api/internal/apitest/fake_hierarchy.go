@@ -14,7 +14,7 @@ func (f *FakeConfig) refs(subID, account, profileID string) model.Refs {
 	return model.Refs{SubscriptionID: subID, ProfileID: profileID, SecurityID: f.Profiles[JoinPath(account, profileID)].SecurityID}
 }
 
-// CreateSubscription implements api.ConfigWriter.
+// CreateSubscription implements rest.ConfigWriter.
 func (f *FakeConfig) CreateSubscription(_ context.Context, by model.Actor, d model.SubscriptionDraft) (refs model.Refs, err error) {
 	err = f.change(by, d.Account, "subscription.create", d.ID, func(m model.Meta) error {
 		var v model.Violations
@@ -41,7 +41,7 @@ func (f *FakeConfig) CreateSubscription(_ context.Context, by model.Actor, d mod
 	return refs, err
 }
 
-// ReplaceSubscription implements api.ConfigWriter.
+// ReplaceSubscription implements rest.ConfigWriter.
 func (f *FakeConfig) ReplaceSubscription(_ context.Context, by model.Actor, s model.Subscription) (refs model.Refs, err error) {
 	err = f.change(by, s.Account, "subscription.update", s.ID, func(m model.Meta) error {
 		old, ok := f.Subs[JoinPath(s.Account, s.Channel, s.ID)]
@@ -60,7 +60,7 @@ func (f *FakeConfig) ReplaceSubscription(_ context.Context, by model.Actor, s mo
 	return refs, err
 }
 
-// DeleteSubscription implements api.ConfigWriter.
+// DeleteSubscription implements rest.ConfigWriter.
 func (f *FakeConfig) DeleteSubscription(_ context.Context, by model.Actor, account, channel, id string) (refs model.Refs, err error) {
 	err = f.change(by, account, "subscription.delete", id, func(model.Meta) error {
 		s, ok := f.Subs[JoinPath(account, channel, id)]
@@ -109,7 +109,7 @@ func (f *FakeConfig) putProfile(d model.ProfileDraft, m model.Meta, prefix strin
 	return nil
 }
 
-// CreateProfile implements api.ConfigWriter.
+// CreateProfile implements rest.ConfigWriter.
 func (f *FakeConfig) CreateProfile(_ context.Context, by model.Actor, d model.ProfileDraft) (refs model.Refs, err error) {
 	err = f.change(by, d.Account, "profile.create", d.ID, func(m model.Meta) error {
 		if err := f.putProfile(d, m, ""); err != nil {
@@ -121,7 +121,7 @@ func (f *FakeConfig) CreateProfile(_ context.Context, by model.Actor, d model.Pr
 	return refs, err
 }
 
-// UpdateProfile implements api.ConfigWriter.
+// UpdateProfile implements rest.ConfigWriter.
 func (f *FakeConfig) UpdateProfile(_ context.Context, by model.Actor, account, id string, p model.ProfilePatch) (refs model.Refs, err error) {
 	err = f.change(by, account, "profile.update", id, func(m model.Meta) error {
 		o, ok := f.Profiles[JoinPath(account, id)]
@@ -145,7 +145,7 @@ func (f *FakeConfig) UpdateProfile(_ context.Context, by model.Actor, account, i
 	return refs, err
 }
 
-// DeleteProfile implements api.ConfigWriter.
+// DeleteProfile implements rest.ConfigWriter.
 func (f *FakeConfig) DeleteProfile(_ context.Context, by model.Actor, account, id string) (refs model.Refs, err error) {
 	err = f.change(by, account, "profile.delete", id, func(model.Meta) error {
 		if _, ok := f.Profiles[JoinPath(account, id)]; !ok {

@@ -30,7 +30,7 @@ func SamplePortal() FakePortal {
 	return FakePortal{id: {ID: id, Hash: hash, Account: Acme, Scopes: model.PortalScopes(), ExpiresAt: time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC)}}
 }
 
-// PortalLink implements api.PortalLinks.
+// PortalLink implements rest.PortalLinks.
 func (f FakePortal) PortalLink(id string, now time.Time) (model.PortalLink, error) {
 	if !now.Before(f[id].ExpiresAt) {
 		return model.PortalLink{}, rest.Unauthorized()
@@ -38,13 +38,13 @@ func (f FakePortal) PortalLink(id string, now time.Time) (model.PortalLink, erro
 	return f[id], nil
 }
 
-// CreatePortalLink implements api.PortalLinks.
+// CreatePortalLink implements rest.PortalLinks.
 func (f FakePortal) CreatePortalLink(_ context.Context, _ model.Actor, l model.PortalLink) error {
 	f[l.ID] = l
 	return nil
 }
 
-// UsePortalLink implements api.PortalLinks.
+// UsePortalLink implements rest.PortalLinks.
 func (f FakePortal) UsePortalLink(_ context.Context, _ model.Actor, _, id string) error {
 	l := f[id]
 	l.Used = id != SampleLinkID
@@ -52,7 +52,7 @@ func (f FakePortal) UsePortalLink(_ context.Context, _ model.Actor, _, id string
 	return nil
 }
 
-// RevokePortalLink implements api.PortalLinks.
+// RevokePortalLink implements rest.PortalLinks.
 func (f FakePortal) RevokePortalLink(_ context.Context, _ model.Actor, _, id string) error {
 	delete(f, id)
 	return nil

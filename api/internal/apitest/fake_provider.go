@@ -22,7 +22,7 @@ func SamplePerson() model.Person {
 	return model.Person{Username: "oidc:0123", Issuer: Issuer, DisplayName: "ana@example.com", Scopes: []model.Scope{model.ScopeEventsRead}}
 }
 
-// FakeProvider is an api.IdentityProvider that signs the same person in for every code.
+// FakeProvider is an rest.IdentityProvider that signs the same person in for every code.
 type FakeProvider struct {
 	Person model.Person
 	// Err is returned beside Person.
@@ -34,17 +34,16 @@ type FakeProvider struct {
 // WithProvider sets up single sign-on, with sessions of eight hours.
 func WithProvider(p *FakeProvider) func(*api.Options) {
 	return func(o *api.Options) {
-		users, _ := o.Writer.(*FakeConfig)
-		o.SingleSignOn = api.SingleSignOn{Provider: p, Users: users, Issuer: Issuer, SessionLimit: 8 * time.Hour}
+		o.SingleSignOn = api.SingleSignOn{Provider: p, Issuer: Issuer, SessionLimit: 8 * time.Hour}
 	}
 }
 
-// SignInURL implements api.IdentityProvider.
+// SignInURL implements rest.IdentityProvider.
 func (p *FakeProvider) SignInURL(_ context.Context, state, _, _ string) (string, error) {
 	return Issuer + "/auth?state=" + url.QueryEscape(state), p.Down
 }
 
-// Identify implements api.IdentityProvider.
+// Identify implements rest.IdentityProvider.
 func (p *FakeProvider) Identify(context.Context, model.Secret, string, string) (model.Person, error) {
 	return p.Person, p.Err
 }
@@ -59,7 +58,7 @@ func sampleCode() string {
 	return string(Must(json.Marshal(map[string]string{"attempt": signed, "state": a.State, "code": Canary + "-code"})))
 }
 
-// SyncUser implements api.ProviderUsers.
+// SyncUser implements rest.ConfigWriter.
 func (f *FakeConfig) SyncUser(_ context.Context, by model.Actor, p model.Person) (u model.User, err error) {
 	err = f.change(by, model.DefaultAccount, "user.sync", p.Username, func(m model.Meta) error {
 		u = f.Users[p.Username]
@@ -72,7 +71,7 @@ func (f *FakeConfig) SyncUser(_ context.Context, by model.Actor, p model.Person)
 	return u, err
 }
 
-// KeysCreatedBy implements api.KeyCreators.
+// KeysCreatedBy implements rest.ConfigReader.
 func (f *FakeConfig) KeysCreatedBy(username, account string, page, size int) (model.Page[model.Key], error) {
 	f.Mu.Lock()
 	defer f.Mu.Unlock()

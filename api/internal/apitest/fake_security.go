@@ -31,7 +31,7 @@ func (f *FakeConfig) putSecurity(d model.SecurityDraft, m model.Meta, prefix str
 	return nil
 }
 
-// CreateSecurity implements api.ConfigWriter.
+// CreateSecurity implements rest.ConfigWriter.
 func (f *FakeConfig) CreateSecurity(_ context.Context, by model.Actor, d model.SecurityDraft) (refs model.Refs, err error) {
 	err = f.change(by, d.Account, "security.create", d.ID, func(m model.Meta) error {
 		refs = model.Refs{SecurityID: d.ID}
@@ -93,7 +93,7 @@ func (f *FakeConfig) patchSecurity(o *model.Security, p model.SecurityPatch, v *
 	o.DropForeign()
 }
 
-// UpdateSecurity implements api.ConfigWriter.
+// UpdateSecurity implements rest.ConfigWriter.
 func (f *FakeConfig) UpdateSecurity(_ context.Context, by model.Actor, account, id string, p model.SecurityPatch) (refs model.Refs, err error) {
 	err = f.change(by, account, "security.update", id, func(m model.Meta) error {
 		o, ok := f.StoredSecurity[JoinPath(account, id)]
@@ -114,7 +114,7 @@ func (f *FakeConfig) UpdateSecurity(_ context.Context, by model.Actor, account, 
 	return refs, err
 }
 
-// DeleteSecurity implements api.ConfigWriter.
+// DeleteSecurity implements rest.ConfigWriter.
 func (f *FakeConfig) DeleteSecurity(_ context.Context, by model.Actor, account, id string) (refs model.Refs, err error) {
 	err = f.change(by, account, "security.delete", id, func(model.Meta) error {
 		if _, ok := f.StoredSecurity[JoinPath(account, id)]; !ok {
@@ -132,7 +132,7 @@ func (f *FakeConfig) DeleteSecurity(_ context.Context, by model.Actor, account, 
 	return refs, err
 }
 
-// CreateCertificate implements api.ConfigWriter.
+// CreateCertificate implements rest.ConfigWriter.
 func (f *FakeConfig) CreateCertificate(_ context.Context, by model.Actor, c model.Certificate, key model.Secret) (model.Certificate, error) {
 	err := f.change(by, c.Account, "certificate.create", c.ID, func(m model.Meta) error {
 		if _, ok := f.Certs[JoinPath(c.Account, c.ID)]; ok {
@@ -146,7 +146,7 @@ func (f *FakeConfig) CreateCertificate(_ context.Context, by model.Actor, c mode
 	return c, err
 }
 
-// DeleteCertificate implements api.ConfigWriter.
+// DeleteCertificate implements rest.ConfigWriter.
 func (f *FakeConfig) DeleteCertificate(_ context.Context, by model.Actor, account, id string) error {
 	return f.change(by, account, "certificate.delete", id, func(model.Meta) error {
 		if _, ok := f.Certs[JoinPath(account, id)]; !ok {
@@ -162,7 +162,7 @@ func (f *FakeConfig) DeleteCertificate(_ context.Context, by model.Actor, accoun
 	})
 }
 
-// AuditReveal implements api.ConfigWriter.
+// AuditReveal implements rest.ConfigWriter.
 func (f *FakeConfig) AuditReveal(_ context.Context, by model.Actor, account, authID string) error {
 	return f.change(by, account, "security.reveal", authID, func(model.Meta) error {
 		f.Reveals = append(f.Reveals, authID)
@@ -170,7 +170,7 @@ func (f *FakeConfig) AuditReveal(_ context.Context, by model.Actor, account, aut
 	})
 }
 
-// AuditReplay implements api.ReplayAudit.
+// AuditReplay implements rest.ConfigWriter.
 func (f *FakeConfig) AuditReplay(_ context.Context, by model.Actor, account, action, id string) error {
 	return f.change(by, account, action, id, func(model.Meta) error { return nil })
 }

@@ -30,7 +30,7 @@ func (f *FakeConfig) SigningSecrets(account, profileID string) (out model.Signin
 	return out, nil
 }
 
-// AuditSigning implements api.SigningSecrets.
+// AuditSigning implements rest.SigningSecrets.
 func (f *FakeConfig) AuditSigning(_ context.Context, by model.Actor, account, profileID string) error {
 	return f.change(by, account, "signing.reveal", profileID, func(model.Meta) error { return nil })
 }
@@ -40,7 +40,7 @@ func (f *FakeConfig) RotateSigningTo(ctx context.Context, by model.Actor, accoun
 	return f.RotateSigning(ctx, by, account, profileID, until)
 }
 
-// RotateSigning implements api.SigningSecrets.
+// RotateSigning implements rest.SigningSecrets.
 func (f *FakeConfig) RotateSigning(_ context.Context, by model.Actor, account, profileID string, until time.Time) (model.Signing, error) {
 	o, err := f.signingOwner(account, profileID)
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"errors"
 	"net"
+	"net/http"
 	"net/http/httptest"
 	"net/netip"
 	"strings"
@@ -20,6 +21,7 @@ import (
 	"example.com/belfry/api"
 	"example.com/belfry/api/internal/authtoken"
 	"example.com/belfry/api/internal/rest"
+	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
 
@@ -68,9 +70,14 @@ func New(tb testing.TB, change ...func(*api.Options)) *Harness {
 	h.Config = newFakeConfig(clock)
 	h.seed(tb)
 	o := api.Options{
-		Reader: h.Config, Older: h.Config, Writer: h.Config, ReplayAudit: h.Config, Opener: h.Config, Quotas: h.Config, KeyCreators: h.Config, Defaults: &fakeDefaults{}, SigningSecrets: h.Config, Changes: h.Config, Cluster: h.Cluster, Now: clock, Version: "test",
-		Catalogue: h.Config.Catalogue.Load, Channels: fakeChannels{h.Config},
-		TokenKey: bytes.Repeat([]byte("k"), 32), Gatherer: h.Registry, Registerer: h.Registry, Finder: fakeFinder{},
+		Reader: h.Config, Writer: h.Config, Opener: h.Config, SigningSecrets: h.Config, Catalogue: h.Config.Catalogue.Load, Channels: fakeChannels{h.Config},
+		Defaults: &fakeDefaults{}, Drops: idle{}, Tester: &FakeTester{}, URLs: idle{}, StoredURLs: idle{},
+		Events: &FakeEvents{Events: map[string]*event.Event{}}, Intake: idle{}, Archive: NewFakeArchive(), Watcher: &FakeWatcher{}, Destinations: &FakeDestinations{},
+		Resender: fakeResender{}, EventHealth: idle{}, Finder: fakeFinder{}, Puller: &FakePuller{}, Erasures: NewFakeErasures(),
+		PortalLinks: FakePortal{}, SignOuts: idle{}, TokenKey: bytes.Repeat([]byte("k"), ShortestTokenKey),
+		Cluster: h.Cluster, Fleet: &FakeFleet{}, EventGroups: &FakeEventGroups{}, JoinTokens: &FakeJoinTokens{}, MasterKeys: &FakeMasterKeys{},
+		Backup: FakeBackup{"a backup"}, Drill: func() bool { return false },
+		Gatherer: h.Registry, Registerer: h.Registry, Now: clock, Version: "test",
 		Logger: hclog.New(&hclog.LoggerOptions{Output: h.Log, Level: hclog.Trace}),
 	}
 	for _, f := range change {
@@ -87,11 +94,14 @@ func (h *Harness) start(tb testing.TB, o api.Options) {
 	if err != nil {
 		tb.Fatal(err)
 	}
-	router, ok := s.HTTPServer("").Handler.(*rest.Router)
-	if !ok {
-		tb.Fatal("the server's handler is not its router")
-	}
-	h.Server, h.Options, h.Router = s, o, router
+	h.Server, h.Options, h.Router = s, o, s.Router()
+}
+
+// HTTPServer serves h with the timeouts of a node.
+func (h *Harness) HTTPServer() *http.Server {
+	server := api.StartingServer("n1", 0, h.Options.Logger, nil)
+	server.Handler = h.Server
+	return server
 }
 
 func (h *Harness) seed(tb testing.TB) {

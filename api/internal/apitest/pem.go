@@ -18,6 +18,8 @@ import (
 	"github.com/youmark/pkcs8"
 
 	"example.com/belfry/api"
+	"example.com/belfry/api/internal/rest"
+	"example.com/belfry/fsm/model"
 )
 
 // Fixture is a chain of three certificates, made once.
@@ -111,12 +113,22 @@ type FakeTester struct {
 	Calls []string
 }
 
-// TestConnection implements api.ConnectionTester.
+// TestConnection implements rest.ConnectionTester.
 func (f *FakeTester) TestConnection(_ context.Context, account, certificateID, url string) (api.ConnectionTest, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.Calls = append(f.Calls, account+" "+certificateID+" "+url)
 	return f.Result, f.Err
+}
+
+// TestConnectionAs implements rest.ConnectionTester.
+func (f *FakeTester) TestConnectionAs(ctx context.Context, p model.Profile) (rest.ConnectionTest, error) {
+	return f.TestConnection(ctx, p.Account, p.CertificateID, p.URL)
+}
+
+// TestTokenAs implements rest.ConnectionTester.
+func (*FakeTester) TestTokenAs(context.Context, model.Profile) (rest.ConnectionTest, error) {
+	return rest.ConnectionTest{Success: true}, nil
 }
 
 // FixtureEnd is when the certificates of the Fixture end.

@@ -51,7 +51,7 @@ type OvertakenConfig struct {
 	Before []func()
 }
 
-// Renew implements api.Renewals.
+// Renew implements rest.ConfigWriter.
 func (o *OvertakenConfig) Renew(ctx context.Context, by model.Actor, r model.Renewal) error {
 	if len(o.Before) > 0 {
 		o.Before[0]()
@@ -66,7 +66,7 @@ type FakeWebhooks struct {
 	Asked, running, Most int
 }
 
-// TestConnectionAs implements api.ProfileTester.
+// TestConnectionAs implements rest.ConnectionTester.
 func (w *FakeWebhooks) TestConnectionAs(ctx context.Context, p model.Profile) (api.ConnectionTest, error) {
 	w.mu.Lock()
 	w.Asked, w.running, w.Most = w.Asked+1, w.running+1, max(w.Most, w.running+1)
@@ -86,8 +86,8 @@ func RenewalHarness(t *testing.T) (*Harness, *FakeWebhooks, *OvertakenConfig) {
 	t.Helper()
 	w, config := &FakeWebhooks{}, &OvertakenConfig{}
 	h := ContractHarness(t, func(o *api.Options) {
-		config.FakeConfig = o.Changes.(*FakeConfig)
-		o.Tester, o.Changes = w, config
+		config.FakeConfig = o.Writer.(*FakeConfig)
+		o.Tester, o.Writer = w, config
 	})
 	return h, w, config
 }

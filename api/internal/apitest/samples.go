@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"example.com/belfry/api"
+	"example.com/belfry/api/client"
+	"example.com/belfry/api/internal/passhash"
 	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
@@ -22,18 +24,18 @@ import (
 type FakeEvents struct {
 	mu     sync.Mutex
 	Events map[string]*event.Event // account/id
-	// Fail, when set, is what Publish and Event answer.
+	// Fail, when set, is what Publish and EventAt answer.
 	Fail error
-	// Records are what Event shows in place of the bare event.
+	// Records are what EventAt shows in place of the bare event.
 	Records map[string]event.Record
 }
 
-// Publish implements api.Events.
+// Publish implements rest.Events.
 func (f *FakeEvents) Publish(ctx context.Context, es []*event.Event) ([]event.Receipt, error) {
 	return f.publish(ctx, es, true)
 }
 
-// PublishInParts is that of api.Batches.
+// PublishInParts is that of rest.Events.
 func (f *FakeEvents) PublishInParts(ctx context.Context, es []*event.Event) ([]event.Receipt, error) {
 	return f.publish(ctx, es, false)
 }
@@ -68,17 +70,26 @@ func (f *FakeEvents) publish(ctx context.Context, es []*event.Event, atomic bool
 	return out, nil
 }
 
-// Event implements api.Events.
-func (f *FakeEvents) Event(_ context.Context, account, id string) (event.Record, error) {
+// Count implements rest.Events.
+func (*FakeEvents) Count(int, int) {}
+
+// Rejected implements rest.Events.
+func (*FakeEvents) Rejected(event.Rejection) {}
+
+// Repeats implements rest.Events.
+func (*FakeEvents) Repeats(*event.Event) bool { return false }
+
+// EventAt implements rest.Events.
+func (f *FakeEvents) EventAt(_ context.Context, account string, at event.Ref) (event.Record, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.Fail != nil {
 		return event.Record{}, f.Fail
 	}
-	if rec, ok := f.Records[JoinPath(account, id)]; ok {
+	if rec, ok := f.Records[JoinPath(account, at.EventID)]; ok {
 		return rec, nil
 	}
-	e, ok := f.Events[JoinPath(account, id)]
+	e, ok := f.Events[JoinPath(account, at.EventID)]
 	if !ok {
 		return event.Record{}, model.Errorf(model.CodeNotFound, "there is no such event")
 	}
@@ -266,14 +277,11 @@ func SampleHarness(t *testing.T) *Harness {
 	watcher.Report.Matched = []event.MatchedSubscription{{SubscriptionID: "sub-1"}}
 	states := event.DestinationStates{Destinations: []event.DestinationState{{ProfileID: "hook.acme.example", Breaker: event.BreakerClosed}}}
 	h := ContractHarness(t, WithPortal, WithProvider(&FakeProvider{Person: SamplePerson()}), func(o *api.Options) {
-		o.Puller, o.DeletedAccounts = &FakePuller{}, FakeDeleted{}
-		o.Events, o.Archive, o.Watcher, o.Fleet, o.Destinations = events, archive, watcher, &FakeFleet{}, &FakeDestinations{only: Acme, Answer: states}
+		o.Reader = FakeDeleted{o.Reader}
+		o.Events, o.Archive, o.Watcher, o.Destinations = events, archive, watcher, &FakeDestinations{only: Acme, Answer: states}
 		o.EventHealth = &FakeEventHealth{}
 		erasures := NewFakeErasures()
-		o.Erasures, erasures.audit = erasures, o.ReplayAudit
-		o.MasterKeys, o.JoinTokens, o.EventGroups = &FakeMasterKeys{}, &FakeJoinTokens{}, &FakeEventGroups{}
-		o.Resender, o.SentBodies = fakeResender{}, FakeSentBodies{}
-		o.Backup, o.EventsBackup = FakeBackup{"a backup"}, FakeEventsBackup{}
+		o.Erasures, erasures.audit = erasures, o.Writer
 	})
 	ctx, by := t.Context(), model.Actor{Name: "system"}
 	if _, err := h.Config.CreateAccount(ctx, by, model.Account{ID: "spare"}); err != nil {
@@ -283,12 +291,12 @@ func SampleHarness(t *testing.T) *Harness {
 	if _, err := h.Config.CreateUser(ctx, by, u); err != nil {
 		t.Fatal(err)
 	}
-	h.Cluster.NodeList = []api.NodeStatus{{NodeID: "n1", Role: "LEADER"}, {NodeID: "n2", Role: "FOLLOWER"}}
+	h.Cluster.NodeList = []client.Node{{NodeID: "n1", Role: "LEADER"}, {NodeID: "n2", Role: "FOLLOWER"}}
 	return h
 }
 
 // SampleHash is the hash of Password, computed once.
-var SampleHash = sync.OnceValue(func() string { return api.HashPassword(Canary + "-password") })
+var SampleHash = sync.OnceValue(func() string { return passhash.Hash(Canary + "-password") })
 
 // Send makes the sample's request with an Authorization header, "" for none.
 func (h *Harness) Send(t *testing.T, r *rest.Route, s Sample, authorization, remote string) *httptest.ResponseRecorder {

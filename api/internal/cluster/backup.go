@@ -24,8 +24,7 @@ const (
 
 // backupHandler serves backups.
 type backupHandler struct {
-	config   Backup
-	events   EventsBackup
+	backups  rest.Backup
 	now      func() time.Time
 	maxBytes int64
 	log      hclog.Logger
@@ -33,7 +32,7 @@ type backupHandler struct {
 }
 
 func (h *backupHandler) routes() []rest.Route {
-	return rest.Requires(h.config, "backups are not available on this node yet: try again later", []rest.Route{{Method: http.MethodGet, Path: backupPath, Scope: model.ScopeAdminCluster, Linearize: true, Handle: h.backUp}})
+	return []rest.Route{{Method: http.MethodGet, Path: backupPath, Scope: model.ScopeAdminCluster, Linearize: true, Handle: h.backUp}}
 }
 
 // eventsBackupScopes are what a backup with events needs beside the scope of its route.
@@ -46,15 +45,12 @@ func (h *backupHandler) withEvents(r *rest.Request) (func(context.Context, io.Wr
 			return nil, model.Errorf(model.CodeForbidden, "a backup has the events of all accounts, which requires the scopes events:read and admin:accounts: grant them, or leave them out with events=false (--events=false)")
 		}
 	}
-	if h.events == nil {
-		return nil, model.Errorf(model.CodeUnavailable, "this node cannot back up events yet: try again later")
-	}
 	current := func(context.Context) error { return r.CatchUp() }
 	if r.Query.Get("consistency") == "stale" {
 		current = func(context.Context) error { return nil }
 	}
 	return func(ctx context.Context, w io.Writer) (uint64, error) {
-		return h.events.BackupEvents(ctx, current, w)
+		return h.backups.BackupEvents(ctx, current, w)
 	}, nil
 }
 
@@ -73,7 +69,7 @@ func (h *backupHandler) backUp(r *rest.Request) error {
 	if err != nil {
 		return err
 	}
-	write := h.config.Backup
+	write := h.backups.Backup
 	var need []model.Scope
 	if events || !r.Query.Has("events") {
 		need = eventsBackupScopes

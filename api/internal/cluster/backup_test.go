@@ -12,6 +12,7 @@ import (
 
 	"example.com/belfry/api"
 	"example.com/belfry/api/internal/apitest"
+	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/fsm/model"
 )
 
@@ -51,7 +52,6 @@ func TestBackup(t *testing.T) {
 	if got := (apitest.Scenario{Method: "GET", URL: withoutEvents + "&consistency=stale", Key: apitest.KeyAdmin, Status: 200, Headers: map[string]string{apitest.HeaderStaleness: "0"}}).On(t, h); got != "one two" {
 		t.Errorf("without a quorum got %q", got)
 	}
-	apitest.New(t).Must(t, "GET", withoutEvents, apitest.KeyAdmin, "", 503)
 }
 
 // One backup is made at a time; whoever comes meanwhile is told when to come.
@@ -59,19 +59,23 @@ func TestBackup_oneAtATime(t *testing.T) {
 	t.Parallel()
 	var h *apitest.Harness
 	h = apitest.New(t, func(o *api.Options) {
-		o.Backup = interruptedBackup(func() {
+		o.Backup = interruptedBackup{meanwhile: func() {
 			(apitest.Scenario{Method: "GET", URL: withoutEvents, Key: apitest.KeyAdmin, Status: 429, Headers: map[string]string{"Retry-After": "10"}}).On(t, h)
-		})
+		}}
 	})
 	h.Must(t, "GET", withoutEvents, apitest.KeyAdmin, "", 200)
 	h.Must(t, "GET", withoutEvents, apitest.KeyAdmin, "", 200)
 }
 
 // interruptedBackup is called while a backup is being made.
-type interruptedBackup func()
+type interruptedBackup struct {
+	apitest.FakeBackup
+
+	meanwhile func()
+}
 
 func (b interruptedBackup) Backup(ctx context.Context, w io.Writer) (uint64, error) {
-	b()
+	b.meanwhile()
 	return apitest.FakeBackup{"x"}.Backup(ctx, w)
 }
 
@@ -85,7 +89,7 @@ func TestBackup_breaks(t *testing.T) {
 	h.Must(t, "GET", withoutEvents, apitest.KeyAdmin, "", 503)
 
 	for name, c := range map[string]struct {
-		b     api.Backup
+		b     rest.Backup
 		limit int64
 		whole bool
 	}{
@@ -127,7 +131,7 @@ func TestBackup_breaks(t *testing.T) {
 // By default a backup has the events of all accounts, and is of moments that fit together.
 func TestBackup_events(t *testing.T) {
 	t.Parallel()
-	h := apitest.New(t, func(o *api.Options) { o.Backup, o.EventsBackup = apitest.FakeBackup{"one"}, apitest.FakeEventsBackup{} })
+	h := apitest.New(t, func(o *api.Options) { o.Backup = apitest.FakeBackup{"one"} })
 	const url = apitest.BackupPath
 	if got := h.Must(t, "GET", url, apitest.KeyAdmin, "", 200); got != "with events" || h.Cluster.Linearized != 2 {
 		t.Errorf("got %q after %d looks at the leader", got, h.Cluster.Linearized)
@@ -150,5 +154,4 @@ func TestBackup_events(t *testing.T) {
 	if got := h.Must(t, "GET", url+"?events=true&consistency=stale", apitest.KeyAdmin, "", 200); got != "with events" {
 		t.Errorf("without a quorum got %q", got)
 	}
-	apitest.New(t, func(o *api.Options) { o.Backup = apitest.FakeBackup{"one"} }).Must(t, "GET", url, apitest.KeyAdmin, "", 503)
 }

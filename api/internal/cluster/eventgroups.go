@@ -17,8 +17,8 @@ type eventGroupsIn struct {
 
 // eventGroupHandler serves event groups.
 type eventGroupHandler struct {
-	fleet  Fleet
-	groups EventGroups
+	fleet  rest.Fleet
+	groups rest.EventGroups
 }
 
 func (h *eventGroupHandler) routes() []rest.Route {
@@ -29,17 +29,10 @@ func (h *eventGroupHandler) routes() []rest.Route {
 	}
 }
 
-func (h *eventGroupHandler) eventGroups() ([]client.EventGroup, error) {
-	if h.groups == nil {
-		return nil, model.Errorf(model.CodeUnavailable, "this node cannot show its event groups")
-	}
-	return h.groups.EventGroups()
-}
-
 // listEventGroups answers without a quorum too.
 func (h *eventGroupHandler) listEventGroups(r *rest.Request) error {
 	r.ShowStaleness()
-	groups, err := h.eventGroups()
+	groups, err := h.groups.EventGroups()
 	if err != nil {
 		return err
 	}
@@ -54,7 +47,7 @@ func (h *eventGroupHandler) setEventGroups(r *rest.Request) error {
 	if err := (model.EventGroups{}).Allows(in.Count); err != nil {
 		return err
 	}
-	have, err := h.eventGroups()
+	have, err := h.groups.EventGroups()
 	if err == nil && in.Count > len(have) {
 		err = h.roomForGroups(r.Context())
 	}
@@ -72,9 +65,6 @@ func (h *eventGroupHandler) setEventGroups(r *rest.Request) error {
 // roomForGroups refuses while a disk is nearly full: every node creates files for a new
 // group at once, and stops if it cannot.
 func (h *eventGroupHandler) roomForGroups(ctx context.Context) error {
-	if h.fleet == nil {
-		return model.Errorf(model.CodeUnavailable, noFleet)
-	}
 	for _, n := range h.fleet.Health(ctx).Nodes {
 		if n.Disk.TotalBytes > 0 && n.Disk.FreeBytes < n.Disk.MinFreeBytes {
 			return model.Errorf(model.CodeConflict, "the disk of node %s is nearly full, and each event group needs its own files: free up disk space first", n.NodeID)

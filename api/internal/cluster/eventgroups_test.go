@@ -36,5 +36,4 @@ func TestEventGroups(t *testing.T) {
 	f.Err = model.Errorf(model.CodeUnavailable, "no leader is known")
 	h.Must(t, http.MethodPut, apitest.EventGroupsPath, apitest.KeyAdmin, `{"count":8}`, 503)
 	h.Must(t, http.MethodGet, apitest.EventGroupsPath, apitest.KeyAdmin, "", 200)
-	apitest.New(t).Must(t, http.MethodGet, apitest.EventGroupsPath, apitest.KeyAdmin, "", 503)
 }

@@ -19,16 +19,16 @@ const (
 
 // fleetHandler serves the health and digests of all nodes.
 type fleetHandler struct {
-	cluster Cluster
-	fleet   Fleet
+	cluster rest.Cluster
+	fleet   rest.Fleet
 }
 
 func (h *fleetHandler) routes() []rest.Route {
 	const admin = model.ScopeAdminCluster
-	return rest.Requires(h.fleet, noFleet, []rest.Route{
+	return []rest.Route{
 		{Method: http.MethodGet, Path: "/cluster/1/health", Scope: admin, NoQuery: true, Handle: h.showHealth},
 		{Method: http.MethodGet, Path: "/cluster/1/digests", Scope: admin, Handle: h.listDigests},
-	})
+	}
 }
 
 func (h *fleetHandler) showHealth(r *rest.Request) error {
@@ -57,10 +57,8 @@ func (h *fleetHandler) listDigests(r *rest.Request) error {
 	return r.JSON(http.StatusOK, client.Digests{Digests: rest.NonNil(d.Digests), Unreachable: rest.NonNil(d.Unreachable)})
 }
 
-func knowsNode(c Cluster, id string) bool {
+func knowsNode(c rest.Cluster, id string) bool {
 	return slices.ContainsFunc(c.Nodes(), func(n client.Node) bool { return n.NodeID == id })
 }
 
 func errNoNode() error { return model.Errorf(model.CodeNotFound, "there is no such node") }
-
-const noFleet = "this node cannot query the other nodes yet: try again later"

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.com/belfry/api"
+	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/apitest"
 	"example.com/belfry/fsm/model"
 )
@@ -13,7 +14,7 @@ import (
 func fleetHarness(t *testing.T, f *apitest.FakeFleet) *apitest.Harness {
 	t.Helper()
 	h := apitest.New(t, func(o *api.Options) { o.Fleet = f })
-	h.Cluster.NodeList = []api.NodeStatus{{NodeID: "n1", Role: "LEADER"}, {NodeID: "n2", Role: "FOLLOWER"}}
+	h.Cluster.NodeList = []client.Node{{NodeID: "n1", Role: "LEADER"}, {NodeID: "n2", Role: "FOLLOWER"}}
 	h.Cluster.Err = model.Errorf(model.CodeUnavailable, "there is no leader right now")
 	return h
 }
@@ -30,11 +31,11 @@ func TestFleet_health(t *testing.T) {
 	}
 	at := time.Date(2026, 11, 26, 10, 0, 0, 0, time.UTC)
 	lag, ms := uint64(3), 1.5
-	f.HealthResult = api.ClusterHealth{At: at, Unreachable: []string{"n3"}, Nodes: []api.NodeHealth{
-		{NodeID: "n1", Version: "v1", At: at, StartedAt: at, UptimeSeconds: 2.5, Ready: true, Partitions: 64, Groups: []api.GroupHealth{
+	f.HealthResult = client.ClusterHealth{At: at, Unreachable: []string{"n3"}, Nodes: []client.NodeHealth{
+		{NodeID: "n1", Version: "v1", At: at, StartedAt: at, UptimeSeconds: 2.5, Ready: true, Partitions: 64, Groups: []client.GroupHealth{
 			{Group: "config", Role: "LEADER", Leader: "n1", Term: 2, LastIndex: 9, CommitIndex: 8, AppliedIndex: 7, SnapshotIndex: 1, Lag: &lag, LeaderContactMs: &ms},
-		}, Disk: api.DiskHealth{TotalBytes: 100, FreeBytes: 50, MinFreeBytes: 5, RaftBytes: 4, ConfigBytes: 3, OutboxBytes: 2, AttemptsBytes: 1}, Kept: []api.KeptHealth{{What: "eventIds", PromisedSeconds: 86400, Seconds: 2520.5}}},
-		{NodeID: "n2", At: at, StartedAt: at, NotReady: "group config has no leader", Draining: true, ClockOffsetMs: &ms, ClockErrorMs: &ms, Disk: api.DiskHealth{Error: "no"}},
+		}, Disk: client.DiskHealth{TotalBytes: 100, FreeBytes: 50, MinFreeBytes: 5, RaftBytes: 4, ConfigBytes: 3, OutboxBytes: 2, AttemptsBytes: 1}, Kept: []client.KeptHealth{{What: "eventIds", PromisedSeconds: 86400, Seconds: 2520.5}}},
+		{NodeID: "n2", At: at, StartedAt: at, NotReady: "group config has no leader", Draining: true, ClockOffsetMs: &ms, ClockErrorMs: &ms, Disk: client.DiskHealth{Error: "no"}},
 	}}
 	want := `{"at":"2026-11-26T10:00:00Z","nodes":[{"nodeId":"n1","version":"v1","at":"2026-11-26T10:00:00Z","startedAt":"2026-11-26T10:00:00Z","uptimeSeconds":2.5,` +
 		`"ready":true,"draining":false,"partitions":64,"groups":[{"group":"config","role":"LEADER","leader":"n1","term":2,"lastIndex":9,"commitIndex":8,"appliedIndex":7,` +
@@ -56,7 +57,7 @@ func TestFleet_health(t *testing.T) {
 // nothing that is not there.
 func TestFleet_digests(t *testing.T) {
 	t.Parallel()
-	f := &apitest.FakeFleet{DigestsResult: api.ClusterDigests{Digests: []api.NodeDigest{{NodeID: "n1", Group: "config", Index: 7, SHA256: "ab"}, {NodeID: "n2", Group: "config", Error: "it took too long"}}}}
+	f := &apitest.FakeFleet{DigestsResult: client.Digests{Digests: []client.Digest{{NodeID: "n1", Group: "config", Index: 7, SHA256: "ab"}, {NodeID: "n2", Group: "config", Error: "it took too long"}}}}
 	h := fleetHarness(t, f)
 	const url = "/cluster/1/digests"
 	want := `{"digests":[{"nodeId":"n1","group":"config","index":7,"sha256":"ab"},{"nodeId":"n2","group":"config","index":0,"error":"it took too long"}],"unreachableNodes":[]}`
@@ -71,12 +72,4 @@ func TestFleet_digests(t *testing.T) {
 	if got := strings.Join(f.Asked, ","); got != "config ,events n2" {
 		t.Errorf("asked for %q", got)
 	}
-}
-
-// A node without a fleet says so.
-func TestFleet_missing(t *testing.T) {
-	t.Parallel()
-	h := apitest.New(t)
-	h.Must(t, "GET", "/cluster/1/health", apitest.KeyAdmin, "", 503)
-	h.Must(t, "GET", "/cluster/1/digests", apitest.KeyAdmin, "", 503)
 }

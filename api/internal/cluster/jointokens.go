@@ -28,16 +28,16 @@ func joinTokenToWire(t model.JoinToken) wireJoinToken {
 }
 
 // joinTokenHandler serves join tokens.
-type joinTokenHandler struct{ tokens JoinTokens }
+type joinTokenHandler struct{ tokens rest.JoinTokens }
 
 func (h *joinTokenHandler) routes() []rest.Route {
 	const admin = model.ScopeAdminCluster
-	return rest.Requires(h.tokens, "join tokens are not available on this node yet: try again later", []rest.Route{
+	return []rest.Route{
 		{Method: http.MethodGet, Path: authorityPath, Scope: admin, Linearize: true, Handle: h.showAuthority},
 		{Method: http.MethodGet, Path: joinTokensPath, Scope: admin, Linearize: true, Handle: h.listJoinTokens},
 		{Method: http.MethodPost, Path: joinTokensPath, Scope: model.ScopeAdminAccounts, NoBody: true, Handle: h.createJoinToken},
 		{Method: http.MethodDelete, Path: joinTokensPath + "/{tokenId}", Scope: admin, Handle: h.revokeJoinToken},
-	})
+	}
 }
 
 func (h *joinTokenHandler) showAuthority(r *rest.Request) error {

@@ -39,6 +39,4 @@ func TestJoinTokens(t *testing.T) {
 	if got := h.Must(t, http.MethodGet, apitest.JoinTokensPath, clusterOnly, "", 200); strings.Contains(got, "hash") {
 		t.Errorf("a hash is shown: %s", got)
 	}
-	h = apitest.New(t)
-	h.Must(t, http.MethodPost, apitest.JoinTokensPath, apitest.KeyAdmin, "", 503)
 }

@@ -13,14 +13,14 @@ const (
 )
 
 // masterKeyHandler serves master keys.
-type masterKeyHandler struct{ keys MasterKeys }
+type masterKeyHandler struct{ keys rest.MasterKeys }
 
 func (h *masterKeyHandler) routes() []rest.Route {
 	const admin = model.ScopeAdminCluster
-	return rest.Requires(h.keys, "master keys are not available on this node yet: try again later", []rest.Route{
+	return []rest.Route{
 		{Method: http.MethodGet, Path: masterKeysPath, Scope: admin, NoQuery: true, Handle: h.showMasterKeys},
 		{Method: http.MethodPost, Path: rotatePath, Scope: admin, NoBody: true, Handle: h.rotateMasterKey},
-	})
+	}
 }
 
 func (h *masterKeyHandler) showMasterKeys(r *rest.Request) error {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.com/belfry/api"
+	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/apitest"
 	"example.com/belfry/api/internal/authtoken"
 	"example.com/belfry/fsm/model"
@@ -18,9 +19,9 @@ func TestMasterKeys(t *testing.T) {
 	if got := h.Must(t, "GET", apitest.MasterKeysPath, apitest.KeyAdmin, "", 200); got != `{"inUse":0,"nodes":[],"unreachableNodes":[],"accounts":[],"damagedAccounts":[]}` {
 		t.Errorf("nothing is %s", got)
 	}
-	f.StatusResult = api.MasterKeyStatus{
-		InUse: 2, Nodes: []api.NodeMasterKeys{{NodeID: "n1", Keys: []api.MasterKey{{Number: 1, Check: "aa"}, {Number: 2, Check: "bb"}}}, {NodeID: "n2", Problem: "no"}}, Unreachable: []string{"n3"},
-		Accounts: []api.MasterKeyUse{{Number: 1, Accounts: 3}}, Damaged: []string{"a"},
+	f.StatusResult = client.MasterKeys{
+		InUse: 2, Nodes: []client.NodeMasterKeys{{NodeID: "n1", Keys: []client.MasterKey{{Number: 1, Check: "aa"}, {Number: 2, Check: "bb"}}}, {NodeID: "n2", Problem: "no"}}, Unreachable: []string{"n3"},
+		Accounts: []client.MasterKeyUse{{Number: 1, Accounts: 3}}, Damaged: []string{"a"},
 	}
 	want := `{"inUse":2,"nodes":[{"nodeId":"n1","keys":[{"number":1,"check":"aa"},{"number":2,"check":"bb"}]},{"nodeId":"n2","keys":[],"problem":"no"}],` +
 		`"unreachableNodes":["n3"],"accounts":[{"number":1,"accounts":3}],"damagedAccounts":["a"]}`
@@ -39,9 +40,6 @@ func TestMasterKeys(t *testing.T) {
 	if len(f.By) != 2 || f.By[0] == "" {
 		t.Errorf("rotated by %q", f.By)
 	}
-	h = apitest.New(t)
-	h.Must(t, "GET", apitest.MasterKeysPath, apitest.KeyAdmin, "", 503)
-	h.Must(t, "POST", apitest.RotatePath, apitest.KeyAdmin, "", 503)
 }
 
 // Tokens are signed by the first key and accepted of all.

@@ -11,7 +11,7 @@ import (
 const drainPath = "/cluster/1/nodes/{nodeId}/drain"
 
 // clusterHandler serves nodes, partitions and leadership.
-type clusterHandler struct{ cluster Cluster }
+type clusterHandler struct{ cluster rest.Cluster }
 
 func (h *clusterHandler) routes() []rest.Route {
 	const admin = model.ScopeAdminCluster

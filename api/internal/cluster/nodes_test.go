@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/belfry/api"
+	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/apitest"
 	"example.com/belfry/fsm/model"
 )
@@ -27,8 +27,8 @@ func TestCluster_reads(t *testing.T) {
 			}
 		}
 	}
-	h.Cluster.NodeList = []api.NodeStatus{{NodeID: "n1", APIAddress: "a:1", PeerAddress: "a:2", Role: "LEADER", Voter: true, Live: true, AppliedIndex: 7}, {NodeID: "n2", Role: "FOLLOWER", Draining: true}}
-	h.Cluster.PartitionList = []api.PartitionStatus{{Partition: 0, Owner: "n1", Epoch: 3}, {Partition: 1}}
+	h.Cluster.NodeList = []client.Node{{NodeID: "n1", APIAddress: "a:1", PeerAddress: "a:2", Role: "LEADER", Voter: true, Live: true, AppliedIndex: 7}, {NodeID: "n2", Role: "FOLLOWER", Draining: true}}
+	h.Cluster.PartitionList = []client.Partition{{Partition: 0, Owner: "n1", Epoch: 3}, {Partition: 1}}
 	for url, want := range map[string]string{
 		"/cluster/1/nodes": `{"nodes":[{"nodeId":"n1","apiAddress":"a:1","peerAddress":"a:2","role":"LEADER","voter":true,"live":true,"draining":false,"appliedIndex":7},` +
 			`{"nodeId":"n2","apiAddress":"","peerAddress":"","role":"FOLLOWER","voter":false,"live":false,"draining":true,"appliedIndex":0}]}`,
@@ -68,7 +68,7 @@ func TestCluster_transfer(t *testing.T) {
 func TestCluster_remove(t *testing.T) {
 	t.Parallel()
 	h := apitest.New(t)
-	h.Cluster.NodeList = []api.NodeStatus{{NodeID: "n1"}, {NodeID: "n/2"}}
+	h.Cluster.NodeList = []client.Node{{NodeID: "n1"}, {NodeID: "n/2"}}
 	h.Must(t, "DELETE", "/cluster/1/nodes/n%2F2", apitest.KeyAdmin, "", 204)
 	for _, id := range []string{"none", "n", "N1", "n1%20", "..", apitest.Canary} {
 		if p, _ := apitest.RefusalOf(t, h.Must(t, "DELETE", "/cluster/1/nodes/"+id, apitest.KeyAdmin, "", 404)); strings.Contains(p.Detail, apitest.Canary) {
@@ -86,7 +86,7 @@ func TestCluster_remove(t *testing.T) {
 func TestCluster_drain(t *testing.T) {
 	t.Parallel()
 	h := apitest.New(t)
-	h.Cluster.NodeList = []api.NodeStatus{{NodeID: "n1"}, {NodeID: "n/2"}}
+	h.Cluster.NodeList = []client.Node{{NodeID: "n1"}, {NodeID: "n/2"}}
 	h.Must(t, "POST", "/cluster/1/nodes/n%2F2/drain", apitest.KeyAdmin, "", 204)
 	h.Must(t, "POST", "/cluster/1/nodes/n1/drain", apitest.KeyAdmin, "{}", 204)
 	h.Must(t, "DELETE", "/cluster/1/nodes/n1/drain", apitest.KeyAdmin, "", 204)

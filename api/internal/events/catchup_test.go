@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/belfry/api"
 	"example.com/belfry/api/internal/apitest"
 	"example.com/belfry/fsm/model"
 )
@@ -14,7 +13,7 @@ const catchUpBody = `{"filter":{"channel":"SMS","subscriptionId":"s","from":"202
 func catchUpHarness(t *testing.T) (*apitest.Harness, *apitest.FakeArchive, *apitest.AuditTrail) {
 	t.Helper()
 	trail := &apitest.AuditTrail{}
-	h, archive, _ := apitest.WatchHarness(t, func(o *api.Options) { o.ReplayAudit = trail })
+	h, archive, _ := apitest.WatchHarness(t, trail.Use)
 	h.Must(t, "POST", "/subscriptions/1/subscription/SMS", apitest.KeyFull, `{"subscriptionId":"s","events":[],"profile":{"profileId":"p","webhook":{"notifyUrl":"https://example.org/"}}}`, 201)
 	return h, archive, trail
 }

@@ -17,18 +17,18 @@ const deadLettersPath = "/events/1/dead-letters"
 
 // deadLetterHandler serves dead letters.
 type deadLetterHandler struct {
-	archive Archive
+	archive rest.Archive
 	exports *rest.Exporter
 	audit   *rest.AccessAudit
 }
 
 func (h *deadLetterHandler) routes() []rest.Route {
 	const one = deadLettersPath + "/{deliveryId}"
-	return rest.Requires(h.archive, noArchive, []rest.Route{
+	return []rest.Route{
 		{Method: http.MethodGet, Path: deadLettersPath, Scope: model.ScopeEventsRead, Handle: h.listDeadLetters},
 		{Method: http.MethodGet, Path: one, Scope: model.ScopeEventsRead, NoQuery: true, Handle: h.getDeadLetter},
 		{Method: http.MethodPost, Path: one + "/replay", Scope: model.ScopeEventsResend, Delivers: true, NoQuery: true, NoBody: true, Handle: h.replayDeadLetter},
-	})
+	}
 }
 
 type (

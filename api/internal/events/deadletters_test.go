@@ -93,10 +93,4 @@ func TestDeadLetters_replay(t *testing.T) {
 	if len(archive.Again) != 2 {
 		t.Errorf("sent again: %v", archive.Again)
 	}
-	h = apitest.New(t)
-	for _, row := range []struct{ method, url string }{
-		{"GET", apitest.DeadLettersPath}, {"GET", apitest.DeadLettersPath + "/d1"}, {"POST", replay}, {"GET", apitest.ReplaysPath}, {"POST", apitest.ReplaysPath}, {"GET", apitest.ReplaysPath + "/r"}, {"POST", apitest.ReplaysPath + "/r/cancel"},
-	} {
-		h.Must(t, row.method, row.url, apitest.KeyFull, "", 503)
-	}
 }

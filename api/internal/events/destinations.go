@@ -15,12 +15,11 @@ const destinationsPath = "/events/1/destinations"
 
 // destinationHandler serves the states of destinations.
 type destinationHandler struct {
-	destinations Destinations
-	activities   Activities
+	destinations rest.Destinations
 }
 
 func (h *destinationHandler) routes() []rest.Route {
-	return rest.Requires(h.destinations, "destinations are not available on this node yet: try again later", []rest.Route{{Method: http.MethodGet, Path: destinationsPath, Scope: model.ScopeEventsRead, Frequent: true, Handle: h.listDestinations}})
+	return []rest.Route{{Method: http.MethodGet, Path: destinationsPath, Scope: model.ScopeEventsRead, Frequent: true, Handle: h.listDestinations}}
 }
 
 func (h *destinationHandler) listDestinations(r *rest.Request) error {
@@ -67,10 +66,8 @@ func (h *destinationHandler) askActivity(ctx context.Context, account string, pr
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		if h.activities != nil {
-			// The states name the nodes that are away.
-			latest, _ = h.activities.Activity(ctx, account, profileIDs)
-		}
+		// The states name the nodes that are away.
+		latest, _ = h.destinations.Activity(ctx, account, profileIDs)
 	}()
 	return func(st *event.DestinationStates) {
 		<-done

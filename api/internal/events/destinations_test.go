@@ -67,5 +67,4 @@ func TestDestinations_limits(t *testing.T) {
 	}
 	h.Must(t, "GET", apitest.DestinationsPath+"?profileId=p&profile=q", apitest.KeyFull, "", 400)
 	h.Must(t, "GET", apitest.DestinationsPath+"?profileId=p", apitest.KeyAdmin, "", 200)
-	apitest.New(t).Must(t, "GET", apitest.DestinationsPath+"?profileId=p", apitest.KeyFull, "", 503)
 }

@@ -24,25 +24,25 @@ const (
 //
 // INV api-erasure-term-hidden: a term is taken only in a body, and is in no response or error.
 type erasureHandler struct {
-	erasures Erasures
-	events   Events
-	cluster  Cluster
+	erasures rest.Erasures
+	events   rest.Events
+	cluster  rest.Cluster
 	lists    *rest.Lister
 }
 
 func (h *erasureHandler) routes() []rest.Route {
 	const scope = model.ScopeEventsErase
-	return rest.Requires(h.erasures, "erasures are not available on this node yet: try again later", []rest.Route{
+	return []rest.Route{
 		{Method: http.MethodPost, Path: erasuresPath, Scope: scope, Params: []string{rest.ParamDryRun}, MaxBody: maxErasureBody, Handle: h.startErasure},
 		{Method: http.MethodGet, Path: erasuresPath, Scope: scope, Linearize: true, Handle: h.listErasures},
 		{Method: http.MethodGet, Path: erasuresPath + "/{erasureId}", Scope: scope, Linearize: true, Handle: h.getErasure},
-	})
+	}
 }
 
 // guard has the routes of a table, but for posts of events, wait until this node has caught up with erasures.
 func (h *erasureHandler) guard(rows []rest.Route) []rest.Route {
 	for i, row := range rows {
-		if h.erasures == nil || row.Scope == model.ScopeEventsWrite {
+		if row.Scope == model.ScopeEventsWrite {
 			continue
 		}
 		rows[i].Handle = func(r *rest.Request) error {
@@ -170,7 +170,7 @@ func (h *erasureHandler) preview(r *rest.Request, d model.ErasureDraft) error {
 	for _, term := range p.Terms {
 		out.TermCounts = append(out.TermCounts, client.ErasureTermCount{Events: term.Events, Estimated: term.Estimated})
 	}
-	if h.events != nil && model.ScopeEventsRead.Allows(r.Caller.Scopes) && h.erasures.Serves(r.Context()) == nil {
+	if model.ScopeEventsRead.Allows(r.Caller.Scopes) && h.erasures.Serves(r.Context()) == nil {
 		out.Matches = h.matches(r.Context(), d.Account, p.Newest)
 	}
 	return r.JSON(http.StatusOK, out)
@@ -182,7 +182,7 @@ func (h *erasureHandler) matches(ctx context.Context, account string, ids []stri
 	var all sync.WaitGroup
 	for i, id := range ids {
 		all.Go(func() {
-			if e, err := h.events.Event(ctx, account, id); err == nil {
+			if e, err := h.events.EventAt(ctx, account, event.Ref{EventID: id}); err == nil {
 				found[i] = client.ErasureMatch{EventID: id, Channel: e.Channel, Event: e.Name, AcceptedAt: e.AcceptedAt}
 			}
 		})
@@ -216,7 +216,7 @@ func (h *erasureHandler) listErasures(r *rest.Request) error {
 	account := r.Caller.Account
 	return rest.RespondList(r, l, func(x model.Erasure) client.Erasure { return erasureWire(x, members) },
 		func(page, size int) (model.Page[model.Erasure], error) { return h.erasures.List(account, page, size) },
-		func(_ rest.OlderLists, before uint64, size int) (model.Part[model.Erasure], error) {
+		func(_ rest.ConfigReader, before uint64, size int) (model.Part[model.Erasure], error) {
 			return h.erasures.ListBefore(account, before, size)
 		})
 }

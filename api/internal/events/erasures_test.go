@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"example.com/belfry/api"
+	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/apitest"
 	"example.com/belfry/api/internal/events"
 	"example.com/belfry/dispatch/event"
@@ -97,7 +98,7 @@ func TestErasures_progress(t *testing.T) {
 	t.Parallel()
 	f := apitest.NewFakeErasures()
 	h := apitest.New(t, func(o *api.Options) { o.Erasures = f })
-	h.Cluster.NodeList = []api.NodeStatus{{NodeID: "n1", Live: true}, {NodeID: "n2"}, {NodeID: "n3", Live: true}, {NodeID: "joined", Live: true}}
+	h.Cluster.NodeList = []client.Node{{NodeID: "n1", Live: true}, {NodeID: "n2"}, {NodeID: "n3", Live: true}, {NodeID: "joined", Live: true}}
 	f.NodeProgress = []model.ErasureProgress{{Node: "n1", Erased: f.Job.Order}, {Node: "n2", Away: true}, {Node: "n3", Problem: "is stuck"}, {Node: "removed", Away: true}}
 	shows := func(has string, hasNot ...string) {
 		t.Helper()
@@ -117,7 +118,7 @@ func TestErasures_guardHistory(t *testing.T) {
 	f := apitest.NewFakeErasures()
 	f.Behind = model.Errorf(model.CodeUnavailable, "catching up")
 	h := apitest.New(t, func(o *api.Options) {
-		o.Erasures, o.Events, o.Archive, o.SentBodies = f, &apitest.FakeEvents{Events: map[string]*event.Event{}}, apitest.NewFakeArchive(), apitest.FakeSentBodies{}
+		o.Erasures, o.Events, o.Archive = f, &apitest.FakeEvents{Events: map[string]*event.Event{}}, apitest.NewFakeArchive()
 	})
 	for _, url := range []string{apitest.EventsPath, apitest.EventsPath + "/e1", apitest.DeadLettersPath, apitest.DeadLettersPath + "/d1", "/events/1/deliveries/d1/body", apitest.SearchPath + "?q=x"} {
 		apitest.Scenario{Method: http.MethodGet, URL: url, Key: apitest.KeyFull, Status: 503, Has: []string{"catching up"}}.On(t, h)

@@ -24,9 +24,8 @@ const (
 
 // evaluateHandler serves previews of filters and transforms.
 type evaluateHandler struct {
-	events     Events
-	dated      DatedEvents // may be nil
-	archive    Archive
+	events     rest.Events
+	archive    rest.Archive
 	processors *expr.Processors
 	now        func() time.Time
 }
@@ -70,9 +69,6 @@ func (h *evaluateHandler) evaluate(r *rest.Request) error {
 
 // recentEvents are the newest that fit or, for a channel without any, a sample.
 func (h *evaluateHandler) recentEvents(r *rest.Request, account string, in client.Expressions) ([]event.Record, error) {
-	if h.archive == nil {
-		return nil, model.Errorf(model.CodeUnavailable, noArchive)
-	}
 	f := event.Filter{EventID: in.EventID, Channel: in.Channel, Name: in.Event, ProfileID: in.ProfileID}
 	page, err := h.archive.Search(r.Context(), account, f, event.Ref{}, maxEvaluated)
 	if err != nil {
@@ -95,9 +91,6 @@ func (h *evaluateHandler) recentEvents(r *rest.Request, account string, in clien
 
 // withPayloads reads the events of a list whole, and leaves out those that are no longer kept.
 func (h *evaluateHandler) withPayloads(r *rest.Request, account string, listed []event.Record) ([]event.Record, error) {
-	if h.events == nil {
-		return nil, model.Errorf(model.CodeUnavailable, noEvents)
-	}
 	whole, errs := make([]event.Record, len(listed)), make([]error, len(listed))
 	var all sync.WaitGroup // a node that hangs is waited for once
 	for i := range listed {
@@ -105,7 +98,7 @@ func (h *evaluateHandler) withPayloads(r *rest.Request, account string, listed [
 		if listed[i].IDReused {
 			at.AcceptedAt = listed[i].AcceptedAt
 		}
-		all.Go(func() { whole[i], errs[i] = eventAt(r.Context(), h.events, h.dated, account, at) })
+		all.Go(func() { whole[i], errs[i] = h.events.EventAt(r.Context(), account, at) })
 	}
 	all.Wait()
 	for _, err := range errs {

@@ -1,7 +1,6 @@
 package events
 
 import (
-	"context"
 	"errors"
 	"net/http"
 
@@ -10,13 +9,6 @@ import (
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/fsm/model"
 )
-
-func eventAt(ctx context.Context, events Events, dated DatedEvents, account string, at event.Ref) (event.Record, error) {
-	if dated != nil {
-		return dated.EventAt(ctx, account, at)
-	}
-	return events.Event(ctx, account, at.EventID)
-}
 
 // getEvent shows an event with its deliveries and their attempts.
 func (h *eventHandler) getEvent(r *rest.Request) error {
@@ -30,7 +22,7 @@ func (h *eventHandler) getEvent(r *rest.Request) error {
 		return err
 	}
 	account := r.Caller.Account
-	rec, err := eventAt(r.Context(), h.events, h.dated, account, at)
+	rec, err := h.events.EventAt(r.Context(), account, at)
 	if _, explained := errors.AsType[*event.NotInHistoryError](err); explained {
 		return err
 	} else if err != nil {

@@ -20,14 +20,14 @@ var deliveryStates = []event.Status{
 
 // eventSearchHandler serves the list of events.
 type eventSearchHandler struct {
-	archive Archive
+	archive rest.Archive
 	exports *rest.Exporter
 }
 
 func (h *eventSearchHandler) routes() []rest.Route {
-	return rest.Requires(h.archive, noArchive, []rest.Route{
+	return []rest.Route{
 		{Method: http.MethodGet, Path: eventsPath, Scope: model.ScopeEventsRead, Handle: h.searchEvents},
-	})
+	}
 }
 
 type (
@@ -167,5 +167,3 @@ func summaryWire(rec event.Record) eventSummary {
 	}
 	return out
 }
-
-const noArchive = "event history is not available on this node yet: try again later"

@@ -66,7 +66,6 @@ func TestSearchEvents(t *testing.T) {
 	}
 	archive.Fail = &model.Error{Code: model.CodeUnavailable, Message: "no node answers", RetryAfter: 2}
 	apitest.Scenario{Method: "GET", URL: apitest.EventsPath, Key: apitest.KeyFull, Status: 503, Headers: map[string]string{"Retry-After": "2"}}.On(t, h)
-	apitest.New(t).Must(t, "GET", apitest.EventsPath, apitest.KeyFull, "", 503)
 }
 
 // Every wrong parameter of a search is named, and the archive is not asked.

@@ -9,6 +9,7 @@ import (
 
 	"example.com/belfry/api"
 	"example.com/belfry/api/internal/apitest"
+	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -114,7 +115,7 @@ func TestPublish_declaredCloudTypes(t *testing.T) {
 }
 
 // remembering knows the events whose payload has the member "sent".
-type remembering struct{ api.Events }
+type remembering struct{ rest.Events }
 
 func (remembering) Repeats(e *event.Event) bool {
 	return e.Account != "" && e.ID != "" && strings.Contains(string(e.Payload), "sent")

@@ -19,14 +19,14 @@ const (
 
 // eventHealthHandler serves the health of deliveries.
 type eventHealthHandler struct {
-	reader ConfigReader
-	health EventHealth
+	reader rest.ConfigReader
+	health rest.EventHealth
 	now    func() time.Time
 	drill  func() bool // nil: never
 }
 
 func (h *eventHealthHandler) routes() []rest.Route {
-	return rest.Requires(h.health, "delivery health is not available on this node yet: try again later", []rest.Route{{Method: http.MethodGet, Path: eventHealthPath, Scope: model.ScopeEventsRead, Frequent: true, Handle: h.showEventHealth}})
+	return []rest.Route{{Method: http.MethodGet, Path: eventHealthPath, Scope: model.ScopeEventsRead, Frequent: true, Handle: h.showEventHealth}}
 }
 
 func (h *eventHealthHandler) showEventHealth(r *rest.Request) error {
@@ -44,7 +44,7 @@ func (h *eventHealthHandler) showEventHealth(r *rest.Request) error {
 		return err
 	}
 	state.Webhooks, state.Refusals, state.Unreachable = rest.NonNil(state.Webhooks), rest.NonNil(state.Refusals), rest.NonNil(state.Unreachable)
-	out := client.EventHealth{Health: state, Drill: h.drill != nil && h.drill()}
+	out := client.EventHealth{Health: state, Drill: h.drill()}
 	if model.ScopeSubscriptionsRead.Allows(r.Caller.Scopes) {
 		if out.ExpiredCertificates, out.ExpiringCertificates, err = h.endingCertificates(account); err != nil {
 			return err

@@ -10,6 +10,7 @@ import (
 	"example.com/belfry/api"
 	"example.com/belfry/api/internal/apitest"
 	"example.com/belfry/api/internal/events"
+	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -45,7 +46,7 @@ func TestEventHealth(t *testing.T) {
 }
 
 // secondIsFull refuses every post because of its second event.
-type secondIsFull struct{ api.Events }
+type secondIsFull struct{ rest.Events }
 
 func (secondIsFull) Publish(context.Context, []*event.Event) ([]event.Receipt, error) {
 	return nil, &model.Error{Code: model.CodeLimit, Field: "/1/accountId", Message: "77 deliveries wait"}
@@ -54,7 +55,7 @@ func (secondIsFull) Publish(context.Context, []*event.Event) ([]event.Receipt, e
 func TestEventHealth_refusalsByAccount(t *testing.T) {
 	t.Parallel()
 	health := &apitest.FakeEventHealth{}
-	h := apitest.New(t, func(o *api.Options) { o.EventHealth, o.Events = health, secondIsFull{} })
+	h := apitest.New(t, func(o *api.Options) { o.EventHealth, o.Events = health, secondIsFull{o.Events} })
 	const of = `{"accountId":%q,"channel":"SMS","event":"DELIVERY","payload":{}}`
 	h.Must(t, "POST", apitest.EventsPath, apitest.KeyAdmin, fmt.Sprintf("["+of+","+of+","+of+"]", apitest.Other, apitest.Acme, apitest.Acme), 429)
 	h.Must(t, "POST", apitest.EventsPath, apitest.KeyAdmin, `{}`, 400)

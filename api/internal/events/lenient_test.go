@@ -27,6 +27,11 @@ type fakeBatches struct {
 
 	rejected, refused int
 	shown             []string
+	remembers         bool // Repeats knows the events that it has
+}
+
+func (f *fakeBatches) Repeats(e *event.Event) bool {
+	return f.remembers && f.Events[e.Account+"/"+e.ID] != nil
 }
 
 func (f *fakeBatches) Count(rejected, refused int) { f.rejected += rejected; f.refused += refused }
@@ -49,7 +54,7 @@ func batchesHarness(t *testing.T, change ...func(*api.Options)) (*apitest.Harnes
 	t.Helper()
 	b := &fakeBatches{}
 	h, plane := apitest.EventsHarness(t, append(change, func(o *api.Options) {
-		o.Batches, o.Limits.EventBytes = b, 1000
+		o.Events, o.Limits.EventBytes = b, 1000
 		o.URLs = eventPolicy{"https://inside.example/": model.Errorf(model.CodeInvalid, "must be a public address")}
 	})...)
 	b.FakeEvents = plane
@@ -190,19 +195,10 @@ func TestLenient_forwardedLines(t *testing.T) {
 	h.Publish(t, apitest.TypeNDJSON, files, 400)
 }
 
-// knowing finds the repeats of its events, by their ids alone.
-type knowing struct{ *apitest.FakeEvents }
-
-func (k knowing) Repeats(e *event.Event) bool {
-	_, known := k.Events[e.Account+"/"+e.ID]
-	return known
-}
-
 func TestLenient_repeatOfDisabledAccount(t *testing.T) {
 	t.Parallel()
-	plane := &knowing{}
-	h, b := batchesHarness(t, func(o *api.Options) { o.Events = plane })
-	plane.FakeEvents = b.FakeEvents
+	h, b := batchesHarness(t)
+	b.remembers = true
 	old := smsWith(`"eventId":"old","accountId":"other"`)
 	post := func(query string, want ...string) {
 		t.Helper()

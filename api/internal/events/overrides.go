@@ -4,13 +4,14 @@ import (
 	"errors"
 	"strconv"
 
+	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
 
 // overrideChecker checks the webhooks that events bring along.
 type overrideChecker struct {
-	urls URLPolicy // nil: only the shape of a URL is checked
+	urls rest.URLPolicy
 }
 
 // checkAll refuses events at the first fault that check finds.
@@ -39,7 +40,7 @@ func (c overrideChecker) check(e *event.Event) (*event.Error, error) {
 	case e.Webhook == nil:
 	case model.IsMaskedURL(e.Webhook.URL):
 		return &event.Error{Pointer: "/webhook/url", Reason: model.MaskedURLProblem}, nil
-	case c.urls != nil && e.Webhook.URL != "":
+	case e.Webhook.URL != "":
 		err := c.urls.CheckURL(e.Webhook.URL)
 		if me, ok := errors.AsType[*model.Error](err); ok && me.Code == model.CodeInvalid {
 			return &event.Error{Pointer: "/webhook/url", Reason: me.Message}, nil

@@ -19,20 +19,16 @@ import (
 )
 
 const (
-	noEvents   = "this node does not accept events yet: try again, or use another node"
 	eventsPath = "/events/1/events"
 	typeNDJSON = "application/x-ndjson"
 )
 
 // eventHandler serves the publishing of events, and shows single ones.
 type eventHandler struct {
-	reader        ConfigReader
-	events        Events
-	dated         DatedEvents  // may be nil
-	repeats       RepeatFinder // may be nil
-	batches       Batches
-	tracer        Tracer
-	intake        Intake
+	reader        rest.ConfigReader
+	events        rest.Events
+	tracer        rest.Tracer
+	intake        rest.Intake
 	overrides     overrideChecker
 	processors    *expr.Processors
 	now           func() time.Time
@@ -47,27 +43,24 @@ type eventHandler struct {
 const maxReusedBody = 256 << 10
 
 func (h *eventHandler) routes() []rest.Route {
-	return rest.Requires(h.events, noEvents, []rest.Route{
+	return []rest.Route{
 		{
 			Method: http.MethodPost, Path: eventsPath, Scope: model.ScopeEventsWrite, Account: rest.ByEvent, Delivers: true, Posts: true, MaxBody: h.maxBody,
 			Media: []string{rest.TypeJSON, typeNDJSON, rest.TypeCloudEvent, rest.TypeCloudBatch}, ChecksMedia: true, Frequent: true,
 			Params: []string{rest.ParamHandling}, Handle: h.publishEvents,
 		},
 		{Method: http.MethodGet, Path: eventsPath + "/{eventId}", Scope: model.ScopeEventsRead, Handle: h.getEvent},
-	})
+	}
 }
 
 // intakeTurn is the way of one post through the Intake.
 type intakeTurn struct {
-	intake            Intake
+	intake            rest.Intake
 	entered           bool
 	bytes, deliveries int
 }
 
 func (t *intakeTurn) enter(r *rest.Request, bytes int) error {
-	if t.intake == nil {
-		return nil
-	}
 	err := t.intake.Enter(r.Context(), r.Caller.Account, bytes)
 	t.entered, t.bytes = err == nil, bytes
 	return err
@@ -130,8 +123,8 @@ func (h *eventHandler) publish(r *rest.Request, es []*event.Event) ([]event.Rece
 	}
 	ctx, cancel := r.WriteContext()
 	defer cancel()
-	if r.Post.Lenient && h.batches != nil {
-		return h.batches.PublishInParts(ctx, es)
+	if r.Post.Lenient {
+		return h.events.PublishInParts(ctx, es)
 	}
 	return h.events.Publish(ctx, es)
 }
@@ -197,14 +190,10 @@ func (h *eventHandler) read(r *rest.Request, turn *intakeTurn) (submission.Post,
 }
 
 func (h *eventHandler) options(r *rest.Request) event.Options {
-	o := event.Options{
+	return event.Options{
 		Account: r.Caller.Account, AnyAccount: r.ReachesAllAccounts(), IsAccount: r.IsOurAccount, ReceivedAt: h.now().UTC(), MaxEventBytes: h.maxEventBytes, MaxEvents: h.maxEvents,
-		CheckPayload: h.payloads.check, NewID: newEventID, Traces: h.tracer != nil,
+		CheckPayload: h.payloads.check, NewID: newEventID, Traces: h.tracer != nil, Repeats: h.events.Repeats,
 	}
-	if h.repeats != nil {
-		o.Repeats = h.repeats.Repeats
-	}
-	return o
 }
 
 // checkStrictly checks a strict post, and returns its first fault. Metrics, health and the log get all of its
@@ -317,7 +306,7 @@ func (h *eventHandler) checkEach(look *rest.AccountLookup, in *submission.Post, 
 // isRepeat reports whether an event of a lenient post was accepted before its account was disabled. Its
 // receipt must not say that it is lost.
 func isRepeat(r *rest.Request, o event.Options, e *event.Event) bool {
-	return r.Post.Lenient && e.GivenID && o.Repeats != nil && o.Repeats(e)
+	return r.Post.Lenient && e.GivenID && o.Repeats(e)
 }
 
 // newEventID makes an id that sorts by time.

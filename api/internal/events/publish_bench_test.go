@@ -12,11 +12,12 @@ import (
 
 	"example.com/belfry/api"
 	"example.com/belfry/api/internal/apitest"
+	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/dispatch/event"
 )
 
 // instantEvents takes everything and keeps nothing.
-type instantEvents struct{ api.Events }
+type instantEvents struct{ rest.Events }
 
 func (instantEvents) Publish(_ context.Context, es []*event.Event) ([]event.Receipt, error) {
 	return []event.Receipt{{EventID: es[0].ID, Status: event.Accepted, Deliveries: 1}}, nil
@@ -47,7 +48,7 @@ func BenchmarkPublish(b *testing.B) {
 func benchHarness(b *testing.B, level hclog.Level) *apitest.Harness {
 	b.Helper()
 	return apitest.New(b, func(o *api.Options) {
-		o.Events = instantEvents{}
+		o.Events = instantEvents{o.Events}
 		o.Logger = hclog.New(&hclog.LoggerOptions{Output: io.Discard, Level: level})
 		o.Limits.KeyRequests = 1 << 40
 	})

@@ -318,16 +318,6 @@ func TestPublish_conflict(t *testing.T) {
 	}
 }
 
-// A node that has no event plane yet says so.
-func TestEvents_noPlane(t *testing.T) {
-	t.Parallel()
-	h := apitest.New(t)
-	for _, sc := range []apitest.Scenario{{Method: "POST", URL: apitest.EventsPath, Body: apitest.SmallestEvent}, {Method: "GET", URL: apitest.EventsPath + "/e"}} {
-		sc.Key, sc.Status, sc.Headers = apitest.KeyFull, 503, map[string]string{"Retry-After": "1", apitest.HeaderErrorCode: "unavailable"}
-		sc.On(t, h)
-	}
-}
-
 // An event is shown with deliveries and attempts to its own account only.
 func TestGetEvent(t *testing.T) {
 	t.Parallel()

@@ -19,8 +19,8 @@ const (
 
 // pullHandler serves polls and their confirmations.
 type pullHandler struct {
-	reader ConfigReader
-	puller Puller
+	reader rest.ConfigReader
+	puller rest.Puller
 	audit  *rest.AccessAudit
 	polls  *fairshare.Slots
 }
@@ -34,9 +34,6 @@ func (h *pullHandler) routes() []rest.Route {
 
 // ready returns once this node knows the latest state of the profile.
 func (h *pullHandler) ready(r *rest.Request) error {
-	if h.puller == nil {
-		return model.Errorf(model.CodeUnavailable, "polling is not available on this node yet: try again later")
-	}
 	if model.CheckID(r.Param("profileId")) != "" { // INV api-ids-checked
 		return model.Errorf(model.CodeNotFound, "there is no profile with this id")
 	}

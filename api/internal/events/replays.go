@@ -21,15 +21,14 @@ const (
 
 // replayHandler serves replays.
 type replayHandler struct {
-	reader  ConfigReader
-	archive Archive
-	counter ReplayCounter // may be nil
+	reader  rest.ConfigReader
+	archive rest.Archive
 	audit   *rest.AccessAudit
 }
 
 func (h *replayHandler) routes() []rest.Route {
 	const one, recovery = replaysPath + "/{replayId}", "/events/1/profiles/{profileId}/recover"
-	return rest.Requires(h.archive, noArchive, []rest.Route{
+	return []rest.Route{
 		{Method: http.MethodPost, Path: recovery, Scope: model.ScopeEventsResend, Delivers: true, NoQuery: true, Handle: h.startHandler(h.readRecovery)},
 		{Method: http.MethodPost, Path: recovery + "/count", Scope: model.ScopeEventsRead, ReadOnly: true, NoQuery: true, Handle: h.countRecovery},
 		{Method: http.MethodPost, Path: replaysPath, Scope: model.ScopeEventsResend, Delivers: true, NoQuery: true, Handle: h.startHandler(h.readReplay)},
@@ -37,7 +36,7 @@ func (h *replayHandler) routes() []rest.Route {
 		{Method: http.MethodGet, Path: replaysPath, Scope: model.ScopeEventsRead, NoQuery: true, Handle: h.listReplays},
 		{Method: http.MethodGet, Path: one, Scope: model.ScopeEventsRead, NoQuery: true, Handle: h.getReplay},
 		{Method: http.MethodPost, Path: one + "/cancel", Scope: model.ScopeEventsResend, NoQuery: true, NoBody: true, Handle: h.cancelReplay},
-	})
+	}
 }
 
 type (
@@ -158,7 +157,7 @@ func (h *replayHandler) checkReplayProfile(ctx context.Context, r *rest.Request,
 
 // mayHaveDeadLetters reports false if a profile is known to have none. An empty page does
 // not show that: it may have covered only the dead letters of other profiles.
-func mayHaveDeadLetters(ctx context.Context, archive Archive, account, profileID string) (bool, error) {
+func mayHaveDeadLetters(ctx context.Context, archive rest.Archive, account, profileID string) (bool, error) {
 	var before time.Time
 	for range maxProfilePages {
 		page, err := archive.DeadLetters(ctx, account, event.DeadFilter{ProfileID: profileID}, before, 1)
@@ -223,20 +222,12 @@ func (h *replayHandler) readRecovery(r *rest.Request) (in replayIn, _ error) {
 	return in, nil
 }
 
-// count returns how many events the requested job would send.
-func (h *replayHandler) count(r *rest.Request, in *replayIn) (n event.ReplayCount, _ error) {
-	if h.counter == nil {
-		return n, model.Errorf(model.CodeUnavailable, "this node cannot count replays")
-	}
-	return h.counter.CountReplay(r.Context(), r.Caller.Account, in.Filter)
-}
-
 func (h *replayHandler) countReplay(r *rest.Request) error {
 	in, err := h.readReplay(r)
 	if err != nil {
 		return err
 	}
-	n, err := h.count(r, &in)
+	n, err := h.archive.CountReplay(r.Context(), r.Caller.Account, in.Filter)
 	if err != nil {
 		return err
 	}
@@ -248,7 +239,7 @@ func (h *replayHandler) countRecovery(r *rest.Request) error {
 	if err != nil {
 		return err
 	}
-	n, err := h.count(r, &in)
+	n, err := h.archive.CountReplay(r.Context(), r.Caller.Account, in.Filter)
 	if err != nil {
 		return err
 	}

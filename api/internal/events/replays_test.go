@@ -174,7 +174,7 @@ func TestDocument_replays(t *testing.T) {
 	if int(*rate.Min) != 1 || int(*rate.Max) != event.MaxReplayRate || rate.Default != float64(event.DefaultReplayRate) || *apitest.SchemaOf(t, "ReplayList").Properties["replays"].Value.MaxItems != event.MaxReplays {
 		t.Errorf("rate: %v to %v, default %v", *rate.Min, *rate.Max, rate.Default)
 	}
-	if limit := ParameterSchema(t, "QLimit"); int(*limit.Max) != api.MaxSearch || limit.Default != float64(rest.DefaultSearch) {
+	if limit := ParameterSchema(t, "QLimit"); int(*limit.Max) != rest.MaxSearch || limit.Default != float64(rest.DefaultSearch) {
 		t.Errorf("limit: at most %v, default %v", *limit.Max, limit.Default)
 	}
 	if n := *apitest.SchemaOf(t, "MatchReport").Properties["unmatched"].Value.MaxItems; n != event.MaxUnmatched {

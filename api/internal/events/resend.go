@@ -10,15 +10,15 @@ import (
 
 // resendHandler serves resends and immediate retries.
 type resendHandler struct {
-	resender Resender
+	resender rest.Resender
 	audit    *rest.AccessAudit
 }
 
 func (h *resendHandler) routes() []rest.Route {
-	return rest.Requires(h.resender, "this node cannot resend deliveries yet: try again later", []rest.Route{
+	return []rest.Route{
 		{Method: http.MethodPost, Path: "/events/1/deliveries/{deliveryId}/resend", Scope: model.ScopeEventsResend, Delivers: true, Params: []string{"eventId"}, Handle: h.resendDelivery},
 		{Method: http.MethodPost, Path: "/events/1/profiles/{profileId}/retry", Scope: model.ScopeEventsResend, Delivers: true, NoQuery: true, NoBody: true, Handle: h.retryProfile},
-	})
+	}
 }
 
 type retryOut struct {

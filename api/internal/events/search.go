@@ -37,16 +37,16 @@ var searchedEntities = []struct {
 
 // searchHandler serves the search across objects and events.
 type searchHandler struct {
-	reader  ConfigReader
-	cluster Cluster
-	archive Archive
-	finder  Finder
+	reader  rest.ConfigReader
+	cluster rest.Cluster
+	archive rest.Archive
+	finder  rest.Finder
 	audit   *rest.AccessAudit
 }
 
 // The route does not wait for a leader: people search most when something is down.
 func (h *searchHandler) routes() []rest.Route {
-	return rest.Requires(h.finder, "search is not available on this node yet: try again later", []rest.Route{{Method: http.MethodGet, Path: searchPath, Scope: rest.ScopeCaller, Frequent: true, Handle: h.searchEverything}})
+	return []rest.Route{{Method: http.MethodGet, Path: searchPath, Scope: rest.ScopeCaller, Frequent: true, Handle: h.searchEverything}}
 }
 
 type (
@@ -149,22 +149,22 @@ func (q *searching) account() error {
 }
 
 func (q *searching) replays() error {
-	return q.byID("replay", func(a Archive) error {
+	return q.byID("replay", func(a rest.Archive) error {
 		_, err := a.ReplayJob(q.r.Context(), q.r.Caller.Account, q.text)
 		return err
 	})
 }
 
 func (q *searching) deadLetter() error {
-	return q.byID("dead-letter", func(a Archive) error {
+	return q.byID("dead-letter", func(a rest.Archive) error {
 		_, err := a.DeadLetter(q.r.Context(), q.r.Caller.Account, q.text)
 		return err
 	})
 }
 
 // byID finds something of the caller's account whose whole id is the text.
-func (q *searching) byID(kind string, read func(Archive) error) error {
-	if !q.may(model.ScopeEventsRead) || q.h.archive == nil || model.CheckID(q.text) != "" {
+func (q *searching) byID(kind string, read func(rest.Archive) error) error {
+	if !q.may(model.ScopeEventsRead) || model.CheckID(q.text) != "" {
 		return nil
 	}
 	err := read(q.h.archive)

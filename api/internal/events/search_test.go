@@ -9,6 +9,7 @@ import (
 	"example.com/belfry/api"
 	"example.com/belfry/api/internal/apitest"
 	"example.com/belfry/api/internal/events"
+	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/fsm/model"
 )
 
@@ -48,7 +49,7 @@ func TestSearchEverything(t *testing.T) {
 			t.Errorf("%+v: found %v in %v", tc, kinds, accounts)
 		}
 	}
-	longest := "q=" + strings.Repeat("x", api.MaxSearchText)
+	longest := "q=" + strings.Repeat("x", rest.MaxSearchText)
 	for query, status := range map[string]int{
 		"": 400, "q=+": 400, "q=%00": 400, longest: 200, longest + "x": 400, "q=x&limit=50": 200, "q=x&limit=51": 400, "q=x&only=all": 400, "q=x&accountId=other": 400,
 	} {

@@ -10,7 +10,7 @@ import (
 )
 
 // sentBodyHandler serves the bodies of attempts.
-type sentBodyHandler struct{ bodies SentBodies }
+type sentBodyHandler struct{ bodies rest.Archive }
 
 func (h *sentBodyHandler) showSentBody(r *rest.Request) error {
 	p := r.StrictQuery()
@@ -36,5 +36,5 @@ func (h *sentBodyHandler) showSentBody(r *rest.Request) error {
 }
 
 func (h *sentBodyHandler) routes() []rest.Route {
-	return rest.Requires(h.bodies, "request bodies are not available on this node yet: try again later", []rest.Route{{Method: http.MethodGet, Path: "/events/1/deliveries/{deliveryId}/body", Scope: model.ScopeEventsRead, Handle: h.showSentBody}})
+	return []rest.Route{{Method: http.MethodGet, Path: "/events/1/deliveries/{deliveryId}/body", Scope: model.ScopeEventsRead, Handle: h.showSentBody}}
 }

@@ -3,13 +3,12 @@ package events_test
 import (
 	"testing"
 
-	"example.com/belfry/api"
 	"example.com/belfry/api/internal/apitest"
 )
 
 func TestSentBody(t *testing.T) {
 	t.Parallel()
-	h := apitest.New(t, func(o *api.Options) { o.SentBodies = apitest.FakeSentBodies{} })
+	h := apitest.New(t)
 	for _, sc := range []apitest.Scenario{
 		{URL: "d1/body", Key: apitest.KeyFull, Status: 200, Has: []string{"acme.example&{d1  0 }"}},
 		{URL: "d1/body?eventId=e1&attempt=2&webhookId=bat_1&accountId=acme", Key: apitest.KeyAdmin, Status: 200, Has: []string{"{d1 e1 2 bat_1}"}},
@@ -21,5 +20,4 @@ func TestSentBody(t *testing.T) {
 		sc.Method, sc.URL = "GET", "/events/1/deliveries/"+sc.URL
 		sc.On(t, h)
 	}
-	apitest.New(t).Must(t, "GET", "/events/1/deliveries/d1/body", apitest.KeyFull, "", 503)
 }

@@ -8,9 +8,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"example.com/belfry/api"
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/apitest"
+	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/dispatch/event"
 )
 
@@ -66,7 +66,7 @@ func TestStats_choice(t *testing.T) {
 	}
 	for query, field := range map[string]string{
 		"sort=worst": "/sort", "sort=": "/sort", "size=0": "/size", "size=101": "/size", "size=x": "/size", "page=-1&size=1": "/page", "page=0": "/page",
-		"profileId=": "/profileId", "profileId=a%20b": "/profileId", "search=" + strings.Repeat("x", api.MaxSearchText+1): "/search", "search=a&search=b": "/search",
+		"profileId=": "/profileId", "profileId=a%20b": "/profileId", "search=" + strings.Repeat("x", rest.MaxSearchText+1): "/search", "search=a&search=b": "/search",
 	} {
 		_, at := apitest.RefusalOf(t, h.Must(t, "GET", apitest.StatsPath+"?"+query, apitest.KeyFull, "", 400))
 		if at[field] == "" || len(at) != 1 {

@@ -18,12 +18,12 @@ const (
 
 // tailHandler serves live tails.
 type tailHandler struct {
-	watcher Watcher
+	watcher rest.Watcher
 	tails   *fairshare.Slots
 }
 
 func (h *tailHandler) routes() []rest.Route {
-	return rest.Requires(h.watcher, noWatcher, []rest.Route{{Method: http.MethodGet, Path: tailPath, Scope: model.ScopeEventsRead, Handle: h.tailEvents}})
+	return []rest.Route{{Method: http.MethodGet, Path: tailPath, Scope: model.ScopeEventsRead, Handle: h.tailEvents}}
 }
 
 // tailEvents streams what happens to the account's events until the client

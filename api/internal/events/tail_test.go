@@ -66,7 +66,6 @@ func TestTail_form(t *testing.T) {
 			t.Errorf("%s names %v", query, at)
 		}
 	}
-	apitest.New(t).Must(t, "GET", apitest.TailPath, apitest.KeyFull, "", 503)
 }
 
 // What fails in the watcher after the stream began is logged, and nothing of
@@ -95,7 +94,7 @@ type pipeTail struct {
 func openTail(t *testing.T, h *apitest.Harness) *pipeTail {
 	t.Helper()
 	server, client := net.Pipe()
-	p := &pipeTail{client: client, lines: bufio.NewReader(client), srv: h.HTTPServer(""), done: make(chan error, 1)}
+	p := &pipeTail{client: client, lines: bufio.NewReader(client), srv: h.HTTPServer(), done: make(chan error, 1)}
 	go func() { p.done <- p.srv.Serve(&apitest.OneConn{C: server, Closed: make(chan struct{})}) }()
 	if _, err := io.WriteString(client, "GET "+apitest.TailPath+" HTTP/1.1\r\nHost: x\r\nAuthorization: App "+apitest.KeyFull+"\r\nConnection: close\r\n\r\n"); err != nil {
 		t.Fatal(err)
@@ -134,7 +133,7 @@ func (p *pipeTail) until(t *testing.T, text string) {
 func heartbeats(ended chan<- error) func(context.Context, func(event.TailBatch) error) error {
 	return func(ctx context.Context, send func(event.TailBatch) error) (err error) {
 		defer func() { ended <- err }()
-		tick := time.NewTicker(api.TailHeartbeat)
+		tick := time.NewTicker(rest.TailHeartbeat)
 		defer tick.Stop()
 		for {
 			select {
@@ -171,7 +170,7 @@ func TestTail_lastsAndEndsWithItsClient(t *testing.T) {
 	tailBubble(t, func(t *testing.T, h *apitest.Harness, p *pipeTail, ended <-chan error) {
 		t.Helper()
 		start := time.Now()
-		for time.Since(start) < 3*h.HTTPServer("").WriteTimeout {
+		for time.Since(start) < 3*h.HTTPServer().WriteTimeout {
 			p.until(t, "keep-alive")
 		}
 		synctest.Wait() // the batch is through
@@ -196,8 +195,8 @@ func TestTail_slowReader(t *testing.T) {
 		t.Helper()
 		start := time.Now()
 		err := <-ended
-		if took := time.Since(start); err == nil || took != api.TailHeartbeat+rest.StreamPatience {
-			t.Errorf("cut off with %v after %v, want %v", err, took, api.TailHeartbeat+rest.StreamPatience)
+		if took := time.Since(start); err == nil || took != rest.TailHeartbeat+rest.StreamPatience {
+			t.Errorf("cut off with %v after %v, want %v", err, took, rest.TailHeartbeat+rest.StreamPatience)
 		}
 	})
 }

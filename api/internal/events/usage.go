@@ -16,13 +16,13 @@ const usagePath = statsPath + "/usage"
 
 // usageHandler serves the usage by account and day as a file.
 type usageHandler struct {
-	meter   Meter
+	meter   rest.Watcher
 	exports *rest.Exporter
 	now     func() time.Time
 }
 
 func (h *usageHandler) routes() []rest.Route {
-	return rest.Requires(h.meter, "usage is not available on this node yet: try again later", []rest.Route{{Method: http.MethodGet, Path: usagePath, Scope: model.ScopeEventsRead, Handle: h.exportUsage}})
+	return []rest.Route{{Method: http.MethodGet, Path: usagePath, Scope: model.ScopeEventsRead, Handle: h.exportUsage}}
 }
 
 // usageRow is a line of the file in NDJSON.

@@ -8,6 +8,7 @@ import (
 
 	"example.com/belfry/api"
 	"example.com/belfry/api/internal/apitest"
+	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/dispatch/event"
 )
 
@@ -16,9 +17,9 @@ func TestUsage(t *testing.T) {
 	at := time.Date(2026, 11, 23, 9, 0, 0, 0, time.UTC)
 	h, _, watcher := apitest.WatchHarness(t, func(o *api.Options) { o.Now, o.Limits.ExportRows = func() time.Time { return at }, 2 })
 	row := event.UsageDay{Day: at, Account: "acme", AccountName: `=SUM("1")`, Accepted: 1, Attempts: 2, Failed: 3, Delivered: 4, Retried: 5, Dead: 6, SystemEvents: 7}
-	watcher.UsageResult = slices.Repeat([]event.UsageDay{row}, api.MaxSearch+1)
+	watcher.UsageResult = slices.Repeat([]event.UsageDay{row}, rest.MaxSearch+1)
 	want := `"date","accountId","accountName","accountDeleted","accepted","attempts","failed","delivered","retried","dead","dropped","systemEvents"` + "\r\n" +
-		strings.Repeat(`"2026-11-23","acme","'=SUM(""1"")","false","1","2","3","4","5","6","0","7"`+"\r\n", api.MaxSearch+1)
+		strings.Repeat(`"2026-11-23","acme","'=SUM(""1"")","false","1","2","3","4","5","6","0","7"`+"\r\n", rest.MaxSearch+1)
 	if got := h.Must(t, "GET", apitest.UsagePath, apitest.KeyFull, "", 200); got != want || watcher.Account != apitest.Acme || watcher.Window != event.MaxStatsWindow {
 		t.Errorf("%s of %s: %s", watcher.Window, watcher.Account, got)
 	}
@@ -31,7 +32,6 @@ func TestUsage(t *testing.T) {
 			t.Errorf("%s names %v", query, got)
 		}
 	}
-	apitest.New(t).Must(t, "GET", apitest.UsagePath, apitest.KeyFull, "", 503)
 }
 
 // INV api-other-accounts-events.

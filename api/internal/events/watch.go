@@ -19,7 +19,6 @@ import (
 )
 
 const (
-	noWatcher     = "live events are not available on this node yet: try again later"
 	matchPath     = "/events/1/match"
 	testEventPath = "/events/1/profiles/{profileId}/test"
 	statsPath     = "/events/1/stats"
@@ -35,7 +34,7 @@ const (
 
 // watchHandler serves match previews, test events and statistics.
 type watchHandler struct {
-	watcher       Watcher
+	watcher       rest.Watcher
 	overrides     overrideChecker
 	now           func() time.Time
 	maxEventBytes int
@@ -53,12 +52,12 @@ type statsKey struct {
 }
 
 func (h *watchHandler) routes() []rest.Route {
-	return rest.Requires(h.watcher, noWatcher, []rest.Route{
+	return []rest.Route{
 		{Method: http.MethodPost, Path: matchPath, Scope: model.ScopeEventsRead, Account: rest.ByEvent, ReadOnly: true, NoQuery: true, Handle: h.matchEvent},
 		{Method: http.MethodPost, Path: testEventPath, Scope: model.ScopeEventsTest, ReadOnly: true, Delivers: true, NoQuery: true, Handle: h.testProfile},
 		{Method: http.MethodGet, Path: statsPath, Scope: model.ScopeEventsRead, Handle: h.showStats},
 		{Method: http.MethodGet, Path: seriesPath, Scope: model.ScopeEventsRead, Frequent: true, Handle: h.showSeries},
-	})
+	}
 }
 
 type (

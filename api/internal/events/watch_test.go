@@ -60,7 +60,6 @@ func TestMatch_refused(t *testing.T) {
 	if watcher.Matched != nil {
 		t.Errorf("asked for %+v", watcher.Matched)
 	}
-	apitest.New(t).Must(t, "POST", apitest.MatchPath, apitest.KeyFull, `{"channel":"SMS","event":"DELIVERY"}`, 503)
 }
 
 // A test event is reported whatever came of it; an account has so many a
@@ -100,7 +99,6 @@ func TestTestProfile(t *testing.T) {
 	h.AddKey(t, "key-of-the-other-account", model.Key{Account: apitest.Other, Scopes: []model.Scope{model.ScopeEventsWrite}})
 	watcher.Fail = nil
 	apitest.Scenario{Method: "POST", URL: url, Key: "key-of-the-other-account", Body: body, Status: 404, Has: []string{"there is no such profile"}}.On(t, h)
-	apitest.New(t).Must(t, "POST", url, apitest.KeyFull, body, 503)
 }
 
 // The window comes as a duration or in seconds, from a minute to 30 days;
@@ -137,7 +135,6 @@ func TestStats(t *testing.T) {
 	if d := cmp.Diff(want, h.Must(t, "GET", apitest.StatsPath, apitest.KeyFull, "", 200)); d != "" {
 		t.Errorf("(-want +got):\n%s", d)
 	}
-	apitest.New(t).Must(t, "GET", apitest.StatsPath, apitest.KeyFull, "", 503)
 }
 
 // A series takes the same windows, an hour without one, and one profile.
@@ -163,5 +160,4 @@ func TestSeries(t *testing.T) {
 	if d := cmp.Diff(want, h.Must(t, "GET", apitest.SeriesPath, apitest.KeyFull, "", 200)); d != "" {
 		t.Errorf("(-want +got):\n%s", d)
 	}
-	apitest.New(t).Must(t, "GET", apitest.SeriesPath, apitest.KeyFull, "", 503)
 }

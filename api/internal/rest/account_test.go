@@ -77,8 +77,8 @@ func (s namedSample) with(w wayOfNaming, id string) namedSample {
 
 // dispatched counts by account what the fakes without a state were told to change.
 type dispatched struct {
-	api.Resender
-	api.Puller
+	rest.Resender
+	rest.Puller
 	count map[string]int
 }
 

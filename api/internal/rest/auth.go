@@ -84,16 +84,16 @@ type Authenticator struct {
 }
 
 func newAuthenticator(o Options, t *authtoken.Signer, out *SignOuts, in *SignIns) (*Authenticator, error) {
-	p, err := passhash.NewChecker(o.Limits.PasswordHashes, o.Now)
+	p, err := passhash.NewChecker(maxPasswordHashes, o.Now)
 	if err != nil {
 		return nil, err
 	}
 	n := newNewcomers(o)
 	return &Authenticator{
 		reader: o.Reader, portal: o.PortalLinks, newcomers: n, tokens: t, Passwords: p, signOuts: out,
-		logins: newLoginGuard(o.Limits, o.Now), guesses: newLoginGuard(o.Limits, o.Now), now: o.Now,
-		SignIns: in, issuer: o.Issuer, providerOnly: o.ProviderOnly,
-		providerSteps: ratelimit.NewBuckets(ratelimit.Options{Quota: ProviderSteps, Seconds: 60, Size: o.Limits.RateBuckets, Now: o.Now}),
+		logins: newLoginGuard(o.Now), guesses: newLoginGuard(o.Now), now: o.Now,
+		SignIns: in, issuer: o.SingleSignOn.Issuer, providerOnly: o.SingleSignOn.Only,
+		providerSteps: ratelimit.NewBuckets(ratelimit.Options{Quota: ProviderSteps, Seconds: 60, Size: maxRateBuckets, Now: o.Now}),
 	}, nil
 }
 
@@ -379,9 +379,6 @@ func (a *Authenticator) SignIn(r *Request, username, password string) (model.Use
 
 // PortalLink finds a link that holds, also one that another node has just created.
 func (a *Authenticator) PortalLink(ctx context.Context, id string) (model.PortalLink, error) {
-	if a.portal == nil {
-		return model.PortalLink{}, Unauthorized()
-	}
 	return known(ctx, a.newcomers, SubjectPortal+":"+id, func() (model.PortalLink, error) { return a.portal.PortalLink(id, a.now()) })
 }
 

@@ -213,7 +213,7 @@ func TestSlowBody(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := apitest.New(t, func(o *api.Options) { o.Now = nil })
 		server, client := net.Pipe()
-		srv := h.HTTPServer("")
+		srv := h.HTTPServer()
 		done := make(chan error, 1)
 		go func() { done <- srv.Serve(&apitest.OneConn{C: server, Closed: make(chan struct{})}) }()
 		head := "POST " + apitest.Profiles + " HTTP/1.1\r\nHost: x\r\nAuthorization: App " + apitest.KeyManage + "\r\nContent-Type: application/json\r\nContent-Length: 100\r\n\r\n{"

@@ -38,8 +38,8 @@ func TestCORS(t *testing.T) {
 		}},
 		{"preflight of another", "OPTIONS", apitest.Profiles, []string{app}, preflight(other), 405, map[string]string{"Access-Control-Allow-Origin": "", "Access-Control-Allow-Methods": ""}},
 		{"no preflight", "OPTIONS", apitest.Profiles, []string{app}, map[string]string{"Origin": app}, 405, map[string]string{"Access-Control-Allow-Origin": app}},
-		{"every origin", "GET", apitest.Profiles, []string{api.AnyOrigin}, map[string]string{"Origin": other}, 200, map[string]string{"Access-Control-Allow-Origin": "*", "Access-Control-Allow-Credentials": "", "Vary": ""}},
-		{"metrics", "GET", apitest.MetricsPath, []string{api.AnyOrigin}, map[string]string{"Origin": app}, 200, map[string]string{"Access-Control-Allow-Origin": ""}},
+		{"every origin", "GET", apitest.Profiles, []string{rest.AnyOrigin}, map[string]string{"Origin": other}, 200, map[string]string{"Access-Control-Allow-Origin": "*", "Access-Control-Allow-Credentials": "", "Vary": ""}},
+		{"metrics", "GET", apitest.MetricsPath, []string{rest.AnyOrigin}, map[string]string{"Origin": app}, 200, map[string]string{"Access-Control-Allow-Origin": ""}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()

@@ -85,7 +85,7 @@ func TestETag_everyObject(t *testing.T) {
 
 // overtaken is a writer before whose changes somebody else was faster.
 type overtaken struct {
-	api.ConfigWriter
+	rest.ConfigWriter
 	seen uint64
 }
 

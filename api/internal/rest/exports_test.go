@@ -130,7 +130,7 @@ func TestExport_lines(t *testing.T) {
 	if rows, err := csv.NewReader(strings.NewReader(body)).ReadAll(); err != nil || len(rows) != 5 {
 		t.Errorf("a reader of CSV gets %d rows, %v", len(rows), err)
 	}
-	if archive.Asked.Filter.Channel != "SMS" || archive.Asked.Account != apitest.Acme || archive.Asked.Limit != api.MaxSearch {
+	if archive.Asked.Filter.Channel != "SMS" || archive.Asked.Account != apitest.Acme || archive.Asked.Limit != rest.MaxSearch {
 		t.Errorf("asked %+v", archive.Asked)
 	}
 	body = apitest.Scenario{Method: "GET", URL: apitest.EventsPath, Key: apitest.KeyFull, Status: 200, Header: apitest.AcceptHeader(rest.FormNDJSON), HasNot: []string{apitest.Canary, "payload"}, Headers: map[string]string{"Content-Type": "application/x-ndjson; charset=utf-8"}}.On(t, h)

@@ -12,9 +12,6 @@ import (
 
 // Catalogue is the catalogue as this node has it.
 func (r *Request) Catalogue() *model.Catalogue {
-	if r.router.o.Catalogue == nil {
-		return nil
-	}
 	return r.router.o.Catalogue()
 }
 
@@ -26,7 +23,7 @@ func (r *Request) ChannelWith(name string, events ...string) (model.Channel, boo
 		_, isPattern := model.EventPrefix(event)
 		return !isPattern && !c.Has(event)
 	})
-	if missing && r.router.o.Catalogue != nil && r.CatchUp() == nil {
+	if missing && r.CatchUp() == nil {
 		return r.Catalogue().Channel(name)
 	}
 	return c, ok

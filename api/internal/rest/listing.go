@@ -18,12 +18,11 @@ import (
 
 // Lister pages and sorts the lists of stored objects.
 type Lister struct {
-	older      OlderLists
-	health     EventHealth
-	activities Activities
-	sorted     SortedLists
-	tokens     *authtoken.Signer
-	turns      *model.Turns // of sorting
+	reader       ConfigReader
+	health       EventHealth
+	destinations Destinations
+	tokens       *authtoken.Signer
+	turns        *model.Turns // of sorting
 }
 
 // Listing says which part of a list a request asks for: a page by its number, or
@@ -60,9 +59,6 @@ func (ls *Lister) Listing(r *Request) (Listing, error) {
 			v.Add("cursor", "must be the nextCursor of the previous page of this list; start again with an empty cursor")
 		}
 	}
-	if v.Err() == nil && ls.older == nil {
-		return l, model.Errorf(model.CodeUnavailable, "this node does not support cursors: omit cursor")
-	}
 	return l, v.Err()
 }
 
@@ -72,7 +68,7 @@ func RespondPage[T, W any](r *Request, p model.Page[T], toWire func(T) W) error 
 }
 
 // RespondList answers with the part of a list that was asked for.
-func RespondList[T, W any](r *Request, l Listing, toWire func(T) W, page func(page, size int) (model.Page[T], error), older func(o OlderLists, before uint64, size int) (model.Part[T], error)) error {
+func RespondList[T, W any](r *Request, l Listing, toWire func(T) W, page func(page, size int) (model.Page[T], error), older func(o ConfigReader, before uint64, size int) (model.Part[T], error)) error {
 	if !l.Cursor {
 		p, err := page(l.page, l.size)
 		if err != nil {
@@ -80,7 +76,7 @@ func RespondList[T, W any](r *Request, l Listing, toWire func(T) W, page func(pa
 		}
 		return RespondPage(r, p, toWire)
 	}
-	part, err := older(l.lists.older, l.at.before, l.size)
+	part, err := older(l.lists.reader, l.at.before, l.size)
 	if err != nil {
 		return err
 	}

@@ -138,9 +138,6 @@ func TestLists_cursorRefused(t *testing.T) {
 	for _, name := range []string{"sortBy=CERTIFICATE_ID", "direction=DESC"} {
 		h.Must(t, "GET", apitest.Certs+"?cursor=&"+name, apitest.KeyRead, "", 400)
 	}
-	h = h.Rebuilt(t, func(o *api.Options) { o.Older = nil })
-	h.Must(t, "GET", apitest.Profiles+"?cursor=", apitest.KeyRead, "", 503)
-	h.Must(t, "GET", apitest.Profiles, apitest.KeyRead, "", 200)
 }
 
 // A cursor works with the keys of tokens that are still accepted, and with no others.

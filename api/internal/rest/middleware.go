@@ -120,9 +120,6 @@ func (s *Router) chain(r *Request) error {
 	if err := r.checkMedia(); err != nil {
 		return err
 	}
-	if r.Route.unavailable != "" {
-		return model.Errorf(model.CodeUnavailable, "%s", r.Route.unavailable)
-	}
 	if r.Route.NoQuery {
 		if err := r.StrictQuery().Err(); err != nil {
 			return err
@@ -245,7 +242,7 @@ func safeMethod(m string) string {
 func (r *Request) limitBody() error {
 	limit := r.maxBody()
 	if !HasBody(r.HTTP.Method) {
-		limit = r.router.o.Limits.ConfigBody
+		limit = maxConfigBody
 	}
 	if r.HTTP.ContentLength > limit {
 		return r.tooLarge()
@@ -291,7 +288,7 @@ func (s *Router) linearize(r *Request) error {
 
 // CatchUp returns once local reads are current.
 func (r *Request) CatchUp() error {
-	ctx, cancel := context.WithTimeout(r.Context(), r.router.o.Limits.LinearizeTimeout)
+	ctx, cancel := context.WithTimeout(r.Context(), linearizeTimeout)
 	defer cancel()
 	return r.router.o.Cluster.Linearize(ctx)
 }

@@ -21,16 +21,15 @@ const (
 )
 
 // StateIsFresh reports whether the local state has every change that was acknowledged on any node.
-func (r *Request) StateIsFresh() bool { return r.router.Auth.newcomers.fresh() }
+func (r *Request) StateIsFresh() bool { return r.router.Auth.newcomers.cluster.Fresh() }
 
 // Refresh brings a node that changes have passed over up to date, and checks the
 // credentials again, which one of them may have revoked.
 func (r *Request) Refresh() error {
-	f := r.router.o.Freshness
-	if f == nil || f.Fresh() {
+	if r.router.o.Cluster.Fresh() {
 		return nil
 	}
-	ctx, err := f.Refresh(r.Context())
+	ctx, err := r.router.o.Cluster.Refresh(r.Context())
 	if err != nil {
 		return err
 	}
@@ -57,14 +56,13 @@ var errNotKnown = errors.New("the credentials are not known")
 type newcomers struct {
 	reader    ConfigReader
 	cluster   Cluster
-	freshness Freshness // may be nil
 	each, all *ratelimit.Buckets
 }
 
 func newNewcomers(o Options) *newcomers {
 	return &newcomers{
-		reader: o.Reader, cluster: o.Cluster, freshness: o.Freshness,
-		each: ratelimit.NewBuckets(ratelimit.Options{Quota: subjectLooks, Seconds: 1, Size: o.Limits.RateBuckets, Now: o.Now}),
+		reader: o.Reader, cluster: o.Cluster,
+		each: ratelimit.NewBuckets(ratelimit.Options{Quota: subjectLooks, Seconds: 1, Size: maxRateBuckets, Now: o.Now}),
 		all:  ratelimit.NewBuckets(ratelimit.Options{Quota: nodeLooks, Seconds: 1, Size: 1, Now: o.Now}),
 	}
 }
@@ -104,7 +102,7 @@ func known[T any](ctx context.Context, n *newcomers, subject string, look func()
 	switch asked, current := n.catchUp(ctx, subject); {
 	case current:
 		return look()
-	case asked || !n.fresh():
+	case asked || !n.cluster.Fresh():
 		return got, errCannotTell()
 	}
 	return look() // it may have become fresh since the first look
@@ -120,7 +118,7 @@ func proven[T any](ctx context.Context, n *newcomers, subject func() string, che
 	if code := model.CodeOf(err); code == model.CodeUnavailable || code != model.CodeUnauthorized && !errors.Is(err, errNotKnown) {
 		return got, err
 	}
-	if !n.fresh() {
+	if !n.cluster.Fresh() {
 		if _, current := n.catchUp(ctx, "refused:"+subject()); current {
 			got, err = check()
 		} else if errors.Is(err, errNotKnown) && !n.caughtUp() {
@@ -147,11 +145,4 @@ func (n *newcomers) catchUp(ctx context.Context, subject string) (asked, current
 func (n *newcomers) caughtUp() bool {
 	_, known := n.cluster.StateAge()
 	return known
-}
-
-func (n *newcomers) fresh() bool {
-	if n.freshness != nil {
-		return n.freshness.Fresh()
-	}
-	return n.caughtUp()
 }

@@ -14,7 +14,7 @@ import (
 // caller's if it was not read. A reason that is about one of them is told to that one alone.
 func (r *Request) countRefusal(e *model.Error) {
 	health := r.router.o.EventHealth
-	if health == nil || !r.Route.Posts || r.Caller.Account == "" {
+	if !r.Route.Posts || r.Caller.Account == "" {
 		return
 	}
 	if len(r.Posted) == 0 {
@@ -122,11 +122,9 @@ func (r *Request) ReportRejections(b event.Batch, rejected, refused int) {
 	for k, x := range all {
 		r.reportRejection(x, x.Reason, "event_id", ids[k], "valid_events_refused", refused)
 	}
-	if batches := r.router.o.Batches; batches != nil {
-		batches.Count(rejected, refused)
-		if refused > 0 {
-			batches.Rejected(event.Rejection{Account: r.poster(), Reason: RejectedWithOthers, Events: refused})
-		}
+	r.router.o.Events.Count(rejected, refused)
+	if refused > 0 {
+		r.router.o.Events.Rejected(event.Rejection{Account: r.poster(), Reason: RejectedWithOthers, Events: refused})
 	}
 }
 
@@ -172,8 +170,8 @@ func (r *Request) ReportRejectedRequest(e *model.Error) {
 		x.PostedFor = r.Caller.Account
 	}
 	r.reportRejection(x, withoutDigits(e.Message))
-	if r.router.o.Batches != nil && r.Posted == nil { // else the publisher has counted them
-		r.router.o.Batches.Count(1, 0)
+	if r.Posted == nil { // else the publisher has counted them
+		r.router.o.Events.Count(1, 0)
 	}
 }
 
@@ -182,9 +180,7 @@ func (r *Request) ReportRejectedRequest(e *model.Error) {
 // accounts of events, so these must not cause further lines.
 func (r *Request) reportRejection(x event.Rejection, kind string, more ...any) {
 	r.Post.Reported = true
-	if r.router.o.Batches != nil {
-		r.router.o.Batches.Rejected(x)
-	}
+	r.router.o.Events.Rejected(x)
 	leftOut, ok := r.router.refusals.Turn(refusedFor{r.Caller.OwnAccount(), r.routePath(), model.CodeInvalid, kind}, x.Events, r.router.o.Now())
 	if !ok {
 		return

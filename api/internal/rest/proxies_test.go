@@ -9,6 +9,7 @@ import (
 	"example.com/belfry/api"
 	"example.com/belfry/api/forwarded"
 	"example.com/belfry/api/internal/apitest"
+	"example.com/belfry/api/internal/rest"
 )
 
 // behindProxy is a harness whose tests, which come from 192.0.2.1, are a proxy.
@@ -80,7 +81,7 @@ func TestProxy_boundKeys(t *testing.T) {
 
 func TestMetrics_access(t *testing.T) {
 	t.Parallel()
-	for access, want := range map[api.MetricsAccess][3]int{"": {200, 200, 200}, api.MetricsOpen: {200, 200, 200}, api.MetricsKey: {401, 403, 200}, api.MetricsOff: {404, 404, 404}} {
+	for access, want := range map[api.MetricsAccess][3]int{"": {200, 200, 200}, rest.MetricsOpen: {200, 200, 200}, rest.MetricsKey: {401, 403, 200}, rest.MetricsOff: {404, 404, 404}} {
 		h := apitest.New(t, func(o *api.Options) { o.Metrics = access })
 		for i, key := range []string{"", apitest.KeyFull, apitest.KeyAdmin} {
 			h.Must(t, "GET", "/metrics", key, "", want[i])

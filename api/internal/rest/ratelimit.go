@@ -20,13 +20,13 @@ type RateLimits struct {
 
 func newRateLimits(l Limits, now func() time.Time) *RateLimits {
 	buckets := func(name string, quota, seconds int) *ratelimit.Buckets {
-		return ratelimit.NewBuckets(ratelimit.Options{Name: name, Quota: quota, Seconds: seconds, Size: l.RateBuckets, Now: now})
+		return ratelimit.NewBuckets(ratelimit.Options{Name: name, Quota: quota, Seconds: seconds, Size: maxRateBuckets, Now: now})
 	}
 	return &RateLimits{buckets("certificates", l.CertificateRequests, 60), buckets("tests", l.TestEvents, 60), buckets("requests", l.KeyRequests, 1), l.KeyRequests}
 }
 
-func newLoginGuard(l Limits, now func() time.Time) *ratelimit.Logins {
-	return ratelimit.NewLogins(l.FailedLogins, l.FailedLoginWindow, l.RateBuckets, now)
+func newLoginGuard(now func() time.Time) *ratelimit.Logins {
+	return ratelimit.NewLogins(maxFailedLogins, failedLoginWindow, maxRateBuckets, now)
 }
 
 // allow counts a request of the caller, and tells in h what is left.

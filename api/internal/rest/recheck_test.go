@@ -141,13 +141,17 @@ func TestExport_rechecked(t *testing.T) {
 }
 
 // slowBackup has something happen between its two parts.
-type slowBackup func()
+type slowBackup struct {
+	apitest.FakeBackup
+
+	meanwhile func()
+}
 
 func (b slowBackup) Backup(ctx context.Context, w io.Writer) (uint64, error) {
 	if _, err := io.WriteString(w, "early"); err != nil {
 		return 0, err
 	}
-	b()
+	b.meanwhile()
 	return apitest.FakeBackup{"late"}.Backup(ctx, w)
 }
 
@@ -156,11 +160,11 @@ func TestBackup_rechecked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var h *apitest.Harness
 		h = apitest.New(t, func(o *api.Options) {
-			o.Backup = slowBackup(func() {
+			o.Backup = slowBackup{meanwhile: func() {
 				deleteKey(t, h, model.DefaultAccount, apitest.KeyAdmin)
 				time.Sleep(rest.RecheckInterval)
 				synctest.Wait()
-			})
+			}}
 		})
 		req, res := httptest.NewRequestWithContext(t.Context(), http.MethodGet, apitest.BackupPath+"?events=false", http.NoBody), httptest.NewRecorder()
 		req.Header.Set("Authorization", "App "+apitest.KeyAdmin)

@@ -67,9 +67,9 @@ func (r *Request) NoContent() error {
 	return nil
 }
 
-// WriteContext is the context for a change, bounded by Limits.WriteTimeout.
+// WriteContext is the context for a change, bounded by writeTimeout.
 func (r *Request) WriteContext() (context.Context, context.CancelFunc) {
-	return context.WithTimeout(r.Context(), r.router.o.Limits.WriteTimeout)
+	return context.WithTimeout(r.Context(), writeTimeout)
 }
 
 // maxBodyAhead is how much memory a body gets by its Content-Length, before it has come.

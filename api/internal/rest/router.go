@@ -1,5 +1,6 @@
-// Package rest is what all routes of the API share: the request and its caller, the route table and
-// the middleware chain, authentication, errors, paging and exports.
+// Package rest is what all routes of the API share: the options and the interfaces to the rest of the
+// node, the request and its caller, the route table and the middleware chain, authentication, errors,
+// paging and exports.
 //
 // The packages beside it each return a table of [Route], which package api gives to one [Router].
 // It has no handlers of its own. See DESIGN.md.
@@ -11,53 +12,11 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/labstack/echo/v4"
-	"github.com/prometheus/client_golang/prometheus"
 
-	"example.com/belfry/api/forwarded"
 	"example.com/belfry/api/internal/authtoken"
 	"example.com/belfry/api/internal/fairshare"
 	"example.com/belfry/fsm/model"
 )
-
-// Options says what a Router works with. The fields are those of api.Options, with their defaults filled in.
-type Options struct {
-	Reader  ConfigReader
-	Writer  ConfigWriter
-	Cluster Cluster
-	// These may be nil.
-	Freshness   Freshness
-	PortalLinks PortalLinks
-	SignOuts    SignOutStore
-	ReplayAudit ReplayAudit
-	Batches     Batches
-	EventHealth EventHealth
-	Older       OlderLists
-	Sorted      SortedLists
-	Activities  Activities
-	Catalogue   func() *model.Catalogue
-	Registerer  prometheus.Registerer
-
-	// Issuer and ProviderOnly are Issuer and Only of api.SingleSignOn.
-	Issuer       string
-	ProviderOnly bool
-
-	TrustedProxies forwarded.Proxies
-	Origins        []string
-	TokenKeys      func() [][]byte
-	Logger         hclog.Logger
-	Now            func() time.Time
-	Limits         Limits
-}
-
-// Limits are those of api.Limits that hold for all routes. None may be zero.
-type Limits struct {
-	ConfigBody, BodyBytes                        int64
-	KeyRequests, CertificateRequests, TestEvents int
-	RateBuckets, PasswordHashes, FailedLogins    int
-	Exports, ExportRows                          int
-	FailedLoginWindow                            time.Duration
-	LinearizeTimeout, WriteTimeout               time.Duration
-}
 
 // Router runs each request through the middleware chain to the handler of its route. Its exported
 // fields are the services that handlers share.
@@ -69,6 +28,9 @@ type Router struct {
 	Rates    *RateLimits
 	Lists    *Lister
 	Exports  *Exporter
+	Reviewer *Reviewer
+	// Tails and Polls are the live tails and the polls that are open.
+	Tails, Polls *fairshare.Slots
 	// RefusalLog takes the lines about refused requests.
 	RefusalLog *RefusalLog
 
@@ -83,9 +45,9 @@ type Router struct {
 	methods  string            // of all routes
 }
 
-// NewRouter returns a router without routes; see [Router.Register].
+// NewRouter returns a router without routes; see [Router.Register]. The options must be complete.
 func NewRouter(o Options) (*Router, error) {
-	s := &Router{o: o, log: o.Logger, echo: echo.New(), byPath: map[string]*Route{}, refusals: model.Seldom[refusedFor]{Pause: RefusalPause}}
+	s := &Router{o: o, log: o.Logger.Named("api"), echo: echo.New(), byPath: map[string]*Route{}, refusals: model.Seldom[refusedFor]{Pause: RefusalPause}}
 	s.RefusalLog = &RefusalLog{log: s.log, now: o.Now}
 	s.Tokens = &authtoken.Signer{Keys: o.TokenKeys, Now: o.Now}
 	s.SignOuts = newSignOuts(o, s.log)
@@ -96,12 +58,15 @@ func NewRouter(o Options) (*Router, error) {
 	}
 	s.Rates = newRateLimits(o.Limits, o.Now)
 	s.metrics = newMetrics(o.Registerer)
-	s.Lists = &Lister{older: o.Older, health: o.EventHealth, activities: o.Activities, sorted: o.Sorted, tokens: s.Tokens, turns: model.NewTurns(maxSorting)}
+	s.Lists = &Lister{reader: o.Reader, health: o.EventHealth, destinations: o.Destinations, tokens: s.Tokens, turns: model.NewTurns(maxSorting)}
 	s.Exports = &Exporter{
 		slots: fairshare.NewSlots("export", exportRemedy, o.Limits.Exports, exportAccounts*o.Limits.Exports),
 		turns: model.NewTurns(o.Limits.Exports), MaxRows: o.Limits.ExportRows, now: o.Now, log: s.log,
 	}
-	s.bodies = fairshare.NewBytes(o.Limits.BodyBytes)
+	s.Reviewer = &Reviewer{Config: o.Reader, Now: o.Now}
+	s.Tails = fairshare.NewSlots("live tail", "close one, or try again later", o.Limits.AccountTails, o.Limits.Tails)
+	s.Polls = fairshare.NewSlots("open poll", "use one poll per profile at a time, or use another server", o.Limits.AccountPolls, maxPolls)
+	s.bodies = fairshare.NewBytes(max(maxBodyBytes, 4*o.Limits.EventBody))
 	return s, nil
 }
 

@@ -61,7 +61,7 @@ type Route struct {
 	Params []string
 	// Linearize: the state must be current before Handle runs.
 	Linearize bool
-	// MaxBody in bytes; 0: Limits.ConfigBody.
+	// MaxBody in bytes; 0: maxConfigBody.
 	MaxBody int64
 	// MoreBody is what a request may have beyond MaxBody; nil: nothing.
 	MoreBody func(*Request) int64
@@ -77,8 +77,6 @@ type Route struct {
 	Frequent bool
 	// EndsSession: takes tokens whose end waits for a quorum.
 	EndsSession bool
-	// unavailable is the message of a 503, when this node lacks what Handle needs; see Requires.
-	unavailable string
 	// NoQuery rejects every query parameter but the account, NoBody every body but {}.
 	NoQuery, NoBody bool
 	Handle          func(*Request) error
@@ -117,7 +115,7 @@ func (s *Router) Register(table []Route) error {
 		case (r.Surface == SurfaceContract) != isContract(r.Path):
 			return fmt.Errorf("api: route %s %s is on the wrong surface", r.Method, r.Path)
 		}
-		r.MaxBody = cmp.Or(r.MaxBody, s.o.Limits.ConfigBody)
+		r.MaxBody = cmp.Or(r.MaxBody, maxConfigBody)
 		if r.Media == nil {
 			r.Media = jsonMedia
 		}
@@ -162,14 +160,4 @@ func echoPath(p string) string {
 // HasBody reports whether requests of this method carry a body.
 func HasBody(method string) bool {
 	return method == http.MethodPost || method == http.MethodPut || method == http.MethodPatch
-}
-
-// Requires makes routes return 503 with the message if their dependency, an interface, is nil.
-func Requires(dependency any, message string, routes []Route) []Route {
-	if dependency == nil {
-		for i := range routes {
-			routes[i].unavailable = message
-		}
-	}
-	return routes
 }

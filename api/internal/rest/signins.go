@@ -37,7 +37,7 @@ type SignIns struct {
 
 func newSignIns(o Options, audit *AccessAudit, log *RefusalLog) *SignIns {
 	pace := func(records int, window time.Duration) *ratelimit.Buckets {
-		return ratelimit.NewBuckets(ratelimit.Options{Quota: records, Seconds: int(window.Seconds()), Size: o.Limits.RateBuckets, Now: o.Now})
+		return ratelimit.NewBuckets(ratelimit.Options{Quota: records, Seconds: int(window.Seconds()), Size: maxRateBuckets, Now: o.Now})
 	}
 	return &SignIns{
 		audit: audit, sessions: pace(SessionRecords, SessionWindow), programs: pace(1, ProgramPause),

@@ -17,7 +17,7 @@ import (
 func signInHarness(t *testing.T) (*apitest.Harness, *apitest.AuditTrail) {
 	t.Helper()
 	trail := &apitest.AuditTrail{}
-	return apitest.UserHarness(t, func(o *api.Options) { o.ReplayAudit = trail }), trail
+	return apitest.UserHarness(t, trail.Use), trail
 }
 
 // INV api-sign-ins-recorded.
@@ -114,7 +114,7 @@ func (s strictTrail) AuditReplay(ctx context.Context, by model.Actor, account, a
 func TestSignIns_ofRemovedUser(t *testing.T) {
 	t.Parallel()
 	trail := &apitest.AuditTrail{Err: model.Errorf(model.CodeUnavailable, "there is no leader")}
-	h := apitest.UserHarness(t, func(o *api.Options) { o.ReplayAudit = strictTrail{trail} })
+	h := apitest.UserHarness(t, trail.Use, func(o *api.Options) { o.Writer = strictTrail{trail} })
 	apitest.SignIn(t, h, "ana")
 	trail.Err = nil
 	if want := []string{"system acme user.signin ana at 2026-11-23T10:00:00Z by user:ana"}; h.Router.Audit.Finish(t.Context()) || !slices.Equal(trail.Records, want) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -37,12 +38,11 @@ type signOut struct {
 // SignOuts queues the sign-outs that wait for a quorum. This node refuses their tokens meanwhile, also after a
 // restart.
 type SignOuts struct {
-	writer  ConfigWriter
-	timeout time.Duration // of a write
-	now     func() time.Time
-	store   SignOutStore // nil: memory alone
-	log     hclog.Logger
-	saving  sync.Mutex // held while they are written
+	writer ConfigWriter
+	now    func() time.Time
+	store  SignOutStore // nil: memory alone
+	log    hclog.Logger
+	saving sync.Mutex // held while they are written
 
 	mu      sync.Mutex
 	waiting map[string]signOut
@@ -50,10 +50,7 @@ type SignOuts struct {
 }
 
 func newSignOuts(opts Options, log hclog.Logger) *SignOuts {
-	s := &SignOuts{writer: opts.Writer, timeout: opts.Limits.WriteTimeout, now: opts.Now, store: opts.SignOuts, log: log, waiting: map[string]signOut{}, wake: make(chan struct{}, 1)}
-	if s.store == nil {
-		return s
-	}
+	s := &SignOuts{writer: opts.Writer, now: opts.Now, store: opts.SignOuts, log: log, waiting: map[string]signOut{}, wake: make(chan struct{}, 1)}
 	all, err := s.store.Load()
 	if err != nil {
 		log.Error("cannot read sign-outs from before the restart: sessions that were ended without a quorum may work until they expire", "error", err)
@@ -109,9 +106,6 @@ func (s *SignOuts) add(o signOut) bool {
 
 // save writes down what is waiting now.
 func (s *SignOuts) save() {
-	if s.store == nil {
-		return
-	}
 	s.saving.Lock()
 	defer s.saving.Unlock()
 	var all []SignOut
@@ -154,10 +148,8 @@ func (s *SignOuts) Run(ctx context.Context) error {
 		case <-s.wake:
 		}
 		for s.finish(ctx) {
-			select {
-			case <-ctx.Done():
+			if !job.Sleep(ctx, signOutPause) {
 				return ctx.Err()
-			case <-time.After(signOutPause):
 			}
 		}
 	}
@@ -195,7 +187,7 @@ func (s *SignOuts) finish(ctx context.Context) (left bool) {
 }
 
 func (s *SignOuts) revoke(ctx context.Context, o signOut) error {
-	ctx, cancel := context.WithTimeout(ctx, s.timeout)
+	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
 	return s.writer.RevokeToken(ctx, o.Actor, o.Account, o.Token)
 }

@@ -10,7 +10,7 @@ import (
 func TestSignOuts_limit(t *testing.T) {
 	t.Parallel()
 	named := func(id string) signOut { return signOut{SignOut: SignOut{Token: model.RevokedToken{ID: id}}} }
-	s := newSignOuts(Options{}, nil)
+	s := &SignOuts{waiting: map[string]signOut{}}
 	for i := range maxSignOuts {
 		if !s.add(named(strconv.Itoa(i))) {
 			t.Fatalf("sign-out %d is refused", i)

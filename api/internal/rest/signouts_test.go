@@ -82,16 +82,16 @@ func TestSignOut_withoutQuorum(t *testing.T) {
 // keptSignOuts outlives a node.
 type keptSignOuts struct {
 	mu  sync.Mutex
-	all []api.SignOut
+	all []rest.SignOut
 }
 
-func (k *keptSignOuts) Load() ([]api.SignOut, error) {
+func (k *keptSignOuts) Load() ([]rest.SignOut, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.all, nil
 }
 
-func (k *keptSignOuts) Save(all []api.SignOut) error {
+func (k *keptSignOuts) Save(all []rest.SignOut) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.all = all

@@ -13,12 +13,12 @@ func (r *Request) Sorts() bool { return r.Query.Has("sortBy") }
 
 // RespondSorted answers with a page of a sorted list. keys are those that the list
 // has besides name and creation.
-func RespondSorted[T, W any](r *Request, l Listing, toWire func(T) W, page func(SortedLists, model.Order) (model.Page[T], error), keys ...model.SortKey) error {
+func RespondSorted[T, W any](r *Request, l Listing, toWire func(T) W, page func(ConfigReader, model.Order) (model.Page[T], error), keys ...model.SortKey) error {
 	o, err := l.lists.order(r, l, append(keys, model.SortName, model.SortCreated))
 	if err != nil {
 		return err
 	}
-	p, err := inTurn(r, l.lists.turns, func() (model.Page[T], error) { return page(l.lists.sorted, o) })
+	p, err := inTurn(r, l.lists.turns, func() (model.Page[T], error) { return page(l.lists.reader, o) })
 	if err != nil {
 		return err
 	}
@@ -53,14 +53,12 @@ func (ls *Lister) order(r *Request, l Listing, keys []model.SortKey) (model.Orde
 	switch err := q.Violations.Err(); {
 	case err != nil:
 		return o, err
-	case ls.sorted == nil || byActivity && ls.activities == nil:
-		return o, model.Errorf(model.CodeUnavailable, "this node cannot sort lists: omit sortBy")
 	case !byActivity:
 		return o, nil
 	case !model.ScopeEventsRead.Allows(r.Caller.Scopes):
 		return o, model.Errorf(model.CodeForbidden, "sortBy=%s requires the scope %s", o.By, model.ScopeEventsRead)
 	}
-	latest, _ := ls.activities.Activity(r.Context(), r.Caller.Account, nil) // what only an absent node knows sorts as idle
+	latest, _ := ls.destinations.Activity(r.Context(), r.Caller.Account, nil) // what only an absent node knows sorts as idle
 	if o.By == model.SortLastDelivery {
 		o.Rank = func(id string, _ bool) int64 { return latest[id].DeliveredAt.UnixMicro() }
 		return o, nil
@@ -95,9 +93,6 @@ func healthRank(trouble event.Trouble, a event.Activity, disabled bool) int64 {
 
 // troublesOf has the troubles of an account's webhooks by profile; complete: of all that have one.
 func (ls *Lister) troublesOf(account string) (troubles map[string]event.Trouble, complete bool, err error) {
-	if ls.health == nil {
-		return nil, false, nil
-	}
 	h, err := ls.health.Health(account, MaxSearch)
 	troubles = map[string]event.Trouble{}
 	for _, w := range h.Webhooks {

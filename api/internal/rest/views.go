@@ -44,7 +44,7 @@ type viewer struct {
 // recorded lately, and queues the records that cannot be written yet.
 type AccessAudit struct {
 	reader ConfigReader
-	audit  ReplayAudit // nil: other accounts cannot be opened
+	audit  ConfigWriter
 	now    func() time.Time
 	log    hclog.Logger
 
@@ -57,7 +57,7 @@ type AccessAudit struct {
 }
 
 func newAccessAudit(o Options, log hclog.Logger) *AccessAudit {
-	return &AccessAudit{reader: o.Reader, audit: o.ReplayAudit, now: o.Now, log: log, recent: model.Seldom[viewer]{Pause: viewPause}, wake: make(chan struct{}, 1)}
+	return &AccessAudit{reader: o.Reader, audit: o.Writer, now: o.Now, log: log, recent: model.Seldom[viewer]{Pause: viewPause}, wake: make(chan struct{}, 1)}
 }
 
 // next returns the oldest view that waits, and how many do.
@@ -106,10 +106,10 @@ func (vs *AccessAudit) pop() {
 
 // recordSignIn writes the record of a sign-in, or else logs and queues it. A sign-in needs no quorum.
 func (vs *AccessAudit) recordSignIn(ctx context.Context, v view) {
-	if _, waiting := vs.next(); vs.audit != nil && waiting == 0 && vs.record(ctx, v) == nil {
+	if _, waiting := vs.next(); waiting == 0 && vs.record(ctx, v) == nil {
 		return
 	}
-	queued := vs.audit != nil && vs.push(v)
+	queued := vs.push(v)
 	vs.log.Warn("a sign-in cannot be written to the audit log now", "account", v.account, "actor", v.by.Name, "from", v.by.From, "requestId", v.by.RequestID, "queued", queued)
 }
 
@@ -124,7 +124,7 @@ func (vs *AccessAudit) RecordView(r *Request, account string) error {
 	}
 	v := view{by: r.Caller.Actor, account: account, action: ActionView, object: account, at: vs.now()}
 	_, waiting := vs.next()
-	if vs.audit == nil || vs.full() {
+	if vs.full() {
 		return &model.Error{Code: model.CodeUnavailable, Message: "other accounts cannot be opened until this node can write the audit log: try again later", RetryAfter: 1}
 	}
 	a, _ := vs.reader.Account(account) // a search may find what this node does not know yet
@@ -192,8 +192,5 @@ func (vs *AccessAudit) RecordInOtherAccount(ctx context.Context, r *Request, acc
 
 // Record records what the caller is about to do in any account.
 func (vs *AccessAudit) Record(ctx context.Context, r *Request, account, action, id string) error {
-	if vs.audit == nil {
-		return model.Errorf(model.CodeUnavailable, "this node cannot write the audit log yet: try again later")
-	}
 	return vs.audit.AuditReplay(ctx, r.Caller.Actor, account, action, id)
 }

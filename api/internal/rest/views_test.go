@@ -19,7 +19,7 @@ const keySupport = "support-key-of-the-operator" // account default, reads every
 func supportHarness(t *testing.T) (h *apitest.Harness, trail *apitest.AuditTrail, actor string) {
 	t.Helper()
 	trail = &apitest.AuditTrail{}
-	h = apitest.New(t, func(o *api.Options) { o.ReplayAudit, o.Archive = trail, &apitest.FakeArchive{} })
+	h = apitest.New(t, trail.Use, func(o *api.Options) { o.Archive = &apitest.FakeArchive{} })
 	h.AddKey(t, keySupport, model.Key{Account: model.DefaultAccount, Scopes: []model.Scope{model.ScopeAdminAccounts, model.ScopeSubscriptionsRead, model.ScopeEventsRead}})
 	id, _ := api.HashKey(keySupport)
 	return h, trail, "key:" + id
@@ -87,7 +87,8 @@ func TestViews_support(t *testing.T) {
 	t.Parallel()
 	trail := &apitest.AuditTrail{}
 	h := apitest.New(t, func(o *api.Options) {
-		o.ReplayAudit, o.Archive, o.Watcher = trail, &apitest.FakeArchive{}, &apitest.FakeWatcher{Only: apitest.Other}
+		trail.Use(o)
+		o.Archive, o.Watcher = &apitest.FakeArchive{}, &apitest.FakeWatcher{Only: apitest.Other}
 	})
 	h.AddKey(t, apitest.KeyEvents, model.Key{Account: model.DefaultAccount, Scopes: []model.Scope{model.ScopeEventsRead, model.ScopeAdminEvents}})
 	apitest.Scenario{Method: "GET", URL: apitest.ReplaysPath, Key: apitest.KeyEvents, Header: apitest.InAccount(apitest.Acme), Status: 200}.On(t, h)

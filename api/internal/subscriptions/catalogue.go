@@ -28,21 +28,20 @@ const (
 
 // catalogueHandler serves the channels of the catalogue.
 type catalogueHandler struct {
-	channels Channels
+	channels rest.Channels
 	// sending has the bytes of the responses in flight: any caller can ask for all schemas.
 	sending *fairshare.Bytes
 }
 
 func (h *catalogueHandler) routes() []rest.Route {
 	const admin = model.ScopeAdminAccounts
-	return slices.Concat([]rest.Route{
+	return []rest.Route{
 		{Method: http.MethodGet, Path: channelsPath, Scope: rest.ScopeCaller, Linearize: true, Handle: h.listChannels},
 		{Method: http.MethodGet, Path: channelPath, Scope: rest.ScopeCaller, Linearize: true, Handle: h.getChannel},
-	}, rest.Requires(h.channels, "the catalogue cannot be changed on this node", []rest.Route{
 		{Method: http.MethodPut, Path: channelPath, Scope: admin, MaxBody: maxChannelBody, Handle: h.putChannel},
 		{Method: http.MethodPatch, Path: channelPath, Scope: admin, MaxBody: maxChannelBody, Handle: h.updateChannel},
 		{Method: http.MethodDelete, Path: channelPath, Scope: admin, Handle: h.deleteChannel},
-	}))
+	}
 }
 
 // summary reads the parameter that leaves out examples and schemas.

@@ -13,6 +13,7 @@ import (
 	"example.com/belfry/api"
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/apitest"
+	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/api/internal/subscriptions"
 	"example.com/belfry/fsm/model"
 )
@@ -129,7 +130,7 @@ func TestCatalogue_subscriptions(t *testing.T) {
 
 // laggingCluster declares a channel when the node catches up.
 type laggingCluster struct {
-	api.Cluster
+	rest.Cluster
 	catchUp func()
 }
 

@@ -12,14 +12,13 @@ import (
 
 // certificateHandler serves client certificates and their connection test.
 type certificateHandler struct {
-	reader        ConfigReader
-	writer        ConfigWriter
-	cluster       Cluster
-	tester        ConnectionTester
-	profileTester ProfileTester // may be nil
-	now           func() time.Time
-	lists         *rest.Lister
-	drafts        *drafter
+	reader  rest.ConfigReader
+	writer  rest.ConfigWriter
+	cluster rest.Cluster
+	tester  rest.ConnectionTester
+	now     func() time.Time
+	lists   *rest.Lister
+	drafts  *drafter
 }
 
 func (h *certificateHandler) routes() []rest.Route {
@@ -115,7 +114,7 @@ func listCertificates[W any](h *certificateHandler, r *rest.Request, toWire func
 	}
 	return rest.RespondList(r, l, toWire, func(page, size int) (model.Page[model.Certificate], error) {
 		return h.reader.ListCertificates(r.Caller.Account, f, page, size)
-	}, func(o rest.OlderLists, before uint64, size int) (model.Part[model.Certificate], error) {
+	}, func(o rest.ConfigReader, before uint64, size int) (model.Part[model.Certificate], error) {
 		return o.CertificatesBefore(r.Caller.Account, f, before, size)
 	})
 }

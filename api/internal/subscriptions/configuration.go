@@ -40,11 +40,10 @@ const (
 
 // configurationHandler serves changes of an account's whole configuration.
 type configurationHandler struct {
-	reader   ConfigReader
-	older    rest.OlderLists
-	changes  Changes
-	drops    Drops
-	defaults Defaults
+	reader   rest.ConfigReader
+	writer   rest.ConfigWriter
+	drops    rest.Drops
+	defaults rest.Defaults
 	drafts   *drafter
 	warnings *warner
 }
@@ -138,9 +137,6 @@ func (h *configurationHandler) applyConfiguration(r *rest.Request) error {
 func (h *configurationHandler) applyAtomically(
 	r *rest.Request, dry bool, wanted func() ([]model.ObjectChange, error), agree func([]model.ObjectOutcome) error,
 ) (out configurationOut, _ []model.ObjectOutcome, _ error) {
-	if h.changes == nil {
-		return out, nil, model.Errorf(model.CodeUnavailable, "this node cannot apply configurations")
-	}
 	ctx, cancel := context.WithTimeout(r.Context(), applyTimeout)
 	defer cancel()
 	planned := func(o []model.ObjectOutcome) error {
@@ -157,7 +153,7 @@ func (h *configurationHandler) applyAtomically(
 		if err != nil {
 			return out, nil, err
 		}
-		outcomes, err := h.changes.Together(ctx, r.Caller.Actor, changes, planned, dry)
+		outcomes, err := h.writer.Together(ctx, r.Caller.Actor, changes, planned, dry)
 		for _, o := range outcomes {
 			if !dry {
 				tellRemoved(r, o.Before, o.After)

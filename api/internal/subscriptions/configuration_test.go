@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/belfry/api"
 	"example.com/belfry/api/internal/apitest"
+	"example.com/belfry/api/internal/subscriptions"
 	"example.com/belfry/fsm/model"
 )
 
@@ -117,7 +117,7 @@ func TestConfiguration_size(t *testing.T) {
 	t.Parallel()
 	h := apitest.New(t)
 	body := `{"prune":[]}`
-	body += strings.Repeat(" ", api.MaxConfiguration-len(body))
+	body += strings.Repeat(" ", subscriptions.MaxConfiguration-len(body))
 	wantChanges(t, "at the limit", apitest.Apply(t, h, "", body))
 	apitest.Scenario{Method: http.MethodPut, URL: apitest.ConfigurationPath, Key: apitest.KeyManage, Body: body + " ", Status: http.StatusRequestEntityTooLarge, Has: []string{"4194304 bytes"}}.On(t, h)
 }

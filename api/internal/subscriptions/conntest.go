@@ -67,12 +67,9 @@ func (h *certificateHandler) testConnection(r *rest.Request) error {
 	if err != nil {
 		return err
 	}
-	if h.tester == nil {
-		return model.Errorf(model.CodeUnavailable, "this node cannot test connections")
-	}
-	var res ConnectionTest
-	if h.profileTester != nil && len(setups) > 0 {
-		res, err = in.testAll(r.Context(), h.profileTester, setups)
+	var res rest.ConnectionTest
+	if len(setups) > 0 {
+		res, err = in.testAll(r.Context(), h.tester, setups)
 	} else {
 		res, err = h.tester.TestConnection(r.Context(), account, in.CertificateID, in.WebhookURL)
 	}
@@ -92,7 +89,7 @@ func (h *certificateHandler) testConnection(r *rest.Request) error {
 // setups returns the profiles whose settings the test uses, one for each that differ: the
 // one that is named, or else, of those with the URL, the ones that are most likely to
 // show the certificate. cut: not all profiles were searched.
-func (in connectionTestIn) setups(config ConfigReader, account string) (out []model.Profile, cut bool, _ error) {
+func (in connectionTestIn) setups(config rest.ConfigReader, account string) (out []model.Profile, cut bool, _ error) {
 	if in.ProfileID != "" {
 		p, err := config.Profile(account, in.ProfileID)
 		return []model.Profile{p}, false, err
@@ -121,7 +118,7 @@ func connectAlike(p, q model.Profile) bool {
 
 // profilesAt returns the profiles that deliver to a URL, with that certificate if one is
 // named. cut: there are more than maxTestCandidates to look at.
-func profilesAt(config ConfigReader, account, rawURL, certificateID string) (found []model.Profile, cut bool, _ error) {
+func profilesAt(config rest.ConfigReader, account, rawURL, certificateID string) (found []model.Profile, cut bool, _ error) {
 	want := webhookAddressOf(rawURL)
 	f := model.ProfileFilter{Search: want.host, CertificateID: certificateID}
 	if len(want.path) > 1 && strings.Contains(rawURL, want.path) {
@@ -158,9 +155,9 @@ func webhookAddressOf(rawURL string) webhookAddress {
 }
 
 // testAll tests with the settings of each profile, all at once. It succeeds if all do.
-func (in connectionTestIn) testAll(ctx context.Context, t ProfileTester, setups []model.Profile) (ConnectionTest, error) {
+func (in connectionTestIn) testAll(ctx context.Context, t rest.ConnectionTester, setups []model.Profile) (rest.ConnectionTest, error) {
 	tested := setups[:min(len(setups), maxTestedSetups)]
-	results, errs := make([]ConnectionTest, len(tested)), make([]error, len(tested))
+	results, errs := make([]rest.ConnectionTest, len(tested)), make([]error, len(tested))
 	var wg sync.WaitGroup
 	for i, p := range tested {
 		p.URL, p.CertificateID = in.WebhookURL, in.CertificateID
@@ -170,7 +167,7 @@ func (in connectionTestIn) testAll(ctx context.Context, t ProfileTester, setups 
 	if err := errors.Join(errs...); err != nil || len(tested) == 1 {
 		return results[0], err
 	}
-	var all ConnectionTest
+	var all rest.ConnectionTest
 	for i, res := range results {
 		if !res.Success && len(all.FailReasons) == 0 {
 			all.Hint = res.Hint
@@ -179,18 +176,11 @@ func (in connectionTestIn) testAll(ctx context.Context, t ProfileTester, setups 
 			all.FailReasons = append(all.FailReasons, "profile "+tested[i].ID+": "+reason)
 		}
 	}
-	if !slices.ContainsFunc(results, func(res ConnectionTest) bool { return !res.Success }) {
+	if !slices.ContainsFunc(results, func(res rest.ConnectionTest) bool { return !res.Success }) {
 		all = results[0]
 	}
 	if len(setups) > len(tested) {
 		all.Hint = strings.TrimSpace(fmt.Sprintf("%s The profiles with this URL have more than %d different settings, and only the newest were tested. Use profileId to test another.", all.Hint, maxTestedSetups))
 	}
 	return all, nil
-}
-
-// ConnectionTest is the outcome of a connection test.
-type ConnectionTest struct {
-	Success     bool
-	FailReasons []string
-	Hint        string
 }

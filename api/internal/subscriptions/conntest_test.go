@@ -10,6 +10,7 @@ import (
 
 	"example.com/belfry/api"
 	"example.com/belfry/api/internal/apitest"
+	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/api/internal/subscriptions"
 	"example.com/belfry/fsm/model"
 )
@@ -42,8 +43,6 @@ func TestConnectionTest(t *testing.T) {
 	h.Must(t, "POST", u, apitest.KeyManage, ok, 503)
 	tester.Err = errors.New("dial 10.0.0.1")
 	apitest.Scenario{Method: "POST", URL: u, Key: apitest.KeyManage, Body: ok, Status: 500, HasNot: []string{"10.0.0.1"}}.On(t, h)
-	h = apitest.ContractHarness(t, func(o *api.Options) { o.Tester = nil })
-	h.Must(t, "POST", u, apitest.KeyManage, ok, 503)
 }
 
 // profileTester succeeds for profiles that leave the read timeout alone, and says in the
@@ -101,7 +100,7 @@ func TestConnectionTest_profiles(t *testing.T) {
 
 // similarProfiles is a config whose profiles share a host. Only the oldest has the path /.
 type similarProfiles struct {
-	api.ConfigReader
+	rest.ConfigReader
 	count int
 }
 

@@ -26,7 +26,7 @@ func (h *configurationHandler) planned(ctx context.Context, r *rest.Request, cha
 		now, _ := o.After.(model.Profile)
 		warnOfFormStyle(r, old, now)
 	}
-	if h.drops == nil || !slices.ContainsFunc(changes, func(o model.ObjectOutcome) bool { return o.After == nil }) {
+	if !slices.ContainsFunc(changes, func(o model.ObjectOutcome) bool { return o.After == nil }) {
 		return out
 	}
 	each, all := h.drops.Drops(ctx, r.Caller.Account, changes)

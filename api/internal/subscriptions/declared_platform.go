@@ -95,10 +95,6 @@ func (d *declared) defaults(in *defaultsIn) {
 	if in == nil {
 		return
 	}
-	if d.h.defaults == nil {
-		d.err = model.Errorf(model.CodeUnavailable, "the defaults of profiles are not available on this node")
-		return
-	}
 	now := in.checked(kindDefaults+".", &d.v)
 	switch old, err := d.h.defaults.Get(); {
 	case err != nil:

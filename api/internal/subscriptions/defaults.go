@@ -3,7 +3,6 @@ package subscriptions
 import (
 	"net/http"
 	"reflect"
-	"slices"
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/rest"
@@ -13,21 +12,16 @@ import (
 const defaultsPath = cataloguePrefix + "defaults"
 
 // defaultsHandler serves the defaults of new profiles.
-type defaultsHandler struct{ defaults Defaults }
+type defaultsHandler struct{ defaults rest.Defaults }
 
 func (h *defaultsHandler) routes() []rest.Route {
-	return slices.Concat(
-		[]rest.Route{{Method: http.MethodGet, Path: defaultsPath, Scope: rest.ScopeCaller, Linearize: true, Handle: h.getDefaults}},
-		rest.Requires(h.defaults, "the defaults of profiles cannot be set on this node", []rest.Route{
-			{Method: http.MethodPut, Path: defaultsPath, Scope: model.ScopeAdminAccounts, Handle: h.setDefaults},
-		}),
-	)
+	return []rest.Route{
+		{Method: http.MethodGet, Path: defaultsPath, Scope: rest.ScopeCaller, Linearize: true, Handle: h.getDefaults},
+		{Method: http.MethodPut, Path: defaultsPath, Scope: model.ScopeAdminAccounts, Handle: h.setDefaults},
+	}
 }
 
 func (h *defaultsHandler) getDefaults(r *rest.Request) error {
-	if h.defaults == nil { // a server that keeps none has none
-		return r.JSON(http.StatusOK, client.ProfileDefaults{})
-	}
 	d, err := h.defaults.Get()
 	if err != nil {
 		return err

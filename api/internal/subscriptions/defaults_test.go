@@ -4,10 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/belfry/api"
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/apitest"
-	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
 
@@ -76,7 +74,7 @@ func TestProfiles_shape(t *testing.T) {
 func TestEvents_formAsContentType(t *testing.T) {
 	t.Parallel()
 	const body = `{"channel":"SMS","event":"DELIVERY","payload":{},"webhook":{"url":"https://hooks.example/","contentType":"application/x-www-form-urlencoded"}}`
-	h := apitest.New(t, func(o *api.Options) { o.Events = &apitest.FakeEvents{Events: map[string]*event.Event{}} })
+	h := apitest.New(t)
 	h.Must(t, "POST", apitest.EventsPath, apitest.KeyAdmin, body, 202)
 }
 

@@ -13,7 +13,7 @@ import (
 // drafter turns request bodies into validated drafts and patches,
 // for single requests and configurations alike.
 type drafter struct {
-	urls       URLPolicy
+	urls       rest.URLPolicy
 	processors *expr.Processors
 	now        func() time.Time
 }
@@ -28,9 +28,6 @@ func (dr *drafter) checkURL(raw, stored, at string, v *model.Violations) bool {
 	if raw != stored && model.IsMaskedURL(raw) {
 		v.Add(at, "%s", model.MaskedURLProblem)
 		return false
-	}
-	if dr.urls == nil {
-		return true
 	}
 	if err := dr.urls.CheckURL(raw); err != nil && (raw != stored || !errors.Is(err, event.ErrPlainHTTP)) {
 		e, _ := rest.AsError(err)

@@ -38,9 +38,7 @@ func (h *profileHandler) showMissed(r *rest.Request) error {
 }
 
 func (h *profileHandler) missed(p model.Profile) (out missedOut) {
-	if h.missedEvents != nil {
-		out.Missed = h.missedEvents.Missed(p.Account, p.ID, p.CreatedAt)
-	}
+	out.Missed = h.missedEvents.Missed(p.Account, p.ID, p.CreatedAt)
 	if out.DeadLetters > 0 {
 		out.ReplayURL = "/events/1/replays"
 		if at := p.DisabledAt; !at.IsZero() && at.Before(out.Filter.From) { // so that the replay counts those that the limits have removed

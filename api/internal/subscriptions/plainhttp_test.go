@@ -30,7 +30,7 @@ func TestRequireHTTPS(t *testing.T) {
 	}
 	const configuration, dry = "/accounts/1/configuration", "/accounts/1/configuration?dryRun=true"
 	policy := &httpsOnly{}
-	h := apitest.New(t, func(o *api.Options) { o.URLs = policy })
+	h := apitest.New(t, func(o *api.Options) { o.StoredURLs = policy })
 	h.Must(t, "POST", apitest.Profiles, apitest.KeyManage, `{"profileId":"p",`+hook(stored)+`}`, 201)
 	h.Must(t, "POST", apitest.Security, apitest.KeyManage, oauth("s", stored), 201)
 	policy.on = true

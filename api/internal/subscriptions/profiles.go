@@ -21,13 +21,13 @@ const warningOtherSecret = "signing.secret has no value, so a new secret is gene
 
 // profileHandler serves notification profiles, and the events that they missed.
 type profileHandler struct {
-	reader       ConfigReader
-	writer       ConfigWriter
-	opener       Opener
+	reader       rest.ConfigReader
+	writer       rest.ConfigWriter
+	opener       rest.Opener
 	lists        *rest.Lister
 	drafts       *drafter
 	warnings     *warner
-	missedEvents MissedEvents
+	missedEvents rest.Resender
 }
 
 func (h *profileHandler) routes() []rest.Route {
@@ -55,13 +55,13 @@ func (h *profileHandler) listProfiles(r *rest.Request) error {
 	reveal := r.MayReveal()
 	shown := func(p model.Profile) profileOut { return h.profileWire(p, reveal) }
 	if r.Sorts() {
-		return rest.RespondSorted(r, l, shown, func(lists rest.SortedLists, o model.Order) (model.Page[model.Profile], error) {
+		return rest.RespondSorted(r, l, shown, func(lists rest.ConfigReader, o model.Order) (model.Page[model.Profile], error) {
 			return lists.SortedProfiles(r.Caller.Account, f, o)
 		}, model.SortURL, model.SortHealth, model.SortLastDelivery)
 	}
 	return rest.RespondList(r, l, shown, func(page, size int) (model.Page[model.Profile], error) {
 		return h.reader.ListProfiles(r.Caller.Account, f, page, size)
-	}, func(o rest.OlderLists, before uint64, size int) (model.Part[model.Profile], error) {
+	}, func(o rest.ConfigReader, before uint64, size int) (model.Part[model.Profile], error) {
 		return o.ProfilesBefore(r.Caller.Account, f, before, size)
 	})
 }
@@ -378,7 +378,7 @@ func emptyIsNull(o model.Opt[string]) model.Opt[string] {
 func (h *profileHandler) profileWire(p model.Profile, reveal bool) profileOut {
 	if !reveal {
 		p = p.Masked()
-	} else if h.opener != nil {
+	} else {
 		p, _ = p.Opened(h.opener.Open)
 	}
 	out := profileWire(p)

@@ -233,7 +233,7 @@ func TestURLPolicy_everywhere(t *testing.T) {
 	const bad = "https://forbidden.example/"
 	oauth := `"type":"OAUTH","credentials":{"grantType":"client_credentials","tokenUrl":"` + bad + `"}`
 	for _, internal := range []bool{false, true} {
-		h := apitest.ContractHarness(t, func(o *api.Options) { o.URLs = fakeURLs{internal} })
+		h := apitest.ContractHarness(t, func(o *api.Options) { o.StoredURLs = fakeURLs{internal} })
 		for _, row := range []struct{ method, url, body, field string }{
 			{"POST", apitest.Profiles, `{"profileId":"new","webhook":{"notifyUrl":"` + bad + `"}}`, "webhook.notifyUrl"},
 			{"PUT", apitest.Profiles + "/prof-1", `{"webhook":{"notifyUrl":"` + bad + `"}}`, "webhook.notifyUrl"},

@@ -41,14 +41,12 @@ const (
 
 // renewalHandler serves the renewal of client certificates.
 type renewalHandler struct {
-	reader        ConfigReader
-	tester        ConnectionTester
-	profileTester ProfileTester // may be nil
-	tokenTester   TokenTester   // may be nil
-	warnings      *warner
-	logger        hclog.Logger
-	renewals      Renewals
-	testing       *fairshare.Slots
+	reader   rest.ConfigReader
+	tester   rest.ConnectionTester
+	warnings *warner
+	logger   hclog.Logger
+	writer   rest.ConfigWriter
+	testing  *fairshare.Slots
 }
 
 func (h *renewalHandler) routes() []rest.Route {
@@ -67,9 +65,6 @@ type (
 
 // read gives the renewal that a request names.
 func (h *renewalHandler) read(r *rest.Request) (model.Renewal, error) {
-	if h.renewals == nil {
-		return model.Renewal{}, model.Errorf(model.CodeUnavailable, "this node cannot renew certificates")
-	}
 	q := r.StrictQuery() // a dryRun must not be ignored
 	q.One("consistency")
 	if err := q.Err(); err != nil {
@@ -91,7 +86,7 @@ func (h *renewalHandler) read(r *rest.Request) (model.Renewal, error) {
 	if err := v.Err(); err != nil {
 		return model.Renewal{}, err
 	}
-	return h.renewals.Renewal(r.Caller.Account, id, in.NewCertificateID)
+	return h.writer.Renewal(r.Caller.Account, id, in.NewCertificateID)
 }
 
 // test tries the new certificate wherever the old one is used. The ETag is of what was tried.
@@ -99,9 +94,6 @@ func (h *renewalHandler) test(r *rest.Request) error {
 	plan, err := h.read(r)
 	if err != nil {
 		return err
-	}
-	if h.tester == nil {
-		return model.Errorf(model.CodeUnavailable, "this node cannot test connections")
 	}
 	ctx, leave, err := h.testing.Acquire(r.Context(), plan.New.Account)
 	if err != nil {
@@ -164,18 +156,15 @@ func (h *renewalHandler) tryAll(ctx context.Context, c model.Certificate, all []
 }
 
 // connect tests c, at the webhook and the token endpoint, with the settings of the first profile of t.
-func (h *renewalHandler) connect(ctx context.Context, c model.Certificate, t *client.RenewalConnection) (ConnectionTest, error) {
-	if h.profileTester == nil {
-		return h.tester.TestConnection(ctx, c.Account, c.ID, t.WebhookURL)
-	}
+func (h *renewalHandler) connect(ctx context.Context, c model.Certificate, t *client.RenewalConnection) (rest.ConnectionTest, error) {
 	p, err := h.reader.Profile(c.Account, t.ProfileIDs[0])
 	if err != nil {
-		return ConnectionTest{}, err
+		return rest.ConnectionTest{}, err
 	}
 	p.URL, p.CertificateID = t.WebhookURL, c.ID
-	res, err := h.profileTester.TestConnectionAs(ctx, p)
-	if h.tokenTester != nil && err == nil && res.Success && p.SecurityID != "" {
-		if token, err := h.tokenTester.TestTokenAs(ctx, p); err != nil || !token.Success {
+	res, err := h.tester.TestConnectionAs(ctx, p)
+	if err == nil && res.Success && p.SecurityID != "" {
+		if token, err := h.tester.TestTokenAs(ctx, p); err != nil || !token.Success {
 			return token, err
 		}
 	}
@@ -228,7 +217,7 @@ func (h *renewalHandler) move(r *rest.Request) error {
 		if len(tested) > 0 && !r.MatchesETag(tested, testedVersion(plan)) {
 			return model.Errorf(model.CodeChanged, "the endpoints that use the certificate have changed since the test, so none was updated: test again")
 		}
-		if err = h.renewals.Renew(ctx, r.Caller.Actor, plan); err == nil {
+		if err = h.writer.Renew(ctx, r.Caller.Actor, plan); err == nil {
 			return h.moved(r, plan)
 		}
 		if model.CodeOf(err) != model.CodeChanged || try == maxApplyTries {
@@ -237,7 +226,7 @@ func (h *renewalHandler) move(r *rest.Request) error {
 		if err := r.CatchUp(); err != nil {
 			return err
 		}
-		if plan, err = h.renewals.Renewal(plan.Old.Account, plan.Old.ID, plan.New.ID); err != nil {
+		if plan, err = h.writer.Renewal(plan.Old.Account, plan.Old.ID, plan.New.ID); err != nil {
 			return err
 		}
 	}

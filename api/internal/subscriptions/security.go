@@ -15,9 +15,9 @@ import (
 
 // securityHandler serves authentication settings.
 type securityHandler struct {
-	reader ConfigReader
-	writer ConfigWriter
-	opener Opener
+	reader rest.ConfigReader
+	writer rest.ConfigWriter
+	opener rest.Opener
 	lists  *rest.Lister
 	drafts *drafter
 }
@@ -50,13 +50,13 @@ func (h *securityHandler) listSecurity(r *rest.Request) error {
 		return err
 	}
 	if r.Sorts() {
-		return rest.RespondSorted(r, l, maskedSecurity, func(lists rest.SortedLists, o model.Order) (model.Page[model.Security], error) {
+		return rest.RespondSorted(r, l, maskedSecurity, func(lists rest.ConfigReader, o model.Order) (model.Page[model.Security], error) {
 			return lists.SortedSecurity(r.Caller.Account, f, o)
 		}, model.SortType)
 	}
 	return rest.RespondList(r, l, maskedSecurity, func(page, size int) (model.Page[model.Security], error) {
 		return h.reader.ListSecurity(r.Caller.Account, f, page, size)
-	}, func(o rest.OlderLists, before uint64, size int) (model.Part[model.Security], error) {
+	}, func(o rest.ConfigReader, before uint64, size int) (model.Part[model.Security], error) {
 		return o.SecurityBefore(r.Caller.Account, f, before, size)
 	})
 }
@@ -84,9 +84,6 @@ func (h *securityHandler) getSecurity(r *rest.Request) error {
 //
 // INV api-reveal-audited: no clear text leaves before its record.
 func (h *securityHandler) revealSecurity(r *rest.Request, sec model.Security) error {
-	if h.opener == nil {
-		return model.Errorf(model.CodeUnavailable, "this node cannot decrypt secrets")
-	}
 	plain := map[model.SecretField]string{}
 	for field, sealed := range sec.Secrets {
 		secret, err := h.opener.Open(sec.Account, model.EntitySecurity, sec.ID, field, sealed)

@@ -79,8 +79,6 @@ func TestSecurity_revealNeedsItsRecord(t *testing.T) {
 	apitest.Scenario{Method: "GET", URL: u, Key: apitest.KeyReveal, Status: 503, HasNot: []string{apitest.Canary}}.On(t, h)
 	h.Config.Fail = errors.New("disk")
 	apitest.Scenario{Method: "GET", URL: u, Key: apitest.KeyReveal, Status: 500, HasNot: []string{apitest.Canary, "disk"}}.On(t, h)
-	h = apitest.ContractHarness(t, func(o *api.Options) { o.Opener = nil })
-	apitest.Scenario{Method: "GET", URL: u, Key: apitest.KeyReveal, Status: 503, HasNot: []string{apitest.Canary}}.On(t, h)
 	h = apitest.ContractHarness(t, func(o *api.Options) { o.Opener = brokenOpener{} })
 	apitest.Scenario{Method: "GET", URL: u, Key: apitest.KeyReveal, Status: 500, HasNot: []string{"master key"}}.On(t, h)
 	if len(h.Config.Reveals) != 0 {

@@ -23,19 +23,18 @@ const signingOverlap = 24 * time.Hour
 
 // signingHandler serves signing secrets.
 type signingHandler struct {
-	secrets  SigningSecrets
-	supplied SuppliedSigningSecrets // may be nil
-	now      func() time.Time
+	secrets rest.SigningSecrets
+	now     func() time.Time
 }
 
 func (h *signingHandler) routes() []rest.Route {
 	const reveal = model.ScopeSigningReveal
-	return rest.Requires(h.secrets, "signing secrets are not available on this node yet: try again later", []rest.Route{
+	return []rest.Route{
 		{Method: http.MethodGet, Path: profileSigningPath, Scope: reveal, Linearize: true, Handle: h.showSigning},
 		{Method: http.MethodPost, Path: profileSigningPath + "/rotate", Scope: model.ScopeSubscriptionsManage, Handle: h.rotateSigning},
 		{Method: http.MethodGet, Path: accountSigningPath, Scope: reveal, Linearize: true, Handle: h.showSigning},
 		{Method: http.MethodPost, Path: accountSigningPath + "/rotate", Scope: model.ScopeAccountsManage, Handle: h.rotateSigning},
-	})
+	}
 }
 
 type (
@@ -122,10 +121,7 @@ func (h *signingHandler) rotate(ctx context.Context, r *rest.Request, next model
 	if next.IsZero() {
 		return h.secrets.RotateSigning(ctx, r.Caller.Actor, r.Caller.Account, r.Param("profileId"), until)
 	}
-	if h.supplied == nil {
-		return model.Signing{}, model.Errorf(model.CodeUnavailable, "this node cannot store supplied signing secrets")
-	}
-	return h.supplied.RotateSigningTo(ctx, r.Caller.Actor, r.Caller.Account, r.Param("profileId"), next, until)
+	return h.secrets.RotateSigningTo(ctx, r.Caller.Actor, r.Caller.Account, r.Param("profileId"), next, until)
 }
 
 // signingMembers puts the field signing of a profile into p. Only a secret that is given changes

@@ -16,8 +16,8 @@ const maxCallsConfigID = 128
 
 // subscriptionHandler serves subscriptions.
 type subscriptionHandler struct {
-	reader   ConfigReader
-	writer   ConfigWriter
+	reader   rest.ConfigReader
+	writer   rest.ConfigWriter
 	lists    *rest.Lister
 	drafts   *drafter
 	warnings *warner
@@ -103,13 +103,13 @@ func (h *subscriptionHandler) listAllSubscriptions(r *rest.Request) error {
 
 func listedSubscriptions[W any](h *subscriptionHandler, r *rest.Request, l rest.Listing, channel string, f model.SubscriptionFilter, toWire func(model.Subscription) W) error {
 	if r.Sorts() {
-		return rest.RespondSorted(r, l, toWire, func(lists rest.SortedLists, o model.Order) (model.Page[model.Subscription], error) {
+		return rest.RespondSorted(r, l, toWire, func(lists rest.ConfigReader, o model.Order) (model.Page[model.Subscription], error) {
 			return lists.SortedSubscriptions(r.Caller.Account, channel, f, o)
 		}, model.SortChannel, model.SortURL, model.SortHealth, model.SortLastDelivery)
 	}
 	return rest.RespondList(r, l, toWire, func(page, size int) (model.Page[model.Subscription], error) {
 		return h.reader.ListSubscriptions(r.Caller.Account, channel, f, page, size)
-	}, func(o rest.OlderLists, before uint64, size int) (model.Part[model.Subscription], error) {
+	}, func(o rest.ConfigReader, before uint64, size int) (model.Part[model.Subscription], error) {
 		return o.SubscriptionsBefore(r.Caller.Account, channel, f, before, size)
 	})
 }
@@ -171,7 +171,7 @@ func subscriptionWith(sub model.Subscription, authID string) subscriptionOut {
 }
 
 // authOf is the security setting of a profile, or empty.
-func authOf(reader ConfigReader, account, profileID string) string {
+func authOf(reader rest.ConfigReader, account, profileID string) string {
 	if model.CheckID(profileID) != "" {
 		return ""
 	}

@@ -15,16 +15,13 @@ const maxDropCountTime = 250 * time.Millisecond
 // warner adds the warnings about dropped deliveries and client certificates to those of a review.
 type warner struct {
 	*rest.Reviewer
-	reader ConfigReader
-	drops  Drops
+	reader rest.ConfigReader
+	drops  rest.Drops
 	now    func() time.Time
 }
 
 // warnOfDrops counts the pending deliveries of a subscription or profile that is about to be deleted.
 func (w *warner) warnOfDrops(r *rest.Request, subject string, object any) {
-	if w.drops == nil {
-		return
-	}
 	ctx, cancel := context.WithTimeout(r.Context(), maxDropCountTime)
 	defer cancel()
 	switch each, all := w.drops.Drops(ctx, r.Caller.Account, []model.ObjectOutcome{{Before: object}}); {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"example.com/belfry/api"
+	"example.com/belfry/api/client"
 	"example.com/belfry/cluster/drain"
 	"example.com/belfry/cmd/internal/node/diskguard"
 	"example.com/belfry/cmd/internal/node/drift"
@@ -17,8 +18,8 @@ func (n *Node) serveFleet(ready, warnings []api.Check) *fleet.Fleet {
 	f := fleet.New(fleet.Options{
 		NodeID: n.cfg.NodeID, Ready: ready, Warnings: warnings, States: fleet.States(n.store.DigestAt, n.outboxes),
 		Caller: n.cluster.Caller(), Peers: n.members.others, Disk: n.disk.Check, Logger: n.log,
-		Status: func(ctx context.Context) api.NodeHealth {
-			h := api.NodeHealth{
+		Status: func(ctx context.Context) client.NodeHealth {
+			h := client.NodeHealth{
 				Version: n.version, StartedAt: n.began.UTC(), UptimeSeconds: time.Since(n.began).Seconds(),
 				Partitions: n.ownership.Owned(n.cfg.NodeID), Disk: disk.Health(ctx), Groups: fleet.GroupsHealth(n.cluster.Health(), time.Now()),
 				Draining: n.cluster.Drained(), Certificates: n.certificateHealth(), Kept: n.retention().Health(), History: n.historyHealth(),

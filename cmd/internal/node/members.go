@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.com/belfry/api"
+	"example.com/belfry/api/client"
 	"example.com/belfry/cluster"
 	"example.com/belfry/dispatch/history/copies"
 	"example.com/belfry/dispatch/observe"
@@ -22,7 +23,7 @@ type members struct {
 }
 
 var (
-	_ api.Cluster       = members{}
+	_ api.Members       = members{}
 	_ partition.Members = candidates{}
 )
 
@@ -44,15 +45,15 @@ func (m members) AppliedEverywhere(index uint64) bool { return m.cluster.Applied
 func (m members) NodeID() string { return m.cluster.NodeID() }
 
 // Nodes lists the members.
-func (m members) Nodes() []api.NodeStatus {
+func (m members) Nodes() []client.Node {
 	ms := m.cluster.Members()
-	out := make([]api.NodeStatus, len(ms))
+	out := make([]client.Node, len(ms))
 	for i, x := range ms {
 		role := cluster.RoleFollower
 		if x.Leader {
 			role = cluster.RoleLeader
 		}
-		out[i] = api.NodeStatus{
+		out[i] = client.Node{
 			NodeID: x.NodeID, APIAddress: x.APIAddress, PeerAddress: x.PeerAddress, Role: role,
 			Voter: x.Voter, Live: x.Live, Draining: x.Draining || x.Drained, AppliedIndex: x.Commands,
 		}
@@ -61,11 +62,11 @@ func (m members) Nodes() []api.NodeStatus {
 }
 
 // Partitions lists who owns what.
-func (m members) Partitions() []api.PartitionStatus {
+func (m members) Partitions() []client.Partition {
 	t := m.table.Holders()
-	out := make([]api.PartitionStatus, len(t.Slots))
+	out := make([]client.Partition, len(t.Slots))
 	for i, s := range t.Slots {
-		out[i] = api.PartitionStatus{Partition: i, Owner: s.Owner, Epoch: s.Epoch}
+		out[i] = client.Partition{Partition: i, Owner: s.Owner, Epoch: s.Epoch}
 	}
 	return out
 }

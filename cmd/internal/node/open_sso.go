@@ -52,5 +52,5 @@ func (n *Node) openSSO() (api.SingleSignOn, error) {
 		return err
 	}, names...)
 	n.log.Info("staff sign in through an identity provider", "issuer", c.OIDCIssuer, "redirectUri", callback, "only", c.OIDCOnly)
-	return api.SingleSignOn{Provider: provider, Users: n.writer, Issuer: c.OIDCIssuer, SessionLimit: c.OIDCSession, Only: c.OIDCOnly}, nil
+	return api.SingleSignOn{Provider: provider, Issuer: c.OIDCIssuer, SessionLimit: c.OIDCSession, Only: c.OIDCOnly}, nil
 }

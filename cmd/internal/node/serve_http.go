@@ -35,16 +35,10 @@ import (
 // reaches.
 const adminHeaderTimeout = 5 * time.Second
 
-// finder implements api.Finder: the store finds objects, and the queries find events.
+// finder implements the API's Finder: the store finds objects, and the queries find events.
 type finder struct {
 	*fsm.Store
 	tenant.Queries
-}
-
-// quotas implements api.Quotas: the store reads them, and the writer changes them.
-type quotas struct {
-	*fsm.Store
-	*fsm.Writer
 }
 
 // openAPI binds the API's address, unless it is already bound, and answers health probes there.
@@ -57,7 +51,7 @@ func (n *Node) openAPI(ctx context.Context) error {
 		return err
 	}
 	n.closers.add("API listener", closeListener(l))
-	server := api.StartingServer(n.cfg.NodeID, api.Limits{IdleTimeout: n.cfg.APIIdleTimeout}, n.log, n.startup.Reason)
+	server := api.StartingServer(n.cfg.NodeID, n.cfg.APIIdleTimeout, n.log, n.startup.Reason)
 	server.Handler, server.TLSConfig = n.startup.Handler(server.Handler), n.apiTLS.config(n.cfg)
 	n.apiServer, n.apiAddr = server, l.Addr().String()
 	n.serve("API", server, func() error {
@@ -112,33 +106,43 @@ func (n *Node) serveHTTP() error {
 		}
 		proxies[i] = p
 	}
-	backups := datadir.Backups{Store: n.store, Outbox: n.outboxes, Now: n.cluster.Now}
-	events := tenant.Events{Queries: queries, Publisher: n.publisher, MatchedAt: n.index.ConfigIndex}
 	signOn, err := n.openSSO()
 	if err != nil {
 		return err
 	}
 	srv, err := api.New(api.Options{
-		Sorted: n.store, Activities: queries,
-		Reader: fsm.Shared{Store: n.store}, Older: n.store, Writer: n.writer, ReplayAudit: n.writer, Opener: n.keys.Sealer(),
-		Cluster: consistency.Cluster{Cluster: n.members, Node: n.cluster, Config: queries.Config, Current: n.publisher.Current},
-		Fleet:   all, EventGroups: n.eventGroups(), Backup: backups, EventsBackup: backups,
-		Events: events, Batches: tenant.Batches{Events: events, Publisher: n.publisher, Recorder: n.stats},
-		Archive: queries, Watcher: queries, Destinations: queries, Resender: queries, SentBodies: queries,
-		Tester: destination.Tester{Resolver: n.resolver, Sender: n.sender}, URLs: n.guard, StoredURLs: n.sender, SignOuts: signouts.In(n.cfg.DataDir),
-		Ready: ready, Warnings: warnings, Alive: n.Alive, Gatherer: n.reg, Registerer: n.reg, TokenKey: n.keys.DerivedTokenKey(),
-		TokenKeys: func() [][]byte { return n.keys.TokenKeys(n.cluster.Now()) }, MasterKeys: n.serveMasterKeys(), JoinTokens: n.joinTokens(), Quotas: quotas{n.store, n.writer},
-		Changes: n.writer, SigningSecrets: signingSecrets{n.writer, n.store, n.keys.Sealer()},
-		Puller: tenant.Puller{Config: queries.Config, Next: n.servePulls()}, EventHealth: tenant.Health{Queries: queries, Recorder: n.stats},
-		Logger: n.log, Version: n.version, Now: n.cluster.Now, Tracer: n.tracer, Intake: n.intake,
-		Limits:         api.Limits{EventBytes: int(n.cfg.MaxEventBytes), EventBody: int64(n.cfg.MaxBodyBytes), BatchEvents: n.cfg.MaxBatchEvents, KeyRequests: n.cfg.KeyRequestRate},
-		TrustedProxies: proxies, Origins: n.cfg.CORSOrigin, Metrics: api.MetricsAccess(n.cfg.Metrics),
-		Finder: finder{n.store, queries}, AuditPeriods: n.store, Drops: tenant.Drops{Config: queries.Config, Outboxes: n.outboxes, Subscriptions: n.index, CatchUp: n.members.catchUpEvents}, Processors: n.processors, Memory: capacity.Memory(),
-		Catalogue: n.store.Catalogue, Channels: fsm.Channels{Writer: n.writer}, Defaults: fsm.Defaults{Writer: n.writer},
-		SingleSignOn: signOn, KeyCreators: n.store,
-		Erasures: n.erasures, DeletedAccounts: n.store, DeletedAuditAge: n.cfg.DeletedAuditAge,
-		Balancer:    []api.Check{{Name: "room for events", Run: all.CheckDiskSpace}},
-		PortalLinks: portalLinks{n.writer, n.store}, PortalOrigin: n.cfg.PortalURL, Drill: n.identity.Drill,
+		Reader:         fsm.Shared{Store: n.store},
+		Writer:         n.writer,
+		Opener:         n.keys.Sealer(),
+		Catalogue:      n.store.Catalogue,
+		Channels:       fsm.Channels{Writer: n.writer},
+		Defaults:       fsm.Defaults{Writer: n.writer},
+		SigningSecrets: signingSecrets{n.writer, n.store, n.keys.Sealer()},
+		Drops:          tenant.Drops{Config: queries.Config, Outboxes: n.outboxes, Subscriptions: n.index, CatchUp: n.members.catchUpEvents},
+		Tester:         destination.Tester{Resolver: n.resolver, Sender: n.sender},
+		StoredURLs:     n.sender,
+		Processors:     n.processors,
+
+		Events:  tenant.Events{Queries: queries, Publisher: n.publisher, Recorder: n.stats, MatchedAt: n.index.ConfigIndex},
+		Archive: queries, Watcher: queries, Destinations: queries, Resender: queries,
+		URLs: n.guard, Intake: n.intake, Tracer: n.tracer, Erasures: n.erasures, Memory: capacity.Memory(),
+		EventHealth: tenant.Health{Queries: queries, Recorder: n.stats},
+		Finder:      finder{n.store, queries},
+		Puller:      tenant.Puller{Config: queries.Config, Next: n.servePulls()},
+
+		PortalLinks: portalLinks{n.writer, n.store}, PortalOrigin: n.cfg.PortalURL,
+		SingleSignOn: signOn, SignOuts: signouts.In(n.cfg.DataDir), DeletedAuditAge: n.cfg.DeletedAuditAge,
+		TokenKey:  n.keys.DerivedTokenKey(),
+		TokenKeys: func() [][]byte { return n.keys.TokenKeys(n.cluster.Now()) },
+
+		Cluster: consistency.Cluster{Members: n.members, Node: n.cluster, Config: queries.Config, Current: n.publisher.Current},
+		Backup:  datadir.Backups{Store: n.store, Outbox: n.outboxes, Now: n.cluster.Now},
+		Fleet:   all, EventGroups: n.eventGroups(), JoinTokens: n.joinTokens(), MasterKeys: n.serveMasterKeys(), Drill: n.identity.Drill,
+
+		Ready: ready, Warnings: warnings, Balancer: []api.Check{{Name: "room for events", Run: all.CheckDiskSpace}}, Alive: n.Alive,
+		Gatherer: n.reg, Registerer: n.reg, Metrics: api.MetricsAccess(n.cfg.Metrics),
+		TrustedProxies: proxies, Origins: n.cfg.CORSOrigin, Logger: n.log, Now: n.cluster.Now, Version: n.version,
+		Limits: api.Limits{EventBytes: int(n.cfg.MaxEventBytes), EventBody: int64(n.cfg.MaxBodyBytes), BatchEvents: n.cfg.MaxBatchEvents, KeyRequests: n.cfg.KeyRequestRate},
 	})
 	if err != nil {
 		return err

@@ -13,7 +13,7 @@ type signingSecrets struct {
 	sealer *seal.Sealer
 }
 
-// SigningSecrets implements api.SigningSecrets.
+// SigningSecrets implements the API's SigningSecrets.
 func (s signingSecrets) SigningSecrets(account, profileID string) (model.SigningSecrets, error) {
 	o, err := s.store.SigningOwner(account, profileID)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/prometheus/client_golang/prometheus"
 
-	"example.com/belfry/api"
+	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/history/query"
 	"example.com/belfry/fsm/datafile"
 	"example.com/belfry/fsm/job"
@@ -133,12 +133,12 @@ func (s *Schedule) Run(ctx context.Context) error {
 }
 
 // Health returns what this node knows of the cluster's backups.
-func (s *Schedule) Health() api.BackupHealth {
+func (s *Schedule) Health() client.BackupHealth {
 	last, late := s.lastGood(), -s.untilDue()
 	if last.IsZero() {
 		late = time.Since(s.started)
 	}
-	return api.BackupHealth{IntervalSeconds: s.o.Interval.Seconds(), LastAt: last, Overdue: late > maxDuration}
+	return client.BackupHealth{IntervalSeconds: s.o.Interval.Seconds(), LastAt: last, Overdue: late > maxDuration}
 }
 
 // Check returns an error, which is a health warning, if this node's last backup failed and no node has taken one

@@ -45,7 +45,7 @@ var ErrNoAccount = errors.New("the first account and its key are still being cre
 // Cluster is the cluster as the API sees it: it begins with its first account. Until then
 // no node can tell whether a key is the first one.
 type Cluster struct {
-	api.Cluster
+	api.Members
 
 	Node   *cluster.Node
 	Config tenant.Accounts
@@ -58,18 +58,18 @@ func (c Cluster) bootstrapped() bool {
 	return model.CodeOf(err) != model.CodeNotFound
 }
 
-// Linearize implements api.Cluster.
+// Linearize implements the API's Cluster.
 func (c Cluster) Linearize(ctx context.Context) error {
-	if err := c.Cluster.Linearize(ctx); err != nil || c.bootstrapped() {
+	if err := c.Members.Linearize(ctx); err != nil || c.bootstrapped() {
 		return err
 	}
 	return &model.Error{Code: model.CodeUnavailable, Message: ErrNoAccount.Error(), RetryAfter: 1}
 }
 
-// Fresh implements api.Freshness.
+// Fresh implements the API's Cluster.
 func (c Cluster) Fresh() bool { return c.Node.Fresh() && c.bootstrapped() }
 
-// Refresh implements api.Freshness. A node that has been without the leader for long does
+// Refresh implements the API's Cluster. A node that has been without the leader for long does
 // not wait for it: the publisher rejects the events at once.
 func (c Cluster) Refresh(ctx context.Context) (context.Context, error) {
 	if c.Current() != nil {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"example.com/belfry/api"
+	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/history"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/job"
@@ -38,11 +38,11 @@ type Retention struct {
 }
 
 // Health returns the configured and the actual retention times.
-func (r Retention) Health() []api.KeptHealth {
+func (r Retention) Health() []client.KeptHealth {
 	now := r.Now()
 	ids, dead := r.Outboxes.IDWindow(now), r.Outboxes.DeadWindow(now)
 	promised, attempts := r.Attempts.Window()
-	return []api.KeptHealth{
+	return []client.KeptHealth{
 		{What: keptEventIDs, PromisedSeconds: ids.Promised.Seconds(), Seconds: ids.Now.Seconds()},
 		{What: keptDeadLetters, PromisedSeconds: dead.Promised.Seconds(), Seconds: dead.Now.Seconds()},
 		{What: keptAttempts, PromisedSeconds: promised.Seconds(), Seconds: attempts.Seconds()},
@@ -60,7 +60,7 @@ func (r Retention) Run(ctx context.Context) error {
 
 // warn logs once for each kind of data, again when its retention has halved, and when it is
 // back to normal. warned has the seconds of the last warning of each kind.
-func (r Retention) warn(kinds []api.KeptHealth, warned map[string]float64) {
+func (r Retention) warn(kinds []client.KeptHealth, warned map[string]float64) {
 	for _, h := range kinds {
 		last, short := warned[h.What]
 		switch {

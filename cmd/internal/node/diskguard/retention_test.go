@@ -7,7 +7,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"example.com/belfry/api"
+	"example.com/belfry/api/client"
 )
 
 // TestRetention: that things go too early is told once, when it gets much worse, and
@@ -21,7 +21,7 @@ func TestRetention(t *testing.T) {
 		want string
 	}{{86_400, ""}, {7200, "now=2h0m0s"}, {5000, ""}, {3000, "now=50m0s"}, {80_000, ""}, {86_400, "again"}, {86_400, ""}, {60, "--event-id-bytes"}} {
 		log.Reset()
-		r.warn([]api.KeptHealth{
+		r.warn([]client.KeptHealth{
 			{What: keptEventIDs, PromisedSeconds: 86_400, Seconds: step.now},
 			{What: keptAttempts, PromisedSeconds: 60, Seconds: 60},
 		}, warned)

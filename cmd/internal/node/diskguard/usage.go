@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"example.com/belfry/api"
+	"example.com/belfry/api/client"
 )
 
 const (
@@ -31,14 +31,14 @@ type Usage struct {
 
 	mu   sync.Mutex
 	at   time.Time
-	last api.DiskHealth
+	last client.DiskHealth
 }
 
 // NewUsage returns the Usage of dir.
 func NewUsage(dir Dir) *Usage { return &Usage{dir: dir, now: time.Now} }
 
 // Health returns a recent measurement. It may be called often.
-func (u *Usage) Health(ctx context.Context) api.DiskHealth {
+func (u *Usage) Health(ctx context.Context) client.DiskHealth {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if t := u.now(); u.at.IsZero() || t.Sub(u.at) >= usageInterval {
@@ -52,8 +52,8 @@ func (u *Usage) Health(ctx context.Context) api.DiskHealth {
 }
 
 // measure counts blocks and not sizes: a log is allocated before it is written.
-func (u *Usage) measure(ctx context.Context) api.DiskHealth {
-	d := api.DiskHealth{MinFreeBytes: int64(u.dir.Reserve)}
+func (u *Usage) measure(ctx context.Context) client.DiskHealth {
+	d := client.DiskHealth{MinFreeBytes: int64(u.dir.Reserve)}
 	v, err := u.dir.stat()
 	d.TotalBytes, d.FreeBytes = v.total, v.free
 	files := 0
@@ -87,7 +87,7 @@ func (u *Usage) measure(ctx context.Context) api.DiskHealth {
 }
 
 // part is where a file counts.
-func (u *Usage) part(d *api.DiskHealth, path string) *int64 {
+func (u *Usage) part(d *client.DiskHealth, path string) *int64 {
 	rel, err := filepath.Rel(u.dir.Path, path)
 	if err != nil {
 		return &d.OtherBytes

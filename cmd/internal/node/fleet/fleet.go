@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/belfry/api"
+	"example.com/belfry/api/client"
 	"example.com/belfry/cluster"
 	"example.com/belfry/dispatch/history/query"
 	"example.com/belfry/dispatch/outbox"
@@ -36,7 +37,7 @@ type Digester func(ctx context.Context) (index uint64, sum [32]byte, err error)
 type Options struct {
 	NodeID string
 	// Status returns the health of this node, without the results of the checks.
-	Status func(ctx context.Context) api.NodeHealth
+	Status func(ctx context.Context) client.NodeHealth
 	// Ready are the checks that make the node unready when they fail, Warnings the others.
 	Ready, Warnings []api.Check
 	// Disk returns an error while the node has no disk space for events.
@@ -49,7 +50,7 @@ type Options struct {
 	Logger hclog.Logger
 }
 
-// Fleet implements api.Fleet.
+// Fleet implements the API's Fleet.
 type Fleet struct {
 	o         Options
 	now       func() time.Time // the clock that this node reports
@@ -63,14 +64,14 @@ func New(o Options) *Fleet { return &Fleet{o: o, now: time.Now, turn: make(chan 
 // Handlers serve the calls of other nodes, by method.
 func (f *Fleet) Handlers() map[string]query.Handler {
 	return map[string]query.Handler{
-		methodHealth:    query.Answer(func(ctx context.Context, _ struct{}) (api.NodeHealth, error) { return f.health(ctx), nil }),
+		methodHealth:    query.Answer(func(ctx context.Context, _ struct{}) (client.NodeHealth, error) { return f.health(ctx), nil }),
 		methodDigest:    query.Answer(f.serveDigest),
 		methodDiskSpace: query.Answer(func(ctx context.Context, _ struct{}) (bool, error) { return f.hasSpace(ctx), nil }),
 	}
 }
 
 // health returns that of this node.
-func (f *Fleet) health(ctx context.Context) api.NodeHealth {
+func (f *Fleet) health(ctx context.Context) client.NodeHealth {
 	h := f.o.Status(ctx)
 	h.NodeID, h.Ready = f.o.NodeID, true
 	for _, c := range f.o.Ready {
@@ -88,23 +89,23 @@ func (f *Fleet) health(ctx context.Context) api.NodeHealth {
 }
 
 // Health gathers the health of all nodes.
-func (f *Fleet) Health(ctx context.Context) api.ClusterHealth {
+func (f *Fleet) Health(ctx context.Context) client.ClusterHealth {
 	ctx, cancel := context.WithTimeout(ctx, query.Timeout)
 	defer cancel()
-	h := api.ClusterHealth{At: time.Now().UTC(), Nodes: []api.NodeHealth{f.health(ctx)}}
+	h := client.ClusterHealth{At: time.Now().UTC(), Nodes: []client.NodeHealth{f.health(ctx)}}
 	sent := time.Now()
-	h.Unreachable = query.Gather(ctx, f.o.Caller, f.o.Peers(), methodHealth, struct{}{}, func(n api.NodeHealth) {
+	h.Unreachable = query.Gather(ctx, f.o.Caller, f.o.Peers(), methodHealth, struct{}{}, func(n client.NodeHealth) {
 		n.ClockOffsetMs, n.ClockErrorMs = offset(sent, time.Now(), n.At)
 		h.Nodes = append(h.Nodes, n)
 	})
-	slices.SortFunc(h.Nodes, func(a, b api.NodeHealth) int { return cmp.Compare(a.NodeID, b.NodeID) })
+	slices.SortFunc(h.Nodes, func(a, b client.NodeHealth) int { return cmp.Compare(a.NodeID, b.NodeID) })
 	addLag(h.Nodes)
 	h.History, h.Backups = history(h), backups(h.Nodes)
 	return h
 }
 
 // backups returns the backup health of the node with the newest backup. Some nodes may have no backup schedule.
-func backups(nodes []api.NodeHealth) (newest api.BackupHealth) {
+func backups(nodes []client.NodeHealth) (newest client.BackupHealth) {
 	for _, n := range nodes {
 		if newest.IntervalSeconds == 0 || n.Backups.LastAt.After(newest.LastAt) {
 			newest = n.Backups
@@ -114,14 +115,14 @@ func backups(nodes []api.NodeHealth) (newest api.BackupHealth) {
 }
 
 // history returns the worst state that a node reports, since one may know of a loss before the others.
-func history(h api.ClusterHealth) api.HistoryHealth {
-	worse := []api.HistoryState{api.HistoryCopied, api.HistoryCopying, api.HistoryWaiting, api.HistoryNoCopies}
-	all, worst := api.HistoryHealth{WaitingFor: slices.Clone(h.Unreachable)}, 0
+func history(h client.ClusterHealth) client.HistoryHealth {
+	worse := []client.HistoryState{client.HistoryCopied, client.HistoryCopying, client.HistoryWaiting, client.HistoryNoCopies}
+	all, worst := client.HistoryHealth{WaitingFor: slices.Clone(h.Unreachable)}, 0
 	if len(h.Unreachable) > 0 {
-		worst = slices.Index(worse, api.HistoryWaiting)
+		worst = slices.Index(worse, client.HistoryWaiting)
 	}
 	for _, n := range h.Nodes {
-		worst = max(worst, slices.Index(worse, cmp.Or(n.History.State, api.HistoryNoCopies)))
+		worst = max(worst, slices.Index(worse, cmp.Or(n.History.State, client.HistoryNoCopies)))
 		all.UncopiedBytes += n.History.UncopiedBytes
 		all.WaitingFor = append(all.WaitingFor, n.History.WaitingFor...)
 	}
@@ -144,8 +145,8 @@ func milliseconds(d time.Duration) float64 { return float64(d) / float64(time.Mi
 
 // addLag counts what the nodes have not applied of what the leader of each
 // group says is committed. Of two that say they lead, the later counts.
-func addLag(nodes []api.NodeHealth) {
-	leaders := map[string]api.GroupHealth{}
+func addLag(nodes []client.NodeHealth) {
+	leaders := map[string]client.GroupHealth{}
 	for _, n := range nodes {
 		for _, g := range n.Groups {
 			if l, ok := leaders[g.Group]; g.Role == cluster.RoleLeader && (!ok || g.Term > l.Term) {
@@ -166,10 +167,10 @@ func addLag(nodes []api.NodeHealth) {
 }
 
 // GroupsHealth converts the health of this node's raft groups for the API.
-func GroupsHealth(hs []cluster.GroupHealth, now time.Time) []api.GroupHealth {
-	out := make([]api.GroupHealth, len(hs))
+func GroupsHealth(hs []cluster.GroupHealth, now time.Time) []client.GroupHealth {
+	out := make([]client.GroupHealth, len(hs))
 	for i, h := range hs {
-		out[i] = api.GroupHealth{
+		out[i] = client.GroupHealth{
 			Group: h.Group, Role: h.Role, Leader: h.Leader, Term: h.Term,
 			LastIndex: h.Last, CommitIndex: h.Commit, AppliedIndex: h.Applied, SnapshotIndex: h.Snapshot,
 		}
@@ -186,33 +187,33 @@ type digestQuery struct {
 }
 
 // Digests gathers the digests of a group, of every node or of one.
-func (f *Fleet) Digests(ctx context.Context, group, nodeID string) api.ClusterDigests {
+func (f *Fleet) Digests(ctx context.Context, group, nodeID string) client.Digests {
 	ctx, cancel := context.WithTimeout(ctx, digestTimeout+query.Timeout)
 	defer cancel()
 	peers := f.o.Peers()
 	if nodeID != "" {
 		peers = slices.DeleteFunc(peers, func(id string) bool { return id != nodeID })
 	}
-	own := make(chan []api.NodeDigest, 1)
+	own := make(chan []client.Digest, 1)
 	go func() {
-		var ds []api.NodeDigest
+		var ds []client.Digest
 		if nodeID == "" || nodeID == f.o.NodeID {
-			ds = []api.NodeDigest{f.digest(ctx, group)}
+			ds = []client.Digest{f.digest(ctx, group)}
 		}
 		own <- ds
 	}()
-	var out api.ClusterDigests
-	out.Unreachable = query.Gather(ctx, f.o.Caller, peers, methodDigest, digestQuery{group}, func(d api.NodeDigest) {
+	var out client.Digests
+	out.Unreachable = query.Gather(ctx, f.o.Caller, peers, methodDigest, digestQuery{group}, func(d client.Digest) {
 		out.Digests = append(out.Digests, d)
 	})
 	out.Digests = append(out.Digests, <-own...)
-	slices.SortFunc(out.Digests, func(a, b api.NodeDigest) int { return cmp.Compare(a.NodeID, b.NodeID) })
+	slices.SortFunc(out.Digests, func(a, b client.Digest) int { return cmp.Compare(a.NodeID, b.NodeID) })
 	return out
 }
 
-func (f *Fleet) serveDigest(ctx context.Context, q digestQuery) (api.NodeDigest, error) {
+func (f *Fleet) serveDigest(ctx context.Context, q digestQuery) (client.Digest, error) {
 	if f.o.States[q.Group] == nil {
-		return api.NodeDigest{}, model.Errorf(model.CodeInvalid, "there is no group %q", q.Group)
+		return client.Digest{}, model.Errorf(model.CodeInvalid, "there is no group %q", q.Group)
 	}
 	return f.digest(ctx, q.Group), nil
 }
@@ -236,8 +237,8 @@ func States(config Digester, outboxes *outbox.Set) map[string]Digester {
 }
 
 // digest computes this node's digest, one at a time.
-func (f *Fleet) digest(ctx context.Context, group string) api.NodeDigest {
-	d := api.NodeDigest{NodeID: f.o.NodeID, Group: group}
+func (f *Fleet) digest(ctx context.Context, group string) client.Digest {
+	d := client.Digest{NodeID: f.o.NodeID, Group: group}
 	ctx, cancel := context.WithTimeoutCause(ctx, digestTimeout, errDigestSlow)
 	defer cancel()
 	var sum [32]byte

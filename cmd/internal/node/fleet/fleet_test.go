@@ -12,7 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/hashicorp/go-hclog"
 
-	"example.com/belfry/api"
+	"example.com/belfry/api/client"
 	"example.com/belfry/cluster"
 	"example.com/belfry/fsm/model"
 )
@@ -36,14 +36,14 @@ func (p fleetOf) Call(ctx context.Context, nodeID, method string, body []byte) (
 	return nil, errors.New("unknown method " + method)
 }
 
-func oneFleet(id string, health api.NodeHealth, ahead time.Duration, states map[string]Digester) *Fleet {
-	f := New(Options{NodeID: id, Logger: hclog.NewNullLogger(), States: states, Status: func(context.Context) api.NodeHealth { return health }})
+func oneFleet(id string, health client.NodeHealth, ahead time.Duration, states map[string]Digester) *Fleet {
+	f := New(Options{NodeID: id, Logger: hclog.NewNullLogger(), States: states, Status: func(context.Context) client.NodeHealth { return health }})
 	f.now = func() time.Time { return time.Now().Add(ahead) }
 	return f
 }
 
-func groupOn(role string, term, commit, applied uint64) api.GroupHealth {
-	return api.GroupHealth{Group: "config", Role: role, Term: term, CommitIndex: commit, AppliedIndex: applied}
+func groupOn(role string, term, commit, applied uint64) client.GroupHealth {
+	return client.GroupHealth{Group: "config", Role: role, Term: term, CommitIndex: commit, AppliedIndex: applied}
 }
 
 // The health of all nodes: who did not answer is named, what each lacks is
@@ -51,12 +51,14 @@ func groupOn(role string, term, commit, applied uint64) api.GroupHealth {
 func TestFleet_health(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		with := func(g api.GroupHealth) api.NodeHealth { return api.NodeHealth{Groups: []api.GroupHealth{g}} }
+		with := func(g client.GroupHealth) client.NodeHealth {
+			return client.NodeHealth{Groups: []client.GroupHealth{g}}
+		}
 		f := oneFleet("n2", with(groupOn(cluster.RoleFollower, 4, 90, 80)), 0, nil)
 		f.o.Caller = fleetOf{
 			"n1": oneFleet("n1", with(groupOn(cluster.RoleLeader, 3, 500, 500)), 2*time.Second, nil), // has not noticed yet
 			"n3": oneFleet("n3", with(groupOn(cluster.RoleLeader, 4, 100, 95)), -time.Hour, nil),
-			"n5": oneFleet("n5", api.NodeHealth{Groups: []api.GroupHealth{{Group: "events", Role: cluster.RoleCandidate}}}, 0, nil),
+			"n5": oneFleet("n5", client.NodeHealth{Groups: []client.GroupHealth{{Group: "events", Role: cluster.RoleCandidate}}}, 0, nil),
 		}
 		f.o.Peers = func() []string { return []string{"n5", "n4", "n3", "n1"} }
 		begin := time.Now()
@@ -95,7 +97,7 @@ func TestGroupsHealth(t *testing.T) {
 		{Group: "events-0", Role: cluster.RoleCandidate},
 		{Group: "ahead", Contact: now.Add(time.Second)},
 	}, now)
-	want := []api.GroupHealth{
+	want := []client.GroupHealth{
 		{Group: "config", Role: "FOLLOWER", Leader: "n1", Term: 2, LastIndex: 9, CommitIndex: 8, AppliedIndex: 7, SnapshotIndex: 1, LeaderContactMs: &ms},
 		{Group: "events-0", Role: "CANDIDATE"},
 		{Group: "ahead", LeaderContactMs: &zero},
@@ -111,17 +113,17 @@ func TestFleet_digests(t *testing.T) {
 	state := func(index uint64, err error) map[string]Digester {
 		return map[string]Digester{"config": func(context.Context) (uint64, [32]byte, error) { return index, [32]byte{0xab}, err }}
 	}
-	f := oneFleet("n2", api.NodeHealth{}, 0, state(7, nil))
-	f.o.Caller = fleetOf{"n1": oneFleet("n1", api.NodeHealth{}, 0, state(9, errors.New("secret place"))), "n3": oneFleet("n3", api.NodeHealth{}, 0, state(8, nil))}
+	f := oneFleet("n2", client.NodeHealth{}, 0, state(7, nil))
+	f.o.Caller = fleetOf{"n1": oneFleet("n1", client.NodeHealth{}, 0, state(9, errors.New("secret place"))), "n3": oneFleet("n3", client.NodeHealth{}, 0, state(8, nil))}
 	f.o.Peers = func() []string { return []string{"n4", "n3", "n1"} }
 	sum := "ab" + strings.Repeat("00", 31)
-	n1 := api.NodeDigest{NodeID: "n1", Group: "config", Error: "the state cannot be read: see the node's log"}
-	n2 := api.NodeDigest{NodeID: "n2", Group: "config", Index: 7, SHA256: sum}
-	n3 := api.NodeDigest{NodeID: "n3", Group: "config", Index: 8, SHA256: sum}
-	for of, want := range map[string]api.ClusterDigests{
-		"":   {Digests: []api.NodeDigest{n1, n2, n3}, Unreachable: []string{"n4"}},
-		"n2": {Digests: []api.NodeDigest{n2}},
-		"n3": {Digests: []api.NodeDigest{n3}},
+	n1 := client.Digest{NodeID: "n1", Group: "config", Error: "the state cannot be read: see the node's log"}
+	n2 := client.Digest{NodeID: "n2", Group: "config", Index: 7, SHA256: sum}
+	n3 := client.Digest{NodeID: "n3", Group: "config", Index: 8, SHA256: sum}
+	for of, want := range map[string]client.Digests{
+		"":   {Digests: []client.Digest{n1, n2, n3}, Unreachable: []string{"n4"}},
+		"n2": {Digests: []client.Digest{n2}},
+		"n3": {Digests: []client.Digest{n3}},
 		"n4": {Unreachable: []string{"n4"}},
 	} {
 		if diff := cmp.Diff(want, f.Digests(t.Context(), "config", of)); diff != "" {
@@ -138,7 +140,7 @@ func TestFleet_digestTurns(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		busy := 0
-		f := oneFleet("n1", api.NodeHealth{}, 0, map[string]Digester{"config": func(ctx context.Context) (uint64, [32]byte, error) {
+		f := oneFleet("n1", client.NodeHealth{}, 0, map[string]Digester{"config": func(ctx context.Context) (uint64, [32]byte, error) {
 			if busy++; busy > 1 {
 				t.Error("two digests at a time")
 			}
@@ -150,7 +152,7 @@ func TestFleet_digestTurns(t *testing.T) {
 				return 0, [32]byte{}, context.Cause(ctx)
 			}
 		}})
-		done := make(chan api.NodeDigest)
+		done := make(chan client.Digest)
 		for range 2 {
 			go func() { done <- f.digest(t.Context(), "config") }()
 		}
@@ -167,23 +169,23 @@ func TestFleet_digestTurns(t *testing.T) {
 
 func TestHistory(t *testing.T) {
 	t.Parallel()
-	type health = api.HistoryHealth
-	copied, copying := health{State: api.HistoryCopied}, health{State: api.HistoryCopying, UncopiedBytes: 5}
-	waiting := health{State: api.HistoryWaiting, WaitingFor: []string{"n3"}}
+	type health = client.HistoryHealth
+	copied, copying := health{State: client.HistoryCopied}, health{State: client.HistoryCopying, UncopiedBytes: 5}
+	waiting := health{State: client.HistoryWaiting, WaitingFor: []string{"n3"}}
 	for name, tt := range map[string]struct {
 		nodes       []health
 		unreachable []string
 		want        health
 	}{
 		"all agree":                  {[]health{copied, copied}, nil, copied},
-		"one has not heard yet":      {[]health{copied, copying, copying}, nil, health{State: api.HistoryCopying, UncopiedBytes: 10}},
+		"one has not heard yet":      {[]health{copied, copying, copying}, nil, health{State: client.HistoryCopying, UncopiedBytes: 10}},
 		"a node has just died":       {[]health{copied, copied}, []string{"n3"}, waiting},
 		"a node has been away":       {[]health{waiting, waiting}, []string{"n3"}, waiting},
-		"a node of an earlier build": {[]health{copied, {}}, nil, health{State: api.HistoryNoCopies}},
+		"a node of an earlier build": {[]health{copied, {}}, nil, health{State: client.HistoryNoCopies}},
 	} {
-		h := api.ClusterHealth{Unreachable: tt.unreachable}
+		h := client.ClusterHealth{Unreachable: tt.unreachable}
 		for _, n := range tt.nodes {
-			h.Nodes = append(h.Nodes, api.NodeHealth{History: n})
+			h.Nodes = append(h.Nodes, client.NodeHealth{History: n})
 		}
 		if diff := cmp.Diff(tt.want, history(h)); diff != "" {
 			t.Errorf("%s: %s", name, diff)
@@ -193,11 +195,11 @@ func TestHistory(t *testing.T) {
 
 func TestBackups(t *testing.T) {
 	t.Parallel()
-	none, good := api.BackupHealth{IntervalSeconds: 60}, api.BackupHealth{IntervalSeconds: 60, LastAt: time.Unix(1, 0)}
-	if got := backups([]api.NodeHealth{{}, {Backups: none}, {}}); got != none {
+	none, good := client.BackupHealth{IntervalSeconds: 60}, client.BackupHealth{IntervalSeconds: 60, LastAt: time.Unix(1, 0)}
+	if got := backups([]client.NodeHealth{{}, {Backups: none}, {}}); got != none {
 		t.Errorf("before the first backup: %+v", got)
 	}
-	if got := backups([]api.NodeHealth{{Backups: none}, {Backups: good}, {}, {Backups: none}}); got != good {
+	if got := backups([]client.NodeHealth{{Backups: none}, {Backups: good}, {}, {Backups: none}}); got != good {
 		t.Errorf("when one node knows of a backup: %+v", got)
 	}
 }

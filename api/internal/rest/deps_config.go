@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"context"
@@ -7,21 +7,12 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// Channels changes the catalogue. Errors are those of ConfigWriter, and CodeConflict while a
-// node runs an older version.
+// Channels changes the catalogue. Errors are those of ConfigWriter.
 type Channels interface {
 	// Change declares a channel or changes a part of it.
 	Change(ctx context.Context, by model.Actor, c model.ChannelChange) error
 	// Delete deletes an own channel, or all that was declared of a built-in one.
 	Delete(ctx context.Context, by model.Actor, name string) error
-}
-
-// ProfileTester is a ConnectionTester that can use the settings of a profile.
-type ProfileTester interface {
-	ConnectionTester
-	// TestConnectionAs connects as a delivery of p does, to its URL and with its
-	// certificate. p need not be stored like this.
-	TestConnectionAs(ctx context.Context, p model.Profile) (ConnectionTest, error)
 }
 
 // Drops says what changes of the configuration cost.
@@ -34,8 +25,7 @@ type Drops interface {
 // Defaults reads and changes the platform's defaults for new profiles.
 type Defaults interface {
 	Get() (model.ProfileDefaults, error)
-	// Set replaces them. Errors are those of ConfigWriter, and CodeConflict while a node runs
-	// an older version.
+	// Set replaces them. Errors are those of ConfigWriter.
 	Set(ctx context.Context, by model.Actor, to model.ProfileDefaults) error
 }
 
@@ -59,8 +49,34 @@ type ConfigReader interface {
 	User(username string) (model.User, error)
 	ListUsers(account string, page, size int) (model.Page[model.User], error)
 	TokenRevoked(id string) bool
-	// ListAudit runs from the newest record to the oldest.
-	ListAudit(account string, page, size int) (model.Page[model.AuditRecord], error)
+	// KeysCreatedBy lists the keys that a user has created in an account, or with "" in all accounts, newest first.
+	KeysCreatedBy(username, account string, page, size int) (model.Page[model.Key], error)
+	// Quotas gives all quotas, in the order in which they are shown. An empty account stands for the
+	// cluster: its own quotas, and what accounts have that nothing is set for.
+	Quotas(account string) ([]model.QuotaUse, error)
+	// QueryAudit runs from the newest record to the oldest.
+	QueryAudit(q model.AuditQuery, page, size int) (model.Page[model.AuditRecord], error)
+	// ListDeletedAccounts lists those whose audit logs are kept.
+	ListDeletedAccounts(page, size int) (model.Page[model.DeletedAccount], error)
+
+	// These read the lists part by part, from what was created before a log index; 0 is the beginning.
+	SubscriptionsBefore(account, channel string, f model.SubscriptionFilter, before uint64, size int) (model.Part[model.Subscription], error)
+	ProfilesBefore(account string, f model.ProfileFilter, before uint64, size int) (model.Part[model.Profile], error)
+	SecurityBefore(account string, f model.SecurityFilter, before uint64, size int) (model.Part[model.Security], error)
+	CertificatesBefore(account string, f model.CertificateFilter, before uint64, size int) (model.Part[model.Certificate], error)
+	AccountsBefore(before uint64, size int) (model.Part[model.Account], error)
+	KeysBefore(account string, before uint64, size int) (model.Part[model.Key], error)
+	UsersBefore(account string, before uint64, size int) (model.Part[model.User], error)
+	QueryAuditBefore(q model.AuditQuery, before uint64, size int) (model.Part[model.AuditRecord], error)
+	DeletedAccountsBefore(before uint64, size int) (model.Part[model.DeletedAccount], error)
+
+	// These read the lists in other orders. They refuse more than model.MaxSorted objects with CodeInvalid.
+	SortedSubscriptions(account, channel string, f model.SubscriptionFilter, o model.Order) (model.Page[model.Subscription], error)
+	SortedProfiles(account string, f model.ProfileFilter, o model.Order) (model.Page[model.Profile], error)
+	SortedSecurity(account string, f model.SecurityFilter, o model.Order) (model.Page[model.Security], error)
+	SortedAccounts(o model.Order) (model.Page[model.Account], error)
+	SortedKeys(account string, o model.Order) (model.Page[model.Key], error)
+	SortedUsers(account string, o model.Order) (model.Page[model.User], error)
 }
 
 // ConfigWriter proposes changes. Every method returns after the change is
@@ -80,6 +96,15 @@ type ConfigWriter interface {
 	// CreateCertificate seals key (PKCS#8 DER) before proposing.
 	CreateCertificate(ctx context.Context, by model.Actor, c model.Certificate, key model.Secret) (model.Certificate, error)
 	DeleteCertificate(ctx context.Context, by model.Actor, account, id string) error
+	// Renewal reads the profiles that would move from one client certificate to another.
+	// CodeNotFound: there is no old certificate.
+	Renewal(account, oldID, newID string) (model.Renewal, error)
+	// Renew moves all or none. CodeChanged: r is out of date.
+	Renew(ctx context.Context, by model.Actor, r model.Renewal) error
+	// Together makes all changes or none, and returns those that were needed. Before that,
+	// agree (nil: nobody) sees them, and can refuse. With dry they are only tried. Errors have
+	// the place of the object before their fields; CodeChanged: somebody else has changed one of them.
+	Together(ctx context.Context, by model.Actor, changes []model.ObjectChange, agree func([]model.ObjectOutcome) error, dry bool) ([]model.ObjectOutcome, error)
 
 	CreateAccount(ctx context.Context, by model.Actor, a model.Account) (model.Account, error)
 	UpdateAccount(ctx context.Context, by model.Actor, id string, p model.AccountPatch) (model.Account, error)
@@ -90,9 +115,15 @@ type ConfigWriter interface {
 	CreateUser(ctx context.Context, by model.Actor, u model.User) (model.User, error)
 	UpdateUser(ctx context.Context, by model.Actor, account, username string, p model.UserPatch) (model.User, error)
 	DeleteUser(ctx context.Context, by model.Actor, account, username string) error
+	// SyncUser creates or updates the user of the identity provider's person p. A disabled user stays disabled.
+	SyncUser(ctx context.Context, by model.Actor, p model.Person) (model.User, error)
+	// SetQuotas changes those that p names, and gives all as ConfigReader.Quotas does then.
+	SetQuotas(ctx context.Context, by model.Actor, account string, p model.QuotaPatch) ([]model.QuotaUse, error)
 	RevokeToken(ctx context.Context, by model.Actor, account string, t model.RevokedToken) error
 	// AuditReveal records that by saw the clear text of a security setting.
 	AuditReveal(ctx context.Context, by model.Actor, account, authID string) error
+	// AuditReplay records a sign-in, or what a caller of another account does in this one.
+	AuditReplay(ctx context.Context, by model.Actor, account, action, id string) error
 }
 
 // Opener opens sealed secrets of a security setting, for ?reveal=true.
@@ -100,55 +131,29 @@ type Opener interface {
 	Open(account string, kind model.Entity, id string, field model.SecretField, s model.Sealed) (model.Secret, error)
 }
 
-// Changes makes changes of several objects.
-type Changes interface {
-	// Together makes all changes or none, and returns those that were needed. Before that,
-	// agree (nil: nobody) sees them, and can refuse. With dry they are only tried. Errors are those of ConfigWriter, with the
-	// place of the object before their fields; CodeChanged: somebody else has changed
-	// one of them.
-	Together(ctx context.Context, by model.Actor, changes []model.ObjectChange, agree func([]model.ObjectOutcome) error, dry bool) ([]model.ObjectOutcome, error)
-}
-
-// ConnectionTester makes the test of POST …/certificates/test/webhook through the
-// guarded dialer, within a time limit of its own. It does not send an event.
+// ConnectionTester tests connections through the guarded dialer, within a time limit of its own. It
+// does not send an event.
 type ConnectionTester interface {
 	TestConnection(ctx context.Context, account, certificateID, url string) (ConnectionTest, error)
+	// TestConnectionAs connects as a delivery of p does, to its URL and with its
+	// certificate. p need not be stored like this.
+	TestConnectionAs(ctx context.Context, p model.Profile) (ConnectionTest, error)
+	// TestTokenAs asks for the access token that a delivery of p would need, if any. p need
+	// not be stored like this.
+	TestTokenAs(ctx context.Context, p model.Profile) (ConnectionTest, error)
+}
+
+// ConnectionTest is the outcome of a connection test.
+type ConnectionTest struct {
+	Success     bool
+	FailReasons []string
+	Hint        string
 }
 
 // URLPolicy says whether a webhook or token URL may be saved. The dialer
 // checks again, after DNS, whenever it is used.
 type URLPolicy interface {
 	CheckURL(raw string) error // *model.Error without Field, or nil
-}
-
-// OlderLists reads the lists of ConfigReader part by part, from what was created
-// before a log index; 0 is the beginning.
-type OlderLists interface {
-	SubscriptionsBefore(account, channel string, f model.SubscriptionFilter, before uint64, size int) (model.Part[model.Subscription], error)
-	ProfilesBefore(account string, f model.ProfileFilter, before uint64, size int) (model.Part[model.Profile], error)
-	SecurityBefore(account string, f model.SecurityFilter, before uint64, size int) (model.Part[model.Security], error)
-	CertificatesBefore(account string, f model.CertificateFilter, before uint64, size int) (model.Part[model.Certificate], error)
-	AccountsBefore(before uint64, size int) (model.Part[model.Account], error)
-	KeysBefore(account string, before uint64, size int) (model.Part[model.Key], error)
-	UsersBefore(account string, before uint64, size int) (model.Part[model.User], error)
-	AuditBefore(account string, before uint64, size int) (model.Part[model.AuditRecord], error)
-}
-
-// Renewals moves all profiles from one client certificate to another. Changes may implement it;
-// otherwise renewals answer 503.
-type Renewals interface {
-	// Renewal reads what would be moved. CodeNotFound: there is no old certificate.
-	Renewal(account, oldID, newID string) (model.Renewal, error)
-	// Renew moves all or none. CodeChanged: r is out of date.
-	Renew(ctx context.Context, by model.Actor, r model.Renewal) error
-}
-
-// TokenTester tries the token endpoint of a profile, which gets its client certificate too. A
-// ProfileTester may implement it.
-type TokenTester interface {
-	// TestTokenAs asks for the access token that a delivery of p would need, if any. p need
-	// not be stored like this.
-	TestTokenAs(ctx context.Context, p model.Profile) (ConnectionTest, error)
 }
 
 // SigningSecrets derives the secrets that sign deliveries, and replaces them. An
@@ -160,24 +165,8 @@ type SigningSecrets interface {
 	// AuditSigning returns when the record that by saw them is committed.
 	AuditSigning(ctx context.Context, by model.Actor, account, profileID string) error
 	// RotateSigning replaces the secret. The one before signs too until then; the zero
-	// time: not at all. CodeConflict: that is the case already, or a node runs an
-	// older version.
+	// time: not at all. CodeConflict: that is the case already.
 	RotateSigning(ctx context.Context, by model.Actor, account, profileID string, previousUntil time.Time) (model.Signing, error)
-}
-
-// SuppliedSigningSecrets is a SigningSecrets that can replace a secret by a given one.
-type SuppliedSigningSecrets interface {
 	// RotateSigningTo is RotateSigning with the next secret.
 	RotateSigningTo(ctx context.Context, by model.Actor, account, profileID string, next model.SuppliedSecret, previousUntil time.Time) (model.Signing, error)
-}
-
-// SortedLists reads the lists of ConfigReader in other orders. It refuses a list of
-// more than model.MaxSorted objects with CodeInvalid.
-type SortedLists interface {
-	SortedSubscriptions(account, channel string, f model.SubscriptionFilter, o model.Order) (model.Page[model.Subscription], error)
-	SortedProfiles(account string, f model.ProfileFilter, o model.Order) (model.Page[model.Profile], error)
-	SortedSecurity(account string, f model.SecurityFilter, o model.Order) (model.Page[model.Security], error)
-	SortedAccounts(o model.Order) (model.Page[model.Account], error)
-	SortedKeys(account string, o model.Order) (model.Page[model.Key], error)
-	SortedUsers(account string, o model.Order) (model.Page[model.User], error)
 }

@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"testing"
@@ -10,8 +10,8 @@ func TestLimits_defaults(t *testing.T) {
 	t.Parallel()
 	var l Limits
 	l.fill()
-	if l.ExportRows != DefaultExportRows || l.Exports != DefaultExports || l.FailedLogins != 10 {
-		t.Errorf("the defaults are %d rows, %d exports and %d failed sign-ins", l.ExportRows, l.Exports, l.FailedLogins)
+	if l.ExportRows != 10_000 || l.Exports != 4 {
+		t.Errorf("the defaults are %d rows and %d exports", l.ExportRows, l.Exports)
 	}
 	if l.AccountTails != 16 || l.Tails != 256 || l.TestEvents != 60 {
 		t.Errorf("defaults %+v", l)

@@ -1,10 +1,11 @@
-package api
+package rest
 
 import (
 	"context"
 	"io"
 	"time"
 
+	"example.com/belfry/api/client"
 	"example.com/belfry/fsm/model"
 )
 
@@ -13,17 +14,24 @@ import (
 // recognisable as incomplete when it is restored.
 type Backup interface {
 	Backup(ctx context.Context, w io.Writer) (index uint64, err error)
-}
-
-// EventsBackup writes a backup with the pending events, dead letters and
-// event ids too. It calls current when it has them, before the configuration: that
-// returns when the node has all of it that was acknowledged.
-type EventsBackup interface {
+	// BackupEvents adds the pending events, dead letters and event ids. It calls current when it has them,
+	// before the configuration: that returns when the node has all of it that was acknowledged.
 	BackupEvents(ctx context.Context, current func(context.Context) error, w io.Writer) (index uint64, err error)
 }
 
-// Cluster is what the API asks of the node's membership.
+// Cluster is the node's membership, and how current its reads are.
 type Cluster interface {
+	Members
+	// Fresh reports whether local reads of the config show every change that was answered,
+	// on any node. It does not wait.
+	Fresh() bool
+	// Refresh makes them do so, before events are accepted with the context that it returns.
+	// CodeUnavailable: it cannot.
+	Refresh(ctx context.Context) (context.Context, error)
+}
+
+// Members is what the API asks of the node's membership.
+type Members interface {
 	// Linearize returns once local reads are current. CodeUnavailable when
 	// there is no leader or no quorum in time.
 	Linearize(ctx context.Context) error
@@ -34,8 +42,8 @@ type Cluster interface {
 	StateAge() (age time.Duration, known bool)
 	// AppliedEverywhere reports whether every voter has applied index.
 	AppliedEverywhere(index uint64) bool
-	Nodes() []NodeStatus
-	Partitions() []PartitionStatus
+	Nodes() []client.Node
+	Partitions() []client.Partition
 	TransferLeadership(ctx context.Context) error
 	RemoveNode(ctx context.Context, nodeID string) error
 	// SetDraining has a node give its partitions away and be given none, or ends
@@ -49,10 +57,9 @@ type Cluster interface {
 // EventGroups shows the raft groups that store events, and adds more.
 type EventGroups interface {
 	// EventGroups lists them as this node knows them, in the order of their numbers.
-	EventGroups() ([]EventGroup, error)
+	EventGroups() ([]client.EventGroup, error)
 	// SetEventGroups returns when the number is committed; the groups start after that.
-	// Errors: CodeInvalid, CodeConflict for a lower number or while a node runs an older
-	// version, CodeUnavailable, CodeUnknownOutcome.
+	// Errors: CodeInvalid, CodeConflict for a lower number, CodeUnavailable, CodeUnknownOutcome.
 	SetEventGroups(ctx context.Context, by model.Actor, count int) error
 }
 
@@ -60,11 +67,11 @@ type EventGroups interface {
 // It works without a quorum.
 type Fleet interface {
 	// Health says how every node is.
-	Health(ctx context.Context) ClusterHealth
+	Health(ctx context.Context) client.ClusterHealth
 	// Digests sums up the replicated state of a group (see
-	// GroupConfig) on every node, or on one; "" is every. Nodes whose rows have
+	// api.GroupConfig) on every node, or on one; "" is every. Nodes whose rows have
 	// an equal index must have an equal digest.
-	Digests(ctx context.Context, group, nodeID string) ClusterDigests
+	Digests(ctx context.Context, group, nodeID string) client.Digests
 }
 
 // JoinTokens lets nodes into the cluster, and shows the authority that issues their
@@ -85,18 +92,8 @@ type JoinTokens interface {
 type MasterKeys interface {
 	// MasterKeys says which keys the nodes have and which are needed, also
 	// without a quorum.
-	MasterKeys(ctx context.Context) (MasterKeyStatus, error)
+	MasterKeys(ctx context.Context) (client.MasterKeys, error)
 	// RotateMasterKey has the cluster use the newest key, when all nodes have it.
 	// CodeConflict names a node that has not; CodeUnavailable: there is no quorum.
 	RotateMasterKey(ctx context.Context, by model.Actor) error
-}
-
-// Freshness may be implemented by a Cluster whose changes wait for the other nodes.
-type Freshness interface {
-	// Fresh reports whether local reads of the config show every change that was answered,
-	// on any node. It does not wait.
-	Fresh() bool
-	// Refresh makes them do so, before events are accepted with the context that it returns.
-	// CodeUnavailable: it cannot.
-	Refresh(ctx context.Context) (context.Context, error)
 }

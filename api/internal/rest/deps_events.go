@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"context"
@@ -9,12 +9,6 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// DatedEvents tells events with the same id apart. An Events may implement it; otherwise an id has one event.
-type DatedEvents interface {
-	// EventAt is Events.Event for the event that was accepted at a time; zero: any.
-	EventAt(ctx context.Context, account string, at event.Ref) (event.Record, error)
-}
-
 // Events is the event plane as the API sees it.
 type Events interface {
 	// Publish takes all events or none. Receipts are in the order of es; they
@@ -22,9 +16,20 @@ type Events interface {
 	// Errors: CodeConflict (same id, other content; Field "/<i>/eventId"),
 	// CodeUnavailable, CodeUnknownOutcome, CodeLimit.
 	Publish(ctx context.Context, es []*event.Event) ([]event.Receipt, error)
-	// Event gathers one event with its deliveries and attempts from all
-	// nodes. CodeNotFound when no node knows it.
-	Event(ctx context.Context, account, eventID string) (event.Record, error)
+	// PublishInParts is Publish for senders that cannot take their requests apart: it splits events that have
+	// too many deliveries to be accepted at once.
+	// If a part fails after another was accepted, the error is CodeUnknownOutcome.
+	PublishInParts(ctx context.Context, es []*event.Event) ([]event.Receipt, error)
+	// Count counts events that were not published: those that were rejected, and the valid ones that
+	// were refused with them.
+	Count(rejected, refused int)
+	// Rejected adds events to the health of their account. It sets the times.
+	Rejected(r event.Rejection)
+	// Repeats recognizes an event that was accepted before; see event.Options.Repeats.
+	Repeats(e *event.Event) bool
+	// EventAt gathers one event with its deliveries and attempts from all nodes. The time of at tells
+	// events with the same id apart; zero: any. CodeNotFound when no node knows it.
+	EventAt(ctx context.Context, account string, at event.Ref) (event.Record, error)
 }
 
 // Archive looks at events and dead letters, and sends dead letters again. It
@@ -52,6 +57,11 @@ type Archive interface {
 	// CancelReplay ends a job that runs; what it has sent again stays so. A job
 	// that is over is returned as it is. CodeNotFound.
 	CancelReplay(ctx context.Context, account, id string) (event.ReplayJob, error)
+	// CountReplay counts what a replay would send. It refuses a filter for the reasons that StartReplay would.
+	CountReplay(ctx context.Context, account string, f event.DeadFilter) (event.ReplayCount, error)
+	// Body asks the nodes that keep an attempt for the body of its request. CodeNotFound: there is
+	// no such attempt, or its body is not kept.
+	Body(ctx context.Context, account string, ref event.AttemptRef) (event.SentBody, error)
 }
 
 // Watcher shows what happens and what would happen.
@@ -72,6 +82,8 @@ type Watcher interface {
 	// Series is the same step by step, of one profile or of all for "". A
 	// profile that is not known has no figures.
 	Series(ctx context.Context, account, profileID string, window time.Duration) (event.Series, error)
+	// Usage is that of an account, or of each for event.AnyAccount, in the days from first to last.
+	Usage(ctx context.Context, account string, first, last time.Time) event.Usage
 }
 
 // Intake decides when a post of events may use the processors.
@@ -96,12 +108,8 @@ type Destinations interface {
 	// profile of which nothing is known is missing. profileIDs are from 1 to
 	// event.MaxDestinations.
 	Destinations(ctx context.Context, account string, profileIDs []string) (event.DestinationStates, error)
-}
-
-// Activities says when profiles last took a delivery and last failed.
-type Activities interface {
-	// Activity asks all nodes about the given profiles, or about all of the account's if
-	// none is given, and names the nodes that did not answer.
+	// Activity says when the given profiles, or all of the account's if none is given, last took a
+	// delivery and last failed. It asks all nodes, and names the nodes that did not answer.
 	Activity(ctx context.Context, account string, profileIDs []string) (latest map[string]event.Activity, unreachable []string)
 }
 
@@ -128,19 +136,6 @@ type EventHealth interface {
 	Refused(account, code, reason string)
 }
 
-// RepeatFinder recognizes events that were accepted before. An Events may implement it.
-type RepeatFinder interface {
-	// Repeats is passed on as event.Options.Repeats.
-	Repeats(e *event.Event) bool
-}
-
-// MissedEvents knows what profiles have missed because their webhook answered 410. A Resender may
-// implement it; otherwise nothing is offered.
-type MissedEvents interface {
-	// Missed reads this node's replica. since is when the profile was created.
-	Missed(account, profileID string, since time.Time) event.Missed
-}
-
 // Puller serves the receivers of pull profiles. CodeNotFound: there is no such profile;
 // CodeConflict: it cannot be polled; CodeInvalid: the cursor is not one of it.
 type Puller interface {
@@ -150,25 +145,7 @@ type Puller interface {
 	Confirm(ctx context.Context, account, profileID, cursor string) (event.Confirmation, error)
 }
 
-// Batches serves senders that cannot take their requests apart, and may not read the responses.
-type Batches interface {
-	// PublishInParts is Events.Publish, but splits events that have too many deliveries to be accepted
-	// at once. If a part fails after another was accepted, the error is CodeUnknownOutcome.
-	PublishInParts(ctx context.Context, es []*event.Event) ([]event.Receipt, error)
-	// Count counts events that were not published: those that were rejected, and the valid ones that
-	// were refused with them.
-	Count(rejected, refused int)
-	// Rejected adds events to the health of their account. It sets the times.
-	Rejected(r event.Rejection)
-}
-
-// ReplayCounter counts what a replay would send. An Archive may implement it; otherwise counts answer 503.
-type ReplayCounter interface {
-	// CountReplay refuses a filter for the reasons that StartReplay would.
-	CountReplay(ctx context.Context, account string, f event.DeadFilter) (event.ReplayCount, error)
-}
-
-// Resender sends deliveries ahead of their schedule, or again. Its methods return when
+// Resender sends deliveries ahead of their schedule, or again. Resend and Retry return when
 // the change is on the disks of a quorum.
 type Resender interface {
 	// Resend sends a waiting delivery now, and a delivered or dead one again. eventID
@@ -177,6 +154,9 @@ type Resender interface {
 	// Retry has the next request to a profile's webhook sent now, and returns how many
 	// deliveries wait. CodeNotFound; CodeConflict: the profile is disabled.
 	Retry(ctx context.Context, account, profileID string) (pending int, err error)
+	// Missed is what a profile has missed because its webhook answered 410, by this node's replica.
+	// since is when the profile was created.
+	Missed(account, profileID string, since time.Time) event.Missed
 }
 
 // Finder searches for whatever somebody has typed.
@@ -187,18 +167,5 @@ type Finder interface {
 	FindEvents(ctx context.Context, account, text string, limit int) (event.Found, error)
 }
 
-// SentBodies has the bodies of the requests that were made to webhooks.
-type SentBodies interface {
-	// Body asks the nodes that keep an attempt. CodeNotFound: there is no such attempt, or
-	// its body is not kept.
-	Body(ctx context.Context, account string, ref event.AttemptRef) (event.SentBody, error)
-}
-
 // TailHeartbeat is the longest that a Watcher lets a tail be silent.
 const TailHeartbeat = 15 * time.Second
-
-// Meter knows what accounts have used. A Watcher may implement it.
-type Meter interface {
-	// Usage is that of an account, or of each for event.AnyAccount, in the days from first to last.
-	Usage(ctx context.Context, account string, first, last time.Time) event.Usage
-}

@@ -1,21 +1,34 @@
-package api
+package rest
 
 import (
 	"context"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
-
-	"example.com/belfry/api/internal/accounts"
 	"example.com/belfry/fsm/model"
 )
+
+// PortalLinks keeps the links by which customers enter the console of their account.
+type PortalLinks interface {
+	// PortalLink reads the local state. CodeNotFound: there is no such link; CodeUnauthorized:
+	// it has expired, or ended with its account or its creator.
+	PortalLink(id string, now time.Time) (model.PortalLink, error)
+	CreatePortalLink(ctx context.Context, by model.Actor, l model.PortalLink) error
+	// UsePortalLink succeeds once for a link in the whole cluster; then CodeNotFound.
+	UsePortalLink(ctx context.Context, by model.Actor, account, id string) error
+	RevokePortalLink(ctx context.Context, by model.Actor, account, id string) error
+}
+
+// SignOutStore keeps unconfirmed sign-outs for the next start of the node.
+type SignOutStore interface {
+	Load() ([]SignOut, error)
+	// Save replaces what is kept; it returns when that would survive a crash.
+	Save(all []SignOut) error
+}
 
 // SingleSignOn lets the operator's staff sign in through an OpenID Connect provider. The zero value
 // turns that off.
 type SingleSignOn struct {
-	// Provider and Users are both required.
 	Provider IdentityProvider
-	Users    ProviderUsers
 	// Issuer identifies the provider. Users of another issuer have no valid sessions.
 	Issuer string
 	// SessionLimit is how long a session lasts, however often it is renewed. It is required.
@@ -33,18 +46,3 @@ type IdentityProvider interface {
 	// person, without scopes, and an error with CodeForbidden.
 	Identify(ctx context.Context, code model.Secret, nonce, verifier string) (model.Person, error)
 }
-
-// ProviderUsers stores the users of the identity provider.
-type ProviderUsers interface {
-	// SyncUser creates or updates the user of p. A disabled user stays disabled.
-	SyncUser(ctx context.Context, by model.Actor, p model.Person) (model.User, error)
-}
-
-// KeyCreators finds API keys by the user who created them.
-type KeyCreators interface {
-	// KeysCreatedBy lists them in an account, or with "" in all accounts, newest first.
-	KeysCreatedBy(username, account string, page, size int) (model.Page[model.Key], error)
-}
-
-// LogAuditRecord writes r to log at level info, with the field names that the API uses.
-func LogAuditRecord(log hclog.Logger, r model.AuditRecord) { accounts.LogRecord(log, r) }
