@@ -26,8 +26,6 @@ type (
 	Tracer = rest.Tracer
 	// Puller serves the receivers of pull profiles.
 	Puller = rest.Puller
-	// MasterKeys looks at the master keys of all nodes, and changes the one in use.
-	MasterKeys = rest.MasterKeys
 	// Cluster is the node's membership, and how current its reads are.
 	Cluster = rest.Cluster
 	// ConfigWriter proposes changes.
@@ -48,43 +46,16 @@ type (
 	EventGroup = client.EventGroup
 	// ClusterDigests are the state digests of the nodes, ordered by node id.
 	ClusterDigests = client.Digests
-	// NodeDigest is the SHA-256, in hex, of a group's state after the command at Index, with secrets sealed.
-	NodeDigest = client.Digest
 	// MasterKeyStatus lists the master keys of the nodes, ordered by node id, and the accounts that need them, ordered by key number.
 	MasterKeyStatus = client.MasterKeys
-	// NodeMasterKeys are the master keys of one node.
-	NodeMasterKeys = client.NodeMasterKeys
-	// MasterKey identifies a key.
-	MasterKey = client.MasterKey
 	// MasterKeyUse is how many accounts need a key.
 	MasterKeyUse = client.MasterKeyUse
 	// ClusterHealth is the health of all nodes, ordered by node id.
 	ClusterHealth = client.ClusterHealth
-	// NodeHealth is what a node reports about itself, with its clock offset as measured by the node that served the request.
-	NodeHealth = client.NodeHealth
-	// KeptHealth is the configured and the actual retention of one kind of data.
-	KeptHealth = client.KeptHealth
-	// BackupHealth is the state of the scheduled backups.
-	BackupHealth = client.BackupHealth
-	// HistoryHealth is the state of the history's copies.
-	HistoryHealth = client.HistoryHealth
-	// HistoryState says whether the history survives the loss of any one node.
-	HistoryState = client.HistoryState
-	// CertificateHealth is a certificate that a node presents, or the authority that it depends on.
-	CertificateHealth = client.CertificateHealth
-	// GroupHealth is one raft group on one node.
-	GroupHealth = client.GroupHealth
-	// DiskHealth is the size of the file system of a node's data directory and how much of it the node uses, in bytes.
-	DiskHealth = client.DiskHealth
 )
 
-// The states of the history. Only in HistoryCopied can any node be replaced without loss.
-const (
-	HistoryCopied   = client.HistoryCopied
-	HistoryCopying  = client.HistoryCopying
-	HistoryWaiting  = client.HistoryWaiting
-	HistoryNoCopies = client.HistoryNoCopies
-)
+// HistoryCopied says that any node can be replaced without loss of history.
+const HistoryCopied = client.HistoryCopied
 
 // GroupConfig and GroupEvents name what GET /cluster/1/digests sums up: the
 // configuration, and pending deliveries with dead letters. GroupEvents is the

@@ -10,7 +10,7 @@ import (
 
 	"example.com/belfry/api"
 	"example.com/belfry/api/internal/apitest"
-	"example.com/belfry/api/internal/authtoken"
+	"example.com/belfry/api/internal/credential"
 	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/fsm/model"
 )
@@ -44,7 +44,7 @@ func addMatrixKeys(t *testing.T, h *apitest.Harness, scope model.Scope, grants .
 func unauthorized(t *testing.T, h *apitest.Harness, s apitest.Sample) map[string]string {
 	t.Helper()
 	basic := func(text string) string { return "Basic " + base64.StdEncoding.EncodeToString([]byte(text)) }
-	old := apitest.Issue(h.Router.Tokens, authtoken.Bearer, "key:none", 1, -time.Hour)
+	old := apitest.Issue(h.Router.Tokens, credential.Bearer, "key:none", 1, -time.Hour)
 	return map[string]string{
 		"missing": "", "garbage": "App nonsense-nonsense-nonsense", "no scheme": apitest.KeyAdmin, "scheme alone": "App", "unknown scheme": "Digest " + apitest.KeyAdmin,
 		"basic garbage": "Basic %%%", "basic, no colon": basic("ana"),

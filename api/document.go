@@ -9,7 +9,6 @@ import (
 	"sync"
 
 	"example.com/belfry/api/configfile"
-	"example.com/belfry/api/internal/apidocs"
 	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/fsm/model"
 )
@@ -74,18 +73,18 @@ func documentRoutes() []rest.Route {
 
 // docsRoutes serves the home page and /docs, rendered from table at the first request.
 func docsRoutes(table func() []rest.Route, version string) []rest.Route {
-	render := sync.OnceValues(func() (*apidocs.Pages, error) {
-		var routes []apidocs.Route
+	render := sync.OnceValues(func() (*docPages, error) {
+		var routes []docRoute
 		for _, r := range table() {
 			scope := map[model.Scope]string{rest.ScopePublic: "none needed", rest.ScopeCaller: "any valid credentials"}[r.Scope]
 			if r.ForCustomers {
 				scope = string(r.Scope + " or " + model.ScopeAdminCustomers)
 			}
-			routes = append(routes, apidocs.Route{Method: r.Method, Path: r.Path, Scope: cmp.Or(scope, string(r.Scope)), Public: r.Scope == rest.ScopePublic})
+			routes = append(routes, docRoute{Method: r.Method, Path: r.Path, Scope: cmp.Or(scope, string(r.Scope)), Public: r.Scope == rest.ScopePublic})
 		}
-		return apidocs.Render(openAPI, routes, version)
+		return renderDocs(openAPI, routes, version)
 	})
-	page := func(path string, body func(*apidocs.Pages) []byte) rest.Route {
+	page := func(path string, body func(*docPages) []byte) rest.Route {
 		return documentRoute(path, "text/html; charset=utf-8", func(r *rest.Request) ([]byte, error) {
 			pages, err := render()
 			if err != nil {
@@ -96,5 +95,5 @@ func docsRoutes(table func() []rest.Route, version string) []rest.Route {
 			return body(pages), nil
 		})
 	}
-	return []rest.Route{page("/", func(p *apidocs.Pages) []byte { return p.Home }), page("/docs", func(p *apidocs.Pages) []byte { return p.Docs })}
+	return []rest.Route{page("/", func(p *docPages) []byte { return p.Home }), page("/docs", func(p *docPages) []byte { return p.Docs })}
 }

@@ -1,5 +1,5 @@
-// Package api serves the HTTP API of a node: routes, middleware, authentication and the
-// OpenAPI document.
+// Package api serves the HTTP API of a node. It has the server and its options, the probes, the metrics,
+// and the OpenAPI document with the home page and /docs; the other routes are in the packages below it.
 //
 // [New] returns a [Server], an http.Handler that reaches the rest of the node only through
 // the interfaces in [Options]. Its only durable state is sign-outs that wait for a quorum.

@@ -12,7 +12,7 @@ import (
 	"example.com/belfry/api"
 	"example.com/belfry/api/internal/accounts"
 	"example.com/belfry/api/internal/apitest"
-	"example.com/belfry/api/internal/authtoken"
+	"example.com/belfry/api/internal/credential"
 	"example.com/belfry/fsm/model"
 )
 
@@ -181,9 +181,9 @@ func TestToken_forged(t *testing.T) {
 	}
 	other := apitest.New(t, func(o *api.Options) { o.TokenKey = []byte(strings.Repeat("x", apitest.ShortestTokenKey)) })
 	other.With(t, "Bearer "+token, 401)
-	h.With(t, "Bearer "+apitest.Issue(h.Router.Tokens, authtoken.Bearer, "nobody", 1, time.Hour), 401)
-	h.With(t, "Bearer "+apitest.Issue(h.Router.Tokens, authtoken.Bearer, "key:none", 1, time.Hour), 401)
-	h.With(t, "IBSSO "+apitest.Issue(h.Router.Tokens, authtoken.Session, "user:none", 1, time.Hour), 401)
+	h.With(t, "Bearer "+apitest.Issue(h.Router.Tokens, credential.Bearer, "nobody", 1, time.Hour), 401)
+	h.With(t, "Bearer "+apitest.Issue(h.Router.Tokens, credential.Bearer, "key:none", 1, time.Hour), 401)
+	h.With(t, "IBSSO "+apitest.Issue(h.Router.Tokens, credential.Session, "user:none", 1, time.Hour), 401)
 	short := h.Options
 	short.TokenKey, short.Registerer = make([]byte, apitest.ShortestTokenKey-1), nil
 	if _, err := api.New(short); err == nil {

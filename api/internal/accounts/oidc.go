@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"example.com/belfry/api/client"
-	"example.com/belfry/api/internal/authtoken"
+	"example.com/belfry/api/internal/credential"
 	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/fsm/model"
 )
@@ -21,7 +21,7 @@ type oidcHandler struct {
 	writer   rest.ConfigWriter
 	reader   rest.ConfigReader
 	auth     *rest.Authenticator
-	tokens   *authtoken.Signer
+	tokens   *credential.Signer
 	lifetime time.Duration // of a session's first token
 }
 

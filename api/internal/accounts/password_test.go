@@ -7,7 +7,7 @@ import (
 
 	"example.com/belfry/api/internal/accounts"
 	"example.com/belfry/api/internal/apitest"
-	"example.com/belfry/api/internal/passhash"
+	"example.com/belfry/api/internal/credential"
 	"example.com/belfry/fsm/model"
 )
 
@@ -59,7 +59,7 @@ func TestPassword_easyToGuess(t *testing.T) {
 	t.Parallel()
 	const name, stored = "admin@example.com", "aaaaaaaaaaaa"
 	h := apitest.New(t)
-	if _, err := h.Config.CreateUser(t.Context(), model.Actor{Name: "system"}, model.User{Account: apitest.Acme, Username: name, PasswordHash: passhash.Hash(stored)}); err != nil {
+	if _, err := h.Config.CreateUser(t.Context(), model.Actor{Name: "system"}, model.User{Account: apitest.Acme, Username: name, PasswordHash: credential.HashPassword(stored)}); err != nil {
 		t.Fatal(err)
 	}
 	for password, why := range map[string]string{

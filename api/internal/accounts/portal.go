@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"example.com/belfry/api/forwarded"
-	"example.com/belfry/api/internal/authtoken"
+	"example.com/belfry/api/internal/credential"
 	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/fsm/model"
 )
@@ -60,7 +60,7 @@ type portalHandler struct {
 	proxies      forwarded.Proxies
 	now          func() time.Time
 	auth         *rest.Authenticator
-	tokens       *authtoken.Signer
+	tokens       *credential.Signer
 	sessionLimit time.Duration
 }
 
@@ -221,5 +221,5 @@ func (h *portalHandler) openPortalSession(r *rest.Request) error {
 		return rest.NotFoundAs(err, rest.Unauthorized())
 	}
 	end := min(l.ExpiresAt.Unix(), h.now().Add(h.sessionLimit).Unix())
-	return r.JSON(http.StatusOK, sessionOut{Token: h.tokens.Sign(authtoken.Claims{ID: id, Kind: authtoken.Session, Subject: by.Name, Expires: end})})
+	return r.JSON(http.StatusOK, sessionOut{Token: h.tokens.Sign(credential.Claims{ID: id, Kind: credential.Session, Subject: by.Name, Expires: end})})
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"example.com/belfry/api/client"
-	"example.com/belfry/api/internal/authtoken"
+	"example.com/belfry/api/internal/credential"
 	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/fsm/model"
 )
@@ -19,7 +19,7 @@ type sessionHandler struct {
 	reader          rest.ConfigReader
 	writer          rest.ConfigWriter
 	auth            *rest.Authenticator
-	tokens          *authtoken.Signer
+	tokens          *credential.Signer
 	signOuts        *rest.SignOuts
 	sessionLifetime time.Duration
 	bearerLifetime  time.Duration
@@ -70,7 +70,7 @@ func (h *sessionHandler) beginSession(r *rest.Request, u model.User) error {
 
 // sessionEnd is when the session of a token ends, however often it is renewed;
 // of one that cannot be, the end of the token.
-func (h *sessionHandler) sessionEnd(c *authtoken.Claims) time.Time {
+func (h *sessionHandler) sessionEnd(c *credential.Claims) time.Time {
 	end, limit := time.Unix(c.Expires, 0).UTC(), h.sessionLimit
 	if strings.HasPrefix(c.Subject, "user:"+model.ProviderUserPrefix) {
 		limit = h.providerLimit
@@ -98,7 +98,7 @@ func (h *sessionHandler) renewSession(r *rest.Request) error {
 		return model.Errorf(model.CodeInvalid, "this token was issued by an earlier version and cannot be renewed: sign in again when it expires")
 	}
 	ttl := h.sessionLifetime
-	if cl.Kind == authtoken.Bearer {
+	if cl.Kind == credential.Bearer {
 		ttl = h.bearerLifetime
 	}
 	end := h.sessionEnd(cl)

@@ -12,7 +12,7 @@ import (
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/accounts"
 	"example.com/belfry/api/internal/apitest"
-	"example.com/belfry/api/internal/authtoken"
+	"example.com/belfry/api/internal/credential"
 	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/fsm/model"
 )
@@ -229,7 +229,7 @@ func TestSession_renewalAndEnd(t *testing.T) {
 	}
 
 	// A token of a build that did not know when its holder signed in.
-	old := h.Router.Tokens.Sign(authtoken.Claims{ID: "old", Kind: authtoken.Session, Subject: "user:ana", Generation: cl.Generation, Expires: cl.Expires})
+	old := h.Router.Tokens.Sign(credential.Claims{ID: "old", Kind: credential.Session, Subject: "user:ana", Generation: cl.Generation, Expires: cl.Expires})
 	h.With(t, "IBSSO "+old, 200)
 	apitest.Scenario{Method: "POST", URL: apitest.SessionPath + "/renewal", Header: map[string]string{"Authorization": "IBSSO " + old}, Status: 400, Has: []string{"earlier version"}}.On(t, h)
 	if who := withBody(t, h, "IBSSO "+old); !who.SessionEndsAt.Equal(who.TokenExpiresAt) {

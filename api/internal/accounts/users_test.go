@@ -10,7 +10,7 @@ import (
 
 	"example.com/belfry/api/internal/accounts"
 	"example.com/belfry/api/internal/apitest"
-	"example.com/belfry/api/internal/passhash"
+	"example.com/belfry/api/internal/credential"
 	"example.com/belfry/fsm/model"
 )
 
@@ -39,7 +39,7 @@ func TestUser_life(t *testing.T) {
 	h.Must(t, "PUT", escaped, apitest.KeyFull, `{"scopes":["events:read"]}`, 200)
 	h.With(t, apitest.BasicOf(name, "another-"+apitest.Password), 403)
 	h.Must(t, "PUT", escaped, apitest.KeyFull, `{"scopes":["subscriptions:manage"]}`, 200)
-	h.Advance(passhash.CacheTTL + time.Second)
+	h.Advance(credential.PasswordCacheTTL + time.Second)
 	h.With(t, apitest.BasicOf(name, "another-"+apitest.Password), 200)
 	h.Must(t, "PUT", escaped, apitest.KeyFull, `{"disabled":true}`, 200)
 	h.With(t, apitest.BasicOf(name, "another-"+apitest.Password), 401)

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"example.com/belfry/api"
-	"example.com/belfry/api/internal/authtoken"
+	"example.com/belfry/api/internal/credential"
 	"example.com/belfry/fsm/model"
 )
 
@@ -23,7 +23,7 @@ func (h *Harness) Authorization(t *testing.T, s Sample, key string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	token := Issue(h.Router.Tokens, authtoken.Bearer, "key:"+id, row.CreatedIndex, time.Hour)
+	token := Issue(h.Router.Tokens, credential.Bearer, "key:"+id, row.CreatedIndex, time.Hour)
 	return "Bearer " + token
 }
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"example.com/belfry/api"
-	"example.com/belfry/api/internal/authtoken"
+	"example.com/belfry/api/internal/credential"
 	"example.com/belfry/fsm/model"
 )
 
@@ -50,7 +50,7 @@ func (p *FakeProvider) Identify(context.Context, model.Secret, string, string) (
 
 // sampleCode is a request that finishes a sign-in on a harness with default options.
 func sampleCode() string {
-	signer := authtoken.Signer{
+	signer := credential.Signer{
 		Keys: func() [][]byte { return [][]byte{bytes.Repeat([]byte("k"), ShortestTokenKey)} },
 		Now:  func() time.Time { return time.Date(2026, 11, 23, 10, 0, 0, 0, time.UTC) },
 	}

@@ -19,7 +19,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"example.com/belfry/api"
-	"example.com/belfry/api/internal/authtoken"
+	"example.com/belfry/api/internal/credential"
 	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
@@ -260,13 +260,13 @@ func MustPrefixes(list ...string) []netip.Prefix {
 }
 
 // Issue makes a token of subject ("key:<id>" or "user:<name>") whose row was created at generation.
-func Issue(s *authtoken.Signer, kind, subject string, generation uint64, ttl time.Duration) string {
-	return s.Issue(authtoken.Claims{Kind: kind, Subject: subject, Generation: generation}, ttl)
+func Issue(s *credential.Signer, kind, subject string, generation uint64, ttl time.Duration) string {
+	return s.Issue(credential.Claims{Kind: kind, Subject: subject, Generation: generation}, ttl)
 }
 
 // Signer signs with a key that the server does not have.
-func (h *Harness) Signer(key []byte) *authtoken.Signer {
-	return &authtoken.Signer{Keys: func() [][]byte { return [][]byte{key} }, Now: h.Options.Now}
+func (h *Harness) Signer(key []byte) *credential.Signer {
+	return &credential.Signer{Keys: func() [][]byte { return [][]byte{key} }, Now: h.Options.Now}
 }
 
 // Rebuilt is h with a new server over the same state, with other options.

@@ -14,7 +14,7 @@ import (
 
 	"example.com/belfry/api"
 	"example.com/belfry/api/client"
-	"example.com/belfry/api/internal/passhash"
+	"example.com/belfry/api/internal/credential"
 	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
@@ -296,7 +296,7 @@ func SampleHarness(t *testing.T) *Harness {
 }
 
 // SampleHash is the hash of Password, computed once.
-var SampleHash = sync.OnceValue(func() string { return passhash.Hash(Canary + "-password") })
+var SampleHash = sync.OnceValue(func() string { return credential.HashPassword(Canary + "-password") })
 
 // Send makes the sample's request with an Authorization header, "" for none.
 func (h *Harness) Send(t *testing.T, r *rest.Route, s Sample, authorization, remote string) *httptest.ResponseRecorder {

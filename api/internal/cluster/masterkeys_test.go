@@ -8,7 +8,7 @@ import (
 	"example.com/belfry/api"
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/apitest"
-	"example.com/belfry/api/internal/authtoken"
+	"example.com/belfry/api/internal/credential"
 	"example.com/belfry/fsm/model"
 )
 
@@ -48,7 +48,7 @@ func TestToken_keys(t *testing.T) {
 	one, two := bytes.Repeat([]byte("1"), apitest.ShortestTokenKey), bytes.Repeat([]byte("2"), apitest.ShortestTokenKey)
 	keys := [][]byte{one}
 	h := apitest.New(t, func(o *api.Options) { o.TokenKeys = func() [][]byte { return keys } })
-	bearer := func() string { return apitest.Issue(h.Router.Tokens, authtoken.Bearer, "key:k", 1, time.Hour) }
+	bearer := func() string { return apitest.Issue(h.Router.Tokens, credential.Bearer, "key:k", 1, time.Hour) }
 	counts := func(token string) bool { _, ok := h.Router.Tokens.Parse(token); return ok }
 	old := bearer()
 	keys = [][]byte{two, one}

@@ -12,7 +12,6 @@ import (
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/rest"
-	"example.com/belfry/api/internal/submission"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/fsm/model"
@@ -130,7 +129,7 @@ func (h *eventHandler) publish(r *rest.Request, es []*event.Event) ([]event.Rece
 }
 
 // formOf finds the format of a post's body in its headers and query.
-func formOf(r *rest.Request) (in submission.Post, _ error) {
+func formOf(r *rest.Request) (in submission, _ error) {
 	if vs := r.Query[rest.ParamHandling]; len(vs) > 1 || len(vs) == 1 && vs[0] != rest.HandlingLenient && vs[0] != "strict" {
 		return in, model.Invalid(rest.ParamHandling, "must be strict or lenient")
 	}
@@ -156,7 +155,7 @@ func formOf(r *rest.Request) (in submission.Post, _ error) {
 }
 
 // read reads the body in the form that the headers tell, and checks its events.
-func (h *eventHandler) read(r *rest.Request, turn *intakeTurn) (submission.Post, error) {
+func (h *eventHandler) read(r *rest.Request, turn *intakeTurn) (submission, error) {
 	in, err := formOf(r)
 	if err != nil {
 		return in, err
@@ -198,7 +197,7 @@ func (h *eventHandler) options(r *rest.Request) event.Options {
 
 // checkStrictly checks a strict post, and returns its first fault. Metrics, health and the log get all of its
 // faults.
-func (h *eventHandler) checkStrictly(r *rest.Request, in *submission.Post, body []byte) (err error) {
+func (h *eventHandler) checkStrictly(r *rest.Request, in *submission, body []byte) (err error) {
 	o := h.options(r)
 	in.Events, err = decodeCurrent(r, func(c *model.Catalogue) ([]*event.Event, error) {
 		o.Catalogue = c
@@ -231,12 +230,12 @@ func (h *eventHandler) checkStrictly(r *rest.Request, in *submission.Post, body 
 //
 // INV api-rejected-for-good: the sender drops a rejected event, so none is rejected by a state that
 // lacks an answered change, or for the credentials or account of its request.
-func (h *eventHandler) checkLeniently(r *rest.Request, in *submission.Post, body []byte) error {
+func (h *eventHandler) checkLeniently(r *rest.Request, in *submission, body []byte) error {
 	if err := r.Refresh(); err != nil {
 		return err
 	}
 	if in.Form == event.FormNDJSON {
-		if body = submission.ForwardedLines(body); len(body) == 0 {
+		if body = forwardedLines(body); len(body) == 0 {
 			return nil
 		}
 	}
@@ -264,7 +263,7 @@ func (h *eventHandler) checkLeniently(r *rest.Request, in *submission.Post, body
 }
 
 // checkEach decodes the body and finds the fault of each event.
-func (h *eventHandler) checkEach(look *rest.AccountLookup, in *submission.Post, body []byte) (err error) {
+func (h *eventHandler) checkEach(look *rest.AccountLookup, in *submission, body []byte) (err error) {
 	r := look.Request
 	o := h.options(r)
 	o.Catalogue = r.Catalogue()

@@ -13,7 +13,6 @@ import (
 	"example.com/belfry/api/internal/fairshare"
 	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/api/internal/strictjson"
-	"example.com/belfry/api/internal/submission"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -115,7 +114,7 @@ func (h *watchHandler) decodeMatch(r *rest.Request, b []byte) (*event.Event, err
 		return nil, eventError(err)
 	}
 	if err := r.CheckEventAccounts(es); err != nil {
-		return nil, (&submission.Post{Single: true}).Repoint(err)
+		return nil, (&submission{Single: true}).Repoint(err)
 	}
 	return es[0], h.overrides.checkAll(es, true)
 }

@@ -1,5 +1,6 @@
 // Package fairshare divides a node's limited resources among accounts, so that none can starve the
-// others: [Slots] for long-running work, [Bytes] for memory, and [Answers] for costly queries.
+// others: [Slots] for long-running work, [Bytes] for memory, [Answers] for costly queries, [Buckets] for
+// request rates and [Logins] for failed sign-ins. Its state is bounded and local to a node.
 package fairshare
 
 import (

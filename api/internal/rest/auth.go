@@ -11,9 +11,8 @@ import (
 	"unicode/utf8"
 
 	"example.com/belfry/api/client"
-	"example.com/belfry/api/internal/authtoken"
-	"example.com/belfry/api/internal/passhash"
-	"example.com/belfry/api/internal/ratelimit"
+	"example.com/belfry/api/internal/credential"
+	"example.com/belfry/api/internal/fairshare"
 	"example.com/belfry/fsm/model"
 )
 
@@ -33,7 +32,7 @@ type Caller struct {
 	// passwordHash is set when a password was used: the stored one that it fits.
 	passwordHash string
 	// Claims is set when a session or bearer token was used.
-	Claims *authtoken.Claims
+	Claims *credential.Claims
 	// Portal is set when a portal link has opened the session.
 	Portal client.PortalSession
 }
@@ -68,23 +67,23 @@ type Authenticator struct {
 	reader    ConfigReader
 	portal    PortalLinks
 	newcomers *newcomers
-	tokens    *authtoken.Signer
-	Passwords *passhash.Checker
+	tokens    *credential.Signer
+	Passwords *credential.Passwords
 	signOuts  *SignOuts
-	logins    *ratelimit.Logins
+	logins    *fairshare.Logins
 	// guesses slows down guessing while wrong passwords are answered with 503. They
 	// may be right ones, which must not be locked out once the node has caught up.
-	guesses *ratelimit.Logins
+	guesses *fairshare.Logins
 	now     func() time.Time
 	// SignIns is told of every sign-in that is no request with Basic authentication.
 	SignIns       *SignIns
 	issuer        string
 	providerOnly  bool
-	providerSteps *ratelimit.Buckets
+	providerSteps *fairshare.Buckets
 }
 
-func newAuthenticator(o Options, t *authtoken.Signer, out *SignOuts, in *SignIns) (*Authenticator, error) {
-	p, err := passhash.NewChecker(maxPasswordHashes, o.Now)
+func newAuthenticator(o Options, t *credential.Signer, out *SignOuts, in *SignIns) (*Authenticator, error) {
+	p, err := credential.NewPasswords(maxPasswordHashes, o.Now)
 	if err != nil {
 		return nil, err
 	}
@@ -93,7 +92,7 @@ func newAuthenticator(o Options, t *authtoken.Signer, out *SignOuts, in *SignIns
 		reader: o.Reader, portal: o.PortalLinks, newcomers: n, tokens: t, Passwords: p, signOuts: out,
 		logins: newLoginGuard(o.Now), guesses: newLoginGuard(o.Now), now: o.Now,
 		SignIns: in, issuer: o.SingleSignOn.Issuer, providerOnly: o.SingleSignOn.Only,
-		providerSteps: ratelimit.NewBuckets(ratelimit.Options{Quota: ProviderSteps, Seconds: 60, Size: maxRateBuckets, Now: o.Now}),
+		providerSteps: fairshare.NewBuckets(fairshare.BucketOptions{Quota: ProviderSteps, Seconds: 60, Size: maxRateBuckets, Now: o.Now}),
 	}, nil
 }
 
@@ -107,7 +106,7 @@ func (a *Authenticator) authenticate(r *Request) error {
 	if !ok {
 		return Unauthorized()
 	}
-	if scheme == schemeBearer && len(cred) >= MinAdminKey && !authtoken.WellFormed(cred) {
+	if scheme == schemeBearer && len(cred) >= MinAdminKey && !credential.WellFormed(cred) {
 		scheme = schemeApp // most SDKs and tools send API keys this way
 	}
 	var c Caller
@@ -288,7 +287,7 @@ func (a *Authenticator) localPassword(ctx context.Context, remote netip.Addr, us
 	if !known {
 		stored = ""
 	}
-	ok, err := a.Passwords.Check(ctx, ratelimit.Network(remote).String(), username, password, stored)
+	ok, err := a.Passwords.Check(ctx, fairshare.Network(remote).String(), username, password, stored)
 	if err != nil {
 		return model.User{}, err
 	}
@@ -313,10 +312,10 @@ func (a *Authenticator) byToken(ctx context.Context, scheme, token string, remot
 
 func (a *Authenticator) localToken(ctx context.Context, scheme, token string, remote netip.Addr) (Caller, error) {
 	cl, ok := a.tokens.Parse(token)
-	if !ok && authtoken.Unexpired(token, a.now()) {
+	if !ok && credential.Unexpired(token, a.now()) {
 		return Caller{}, errNotKnown
 	}
-	if !ok || (scheme == schemeSession) != (cl.Kind == authtoken.Session) || a.reader.TokenRevoked(cl.ID) {
+	if !ok || (scheme == schemeSession) != (cl.Kind == credential.Session) || a.reader.TokenRevoked(cl.ID) {
 		return Caller{}, Unauthorized()
 	}
 	var c Caller
@@ -383,7 +382,7 @@ func (a *Authenticator) PortalLink(ctx context.Context, id string) (model.Portal
 }
 
 // byPortal is the caller of a portal session, as long as its link holds.
-func (a *Authenticator) byPortal(ctx context.Context, id string, cl *authtoken.Claims) (Caller, error) {
+func (a *Authenticator) byPortal(ctx context.Context, id string, cl *credential.Claims) (Caller, error) {
 	l, err := a.PortalLink(ctx, id)
 	if err != nil {
 		return Caller{}, UnauthorizedUnlessUnavailable(err)

@@ -9,7 +9,7 @@ import (
 	"net/http"
 	"strings"
 
-	"example.com/belfry/api/internal/ratelimit"
+	"example.com/belfry/api/internal/fairshare"
 	"example.com/belfry/fsm/model"
 )
 
@@ -29,7 +29,7 @@ func (c *countedBody) Read(p []byte) (int, error) {
 	}
 	if c.key == "" {
 		if c.key = c.r.Caller.Account; c.key == "" {
-			c.key = ratelimit.Network(c.r.Caller.Remote).String()
+			c.key = fairshare.Network(c.r.Caller.Remote).String()
 		}
 	}
 	if !c.r.router.bodies.Take(c.key, int64(n)) {

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"example.com/belfry/api/internal/fairshare"
-	"example.com/belfry/api/internal/ratelimit"
 	"example.com/belfry/fsm/model"
 )
 
@@ -41,9 +40,9 @@ func (r *Request) AccountNames() []AccountName { return r.accountNames() }
 
 func (s *Router) SetBodies(b *fairshare.Bytes) { s.bodies = b }
 
-func (a *Authenticator) Logins() *ratelimit.Logins { return a.logins }
+func (a *Authenticator) Logins() *fairshare.Logins { return a.logins }
 
-func (l *RateLimits) Certificates() *ratelimit.Buckets { return l.certificates }
+func (l *RateLimits) Certificates() *fairshare.Buckets { return l.certificates }
 
 func (ex *Exporter) SetSlots(each, all int) {
 	ex.slots = fairshare.NewSlots("export", exportRemedy, each, all)

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/belfry/api/internal/authtoken"
+	"example.com/belfry/api/internal/credential"
 	"example.com/belfry/fsm/model"
 )
 
@@ -21,7 +21,7 @@ type Lister struct {
 	reader       ConfigReader
 	health       EventHealth
 	destinations Destinations
-	tokens       *authtoken.Signer
+	tokens       *credential.Signer
 	turns        *model.Turns // of sorting
 }
 

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"example.com/belfry/api/internal/ratelimit"
+	"example.com/belfry/api/internal/fairshare"
 	"example.com/belfry/fsm/model"
 )
 
@@ -56,14 +56,14 @@ var errNotKnown = errors.New("the credentials are not known")
 type newcomers struct {
 	reader    ConfigReader
 	cluster   Cluster
-	each, all *ratelimit.Buckets
+	each, all *fairshare.Buckets
 }
 
 func newNewcomers(o Options) *newcomers {
 	return &newcomers{
 		reader: o.Reader, cluster: o.Cluster,
-		each: ratelimit.NewBuckets(ratelimit.Options{Quota: subjectLooks, Seconds: 1, Size: maxRateBuckets, Now: o.Now}),
-		all:  ratelimit.NewBuckets(ratelimit.Options{Quota: nodeLooks, Seconds: 1, Size: 1, Now: o.Now}),
+		each: fairshare.NewBuckets(fairshare.BucketOptions{Quota: subjectLooks, Seconds: 1, Size: maxRateBuckets, Now: o.Now}),
+		all:  fairshare.NewBuckets(fairshare.BucketOptions{Quota: nodeLooks, Seconds: 1, Size: 1, Now: o.Now}),
 	}
 }
 

@@ -6,7 +6,7 @@ import (
 
 	"example.com/belfry/api"
 	"example.com/belfry/api/internal/apitest"
-	"example.com/belfry/api/internal/authtoken"
+	"example.com/belfry/api/internal/credential"
 	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/fsm/model"
 )
@@ -30,8 +30,8 @@ func TestStarting_cannotTell(t *testing.T) {
 	for range rest.NodeLooks + 1 {
 		for _, authorization := range []string{
 			key, session, bearer, apitest.BasicOf("ana", "of a user that is not here"), apitest.BasicOf("ben", "changed elsewhere"),
-			"Bearer " + apitest.Issue(h.Signer([]byte("a key that the state holds")), authtoken.Bearer, "key:"+id, 1, time.Hour),
-			"IBSSO " + apitest.Issue(h.Router.Tokens, authtoken.Session, "user:ben", ben.CreatedIndex+5, time.Hour),
+			"Bearer " + apitest.Issue(h.Signer([]byte("a key that the state holds")), credential.Bearer, "key:"+id, 1, time.Hour),
+			"IBSSO " + apitest.Issue(h.Router.Tokens, credential.Session, "user:ben", ben.CreatedIndex+5, time.Hour),
 		} {
 			show(t, h, authorization, 503)
 		}
@@ -44,11 +44,11 @@ func TestStarting_known(t *testing.T) {
 	t.Parallel()
 	h := apitest.UserHarness(t)
 	ana := apitest.Must(h.Config.User("ana"))
-	expired := "IBSSO " + apitest.Issue(h.Router.Tokens, authtoken.Session, "user:ana", ana.CreatedIndex, time.Second)
+	expired := "IBSSO " + apitest.Issue(h.Router.Tokens, credential.Session, "user:ana", ana.CreatedIndex, time.Second)
 	h.Advance(time.Minute)
 	starting(h)
 	for authorization, status := range map[string]int{
-		"App " + apitest.KeyRead: 200, apitest.BasicOf("ana", apitest.Password): 200, "IBSSO " + apitest.Issue(h.Router.Tokens, authtoken.Session, "user:ana", ana.CreatedIndex, time.Hour): 200,
+		"App " + apitest.KeyRead: 200, apitest.BasicOf("ana", apitest.Password): 200, "IBSSO " + apitest.Issue(h.Router.Tokens, credential.Session, "user:ana", ana.CreatedIndex, time.Hour): 200,
 		"App " + apitest.KeyOff: 401, "App " + apitest.KeyExpired: 401, expired: 401, "Bearer no-token": 401, "Basic ?": 401, "Other x": 401,
 	} {
 		show(t, h, authorization, status)

@@ -9,7 +9,7 @@ import (
 
 	"example.com/belfry/api"
 	"example.com/belfry/api/internal/apitest"
-	"example.com/belfry/api/internal/authtoken"
+	"example.com/belfry/api/internal/credential"
 	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/fsm/model"
 )
@@ -19,10 +19,10 @@ import (
 func lagging(t *testing.T) (h *apitest.Harness, key, session, bearer string) {
 	t.Helper()
 	h = apitest.UserHarness(t)
-	session = "IBSSO " + apitest.Issue(h.Router.Tokens, authtoken.Session, "user:ana", apitest.Must(h.Config.User("ana")).CreatedIndex, time.Hour)
+	session = "IBSSO " + apitest.Issue(h.Router.Tokens, credential.Session, "user:ana", apitest.Must(h.Config.User("ana")).CreatedIndex, time.Hour)
 	id, _ := api.HashKey(apitest.KeyRead)
 	row := apitest.Must(h.Config.Key(id))
-	bearer = "Bearer " + apitest.Issue(h.Router.Tokens, authtoken.Bearer, "key:"+id, row.CreatedIndex, time.Hour)
+	bearer = "Bearer " + apitest.Issue(h.Router.Tokens, credential.Bearer, "key:"+id, row.CreatedIndex, time.Hour)
 	ana := apitest.Must(h.Config.User("ana"))
 	delete(h.Config.Keys, id)
 	delete(h.Config.Users, "ana")
@@ -71,7 +71,7 @@ func TestNewcomer_notAsked(t *testing.T) {
 	for name, authorization := range map[string]string{
 		"disabled": "App " + apitest.KeyOff, "expired": "App " + apitest.KeyExpired, "from elsewhere": "App " + apitest.KeyElse,
 		"wrong password": apitest.BasicOf("ana", "wrong"), "unknown user": apitest.BasicOf("ben", "wrong"),
-		"forged token": "Bearer " + apitest.Issue(h.Signer(make([]byte, apitest.ShortestTokenKey)), authtoken.Bearer, "key:k", 1, time.Hour),
+		"forged token": "Bearer " + apitest.Issue(h.Signer(make([]byte, apitest.ShortestTokenKey)), credential.Bearer, "key:k", 1, time.Hour),
 	} {
 		show(t, h, authorization, 401)
 		if n := h.Cluster.Linearized; n != 0 {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"example.com/belfry/api/internal/apitest"
-	"example.com/belfry/api/internal/passhash"
+	"example.com/belfry/api/internal/credential"
 )
 
 // At most as many passwords as the queue holds are worked on or wait; one more
@@ -17,7 +17,7 @@ func TestPasswords_queue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := apitest.UserHarness(t)
 		release := make(chan struct{})
-		for i := range passhash.QueueSize { // each of another network
+		for i := range credential.PasswordQueueSize { // each of another network
 			go func() {
 				done, err := h.Router.Auth.Passwords.Acquire(t.Context(), fmt.Sprintf("%d", i))
 				if err != nil {

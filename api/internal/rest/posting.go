@@ -3,9 +3,9 @@ package rest
 import (
 	"cmp"
 	"net/http"
+	"strconv"
 	"strings"
 
-	"example.com/belfry/api/internal/submission"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
@@ -22,7 +22,7 @@ func (r *Request) countRefusal(e *model.Error) {
 		return
 	}
 	var about string
-	if i, _, ok := submission.CutPlace(e.Field); ok && i < len(r.Posted) && r.Posted[i] != nil {
+	if i, _, ok := CutPlace(e.Field); ok && i < len(r.Posted) && r.Posted[i] != nil {
 		about = r.Posted[i].Account
 	}
 	told := map[string]bool{}
@@ -64,7 +64,7 @@ func (r *Request) postingOf() Posting {
 	if !r.Route.Posts {
 		return Posting{}
 	}
-	handling := cmp.Or(r.Query.Get(ParamHandling), submission.Preference(r.HTTP.Header["Prefer"], ParamHandling))
+	handling := cmp.Or(r.Query.Get(ParamHandling), Preference(r.HTTP.Header["Prefer"], ParamHandling))
 	if !strings.EqualFold(handling, HandlingLenient) {
 		return Posting{}
 	}
@@ -189,4 +189,11 @@ func (r *Request) reportRejection(x event.Rejection, kind string, more ...any) {
 		"account", cmp.Or(x.PostedFor, x.Account), "actor", r.Caller.Actor.Name, "events", x.Events, "field", x.Field, "reason", x.Reason,
 		"left_out_before", leftOut, "requestId", r.ID,
 	}, more...)...)
+}
+
+// CutPlace splits a pointer into the position of an event and the rest.
+func CutPlace(pointer string) (i int, rest string, ok bool) {
+	place, _, _ := strings.Cut(strings.TrimPrefix(pointer, "/"), "/")
+	i, err := strconv.Atoi(place)
+	return i, strings.TrimPrefix(pointer, "/"+place), err == nil && i >= 0
 }

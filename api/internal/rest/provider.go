@@ -1,7 +1,7 @@
 package rest
 
 import (
-	"example.com/belfry/api/internal/ratelimit"
+	"example.com/belfry/api/internal/fairshare"
 	"example.com/belfry/fsm/model"
 )
 
@@ -11,7 +11,7 @@ const ProviderSteps = 240
 
 // AllowProviderStep counts a request against ProviderSteps.
 func (a *Authenticator) AllowProviderStep(r *Request) error {
-	if wait := a.providerSteps.Take(ratelimit.Network(r.Caller.Remote).String()); wait > 0 {
+	if wait := a.providerSteps.Take(fairshare.Network(r.Caller.Remote).String()); wait > 0 {
 		return tooMany(wait, "too many sign-ins from this address: try again later")
 	}
 	return nil

@@ -7,26 +7,26 @@ import (
 	"strings"
 	"time"
 
-	"example.com/belfry/api/internal/ratelimit"
+	"example.com/belfry/api/internal/fairshare"
 	"example.com/belfry/fsm/model"
 )
 
 // RateLimits holds the token buckets of callers and accounts. They are local
 // to the node.
 type RateLimits struct {
-	certificates, tests, callers *ratelimit.Buckets
+	certificates, tests, callers *fairshare.Buckets
 	usual                        int // requests per second of a caller without a rate
 }
 
 func newRateLimits(l Limits, now func() time.Time) *RateLimits {
-	buckets := func(name string, quota, seconds int) *ratelimit.Buckets {
-		return ratelimit.NewBuckets(ratelimit.Options{Name: name, Quota: quota, Seconds: seconds, Size: maxRateBuckets, Now: now})
+	buckets := func(name string, quota, seconds int) *fairshare.Buckets {
+		return fairshare.NewBuckets(fairshare.BucketOptions{Name: name, Quota: quota, Seconds: seconds, Size: maxRateBuckets, Now: now})
 	}
 	return &RateLimits{buckets("certificates", l.CertificateRequests, 60), buckets("tests", l.TestEvents, 60), buckets("requests", l.KeyRequests, 1), l.KeyRequests}
 }
 
-func newLoginGuard(now func() time.Time) *ratelimit.Logins {
-	return ratelimit.NewLogins(maxFailedLogins, failedLoginWindow, maxRateBuckets, now)
+func newLoginGuard(now func() time.Time) *fairshare.Logins {
+	return fairshare.NewLogins(maxFailedLogins, failedLoginWindow, maxRateBuckets, now)
 }
 
 // allow counts a request of the caller, and tells in h what is left.

@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/labstack/echo/v4"
 
-	"example.com/belfry/api/internal/authtoken"
+	"example.com/belfry/api/internal/credential"
 	"example.com/belfry/api/internal/fairshare"
 	"example.com/belfry/fsm/model"
 )
@@ -22,7 +22,7 @@ import (
 // fields are the services that handlers share.
 type Router struct {
 	Auth     *Authenticator
-	Tokens   *authtoken.Signer
+	Tokens   *credential.Signer
 	SignOuts *SignOuts
 	Audit    *AccessAudit
 	Rates    *RateLimits
@@ -49,7 +49,7 @@ type Router struct {
 func NewRouter(o Options) (*Router, error) {
 	s := &Router{o: o, log: o.Logger.Named("api"), echo: echo.New(), byPath: map[string]*Route{}, refusals: model.Seldom[refusedFor]{Pause: RefusalPause}}
 	s.RefusalLog = &RefusalLog{log: s.log, now: o.Now}
-	s.Tokens = &authtoken.Signer{Keys: o.TokenKeys, Now: o.Now}
+	s.Tokens = &credential.Signer{Keys: o.TokenKeys, Now: o.Now}
 	s.SignOuts = newSignOuts(o, s.log)
 	s.Audit = newAccessAudit(o, s.log)
 	var err error

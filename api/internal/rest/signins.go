@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"example.com/belfry/api/internal/ratelimit"
+	"example.com/belfry/api/internal/fairshare"
 	"example.com/belfry/fsm/model"
 )
 
@@ -29,15 +29,15 @@ const (
 // recorded by name.
 type SignIns struct {
 	audit              *AccessAudit
-	sessions, programs *ratelimit.Buckets
+	sessions, programs *fairshare.Buckets
 	failures           model.Seldom[string]
 	now                func() time.Time
 	log                *RefusalLog
 }
 
 func newSignIns(o Options, audit *AccessAudit, log *RefusalLog) *SignIns {
-	pace := func(records int, window time.Duration) *ratelimit.Buckets {
-		return ratelimit.NewBuckets(ratelimit.Options{Quota: records, Seconds: int(window.Seconds()), Size: maxRateBuckets, Now: o.Now})
+	pace := func(records int, window time.Duration) *fairshare.Buckets {
+		return fairshare.NewBuckets(fairshare.BucketOptions{Quota: records, Seconds: int(window.Seconds()), Size: maxRateBuckets, Now: o.Now})
 	}
 	return &SignIns{
 		audit: audit, sessions: pace(SessionRecords, SessionWindow), programs: pace(1, ProgramPause),
@@ -51,8 +51,8 @@ func (s *SignIns) Session(r *Request, u model.User) { s.record(r, UserCaller(u),
 // Token records that k was exchanged for a token, which is also how a key signs in to the console.
 func (s *SignIns) Token(r *Request, k model.Key) { s.record(r, keyCaller(k), s.programs) }
 
-func (s *SignIns) record(r *Request, c Caller, pace *ratelimit.Buckets) {
-	if pace.Take(ratelimit.Network(r.Caller.Remote).String()+" "+c.Actor.Name) > 0 {
+func (s *SignIns) record(r *Request, c Caller, pace *fairshare.Buckets) {
+	if pace.Take(fairshare.Network(r.Caller.Remote).String()+" "+c.Actor.Name) > 0 {
 		return
 	}
 	kind, name, _ := strings.Cut(c.Actor.Name, ":")

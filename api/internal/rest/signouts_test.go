@@ -10,7 +10,7 @@ import (
 
 	"example.com/belfry/api"
 	"example.com/belfry/api/internal/apitest"
-	"example.com/belfry/api/internal/authtoken"
+	"example.com/belfry/api/internal/credential"
 	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/fsm/model"
 )
@@ -25,7 +25,7 @@ func TestSession_endsForGood(t *testing.T) {
 	first := apitest.SignIn(t, h, "ana")
 	renewed := "IBSSO " + h.Renewed(t, first)
 	u := apitest.Must(h.Config.User("ana"))
-	released := "IBSSO " + apitest.Issue(h.Router.Tokens, authtoken.Session, "user:ana", u.CreatedIndex, time.Hour)
+	released := "IBSSO " + apitest.Issue(h.Router.Tokens, credential.Session, "user:ana", u.CreatedIndex, time.Hour)
 	for _, token := range []string{first, renewed, released} {
 		other.With(t, token, 200)
 	}

@@ -4,8 +4,8 @@ import (
 	"net/http"
 	"time"
 
+	"example.com/belfry/api/certfile"
 	"example.com/belfry/api/client"
-	"example.com/belfry/api/internal/certparse"
 	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/fsm/model"
 )
@@ -132,7 +132,7 @@ func (h *certificateHandler) uploadCertificate(r *rest.Request) error {
 	if err := r.Decode(&in); err != nil {
 		return err
 	}
-	u, err := h.drafts.readCertificate(r, new(certparse.Reader), in.CertificateID, in.Content, in.Passphrase)
+	u, err := h.drafts.readCertificate(r, new(certfile.Reader), in.CertificateID, in.Content, in.Passphrase)
 	if err != nil {
 		return err
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"example.com/belfry/api/internal/certparse"
+	"example.com/belfry/api/certfile"
 	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/fsm/model"
 )
@@ -17,7 +17,7 @@ type upload struct {
 }
 
 // readCertificate reads the members of a new certificate. PEM is also taken as it is, without Base64.
-func (dr *drafter) readCertificate(r *rest.Request, files *certparse.Reader, certificateID, text string, phrase model.Secret) (upload, error) {
+func (dr *drafter) readCertificate(r *rest.Request, files *certfile.Reader, certificateID, text string, phrase model.Secret) (upload, error) {
 	var v model.Violations
 	rest.CheckNewID(&v, "certificateId", certificateID)
 	if certificateID == "status" || certificateID == "test" {
@@ -25,14 +25,14 @@ func (dr *drafter) readCertificate(r *rest.Request, files *certparse.Reader, cer
 	}
 	content, ok := []byte(text), true
 	if !strings.Contains(text, "-----BEGIN ") {
-		content, ok = certparse.DecodeBase64(strings.Join(strings.Fields(text), ""))
+		content, ok = certfile.DecodeBase64(strings.Join(strings.Fields(text), ""))
 	}
 	if !ok {
-		v.Add(certparse.MemberContent, "must be a PEM or PKCS#12 file in Base64")
+		v.Add(certfile.MemberContent, "must be a PEM or PKCS#12 file in Base64")
 	}
-	passphrase, ok := certparse.DecodeBase64(phrase.Reveal())
+	passphrase, ok := certfile.DecodeBase64(phrase.Reveal())
 	if !ok {
-		v.Add(certparse.MemberPassphrase, "must be Base64")
+		v.Add(certfile.MemberPassphrase, "must be Base64")
 	}
 	if err := v.Err(); err != nil {
 		return upload{}, err

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/belfry/api/certfile"
 	"example.com/belfry/api/client"
-	"example.com/belfry/api/internal/certparse"
 	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/api/internal/wire"
 	"example.com/belfry/fsm/model"
@@ -23,7 +23,7 @@ type declared struct {
 	changes []model.ObjectChange
 	// catalogue is as it will be after the changes.
 	catalogue *model.Catalogue
-	files     certparse.Reader
+	files     certfile.Reader
 	v         model.Violations
 	err       error // of the store
 }
@@ -152,7 +152,7 @@ func (d *declared) certificate(at string, in declaredCertificate) {
 		return
 	}
 	if exists {
-		if !certparse.SameChain(u.Certificate.ChainPEM, old.ChainPEM) {
+		if !certfile.SameChain(u.Certificate.ChainPEM, old.ChainPEM) {
 			d.v.Add(at+".certificateContent", "differs from the stored certificate, which cannot be changed: give the new certificate a new id and use that in the profiles")
 		}
 		return

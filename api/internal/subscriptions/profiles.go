@@ -7,8 +7,8 @@ import (
 	"reflect"
 	"slices"
 
+	"example.com/belfry/api/certfile"
 	"example.com/belfry/api/client"
-	"example.com/belfry/api/internal/certparse"
 	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/api/internal/strictjson"
 	"example.com/belfry/api/internal/wire"
@@ -328,7 +328,7 @@ func (dr *drafter) profileMembers(r *rest.Request, in profileIn, old model.Profi
 	if cas := emptyIsNull(in.CACertificates); cas.Set {
 		p.CACertificates = model.Null[[]model.CACertificate]()
 		if rest.Given(cas) {
-			parsed, err := certparse.ParseCAs(cas.Value)
+			parsed, err := certfile.ParseCAs(cas.Value)
 			if err != nil {
 				v.Add(prefix+"caCertificates", "%s", err.Error())
 			}
@@ -392,7 +392,7 @@ func profileWire(p model.Profile) profileOut {
 	e := p.Effective()
 	out := profileOut{ProfileID: p.ID, Webhook: webhookOut{NotifyURL: e.URL, ContentType: e.ContentType}, Profile: client.Profile{
 		Delivery: p.Delivery, Temporary: p.Temporary, ClientCertificateID: p.CertificateID, EnabledSSLProtocols: p.EnabledSSLProtocols, Headers: p.Headers,
-		Transform: p.Transform, Ordering: string(p.Ordering), DisabledReason: p.DisabledReason, Paused: p.Paused, CACertificates: certparse.EncodeCAs(p.CACertificates),
+		Transform: p.Transform, Ordering: string(p.Ordering), DisabledReason: p.DisabledReason, Paused: p.Paused, CACertificates: certfile.EncodeCAs(p.CACertificates),
 	}}
 	for _, f := range wire.PlainFields {
 		f.Shown(&out.Profile).Set(f.Of(&e))

@@ -8,7 +8,6 @@ import (
 	"example.com/belfry/api/client"
 	"example.com/belfry/cluster/drain"
 	"example.com/belfry/cmd/internal/node/diskguard"
-	"example.com/belfry/cmd/internal/node/drift"
 	"example.com/belfry/cmd/internal/node/fleet"
 )
 
@@ -35,8 +34,8 @@ func (n *Node) serveFleet(ready, warnings []api.Check) *fleet.Fleet {
 }
 
 // compareSettings starts to compare the shared settings with those of the other nodes.
-func (n *Node) compareSettings() *drift.Watch {
-	w := drift.New(drift.Options{NodeID: n.cfg.NodeID, Settings: n.cfg.Shared(), Caller: n.cluster.Caller(), Peers: n.members.others, Registerer: n.reg, Logger: n.log})
+func (n *Node) compareSettings() *fleet.Drift {
+	w := fleet.NewDrift(fleet.DriftOptions{NodeID: n.cfg.NodeID, Settings: n.cfg.Shared(), Caller: n.cluster.Caller(), Peers: n.members.others, Registerer: n.reg, Logger: n.log})
 	n.handle(w.Handlers())
 	n.run("comparison of settings", w.Run)
 	return w

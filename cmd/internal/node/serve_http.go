@@ -17,8 +17,6 @@ import (
 	"example.com/belfry/api"
 	"example.com/belfry/api/console"
 	"example.com/belfry/api/forwarded"
-	"example.com/belfry/api/hsts"
-	"example.com/belfry/api/signouts"
 	"example.com/belfry/cmd/internal/node/consistency"
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/cmd/internal/node/destination"
@@ -131,7 +129,7 @@ func (n *Node) serveHTTP() error {
 		Puller:      tenant.Puller{Config: queries.Config, Next: n.servePulls()},
 
 		PortalLinks: portalLinks{n.writer, n.store}, PortalOrigin: n.cfg.PortalURL,
-		SingleSignOn: signOn, SignOuts: signouts.In(n.cfg.DataDir), DeletedAuditAge: n.cfg.DeletedAuditAge,
+		SingleSignOn: signOn, SignOuts: api.SignOutsIn(n.cfg.DataDir), DeletedAuditAge: n.cfg.DeletedAuditAge,
 		TokenKey:  n.keys.DerivedTokenKey(),
 		TokenKeys: func() [][]byte { return n.keys.TokenKeys(n.cluster.Now()) },
 
@@ -175,7 +173,7 @@ func (n *Node) serveHTTP() error {
 		return err
 	}
 	shutdown := &lifecycle.ShutdownDelay{Delay: n.cfg.ShutdownDelay, DrainTimeout: n.cfg.DrainTimeout}
-	handler := hsts.Handler(shutdown.Handler(withConsole(srv, pages)), n.cfg.HSTSMaxAge, proxies)
+	handler := api.WithHSTS(shutdown.Handler(withConsole(srv, pages)), n.cfg.HSTSMaxAge, proxies)
 	n.watchdog.Add("the API", func(ctx context.Context) { lifecycle.ProbeAPI(ctx, handler) })
 	n.watchdog.Add("the cluster", func(context.Context) { n.cluster.Health() })
 	n.watchdog.Add("the dispatcher", func(ctx context.Context) { _, _ = n.dispatcher.Busy(ctx) })

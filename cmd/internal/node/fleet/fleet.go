@@ -1,5 +1,5 @@
-// Package fleet collects the health and state digests of all nodes, and serves this node's to
-// the others. [New] returns the [Fleet].
+// Package fleet asks all nodes of the cluster about themselves, and answers them for this one. [Fleet]
+// collects their health and state digests, and [Drift] compares their shared settings.
 package fleet
 
 import (
