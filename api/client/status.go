@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"example.com/belfry/fsm/model"
 )
 
 // StatusError describes a response with an HTTP status of 300 or above, for display to people. It
@@ -52,8 +54,6 @@ func oneLine(s string) string {
 		}
 		return r
 	}, s)
-	if len(s) > most {
-		s = s[:most] + "…"
-	}
+	s = model.Shorten(s, most)
 	return cmp.Or(strings.Join(strings.Fields(s), " "), "(no text)")
 }

@@ -21,7 +21,7 @@ func TestStatusError(t *testing.T) {
 		"nothing":                        {503, "", "the server returned 503: (no text)"},
 		"redirect":                       {302, "", "the server returned 302: (no text)"},
 		"a text at the limit":            {500, strings.Repeat("x", 1000), "the server returned 500: " + strings.Repeat("x", 1000)},
-		"a text of one byte too many":    {500, strings.Repeat("x", 1001), "the server returned 500: " + strings.Repeat("x", 1000) + "…"},
+		"a text of one byte too many":    {500, strings.Repeat("x", 1001), "the server returned 500: " + strings.Repeat("x", 1000-len("…")) + "…"},
 	} {
 		c, _ := newScripted(t, Retry{}, []reply{{status: tt.status, body: tt.body}})
 		_, err := c.CreateProfile(t.Context(), Profile{})

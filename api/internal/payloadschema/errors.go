@@ -12,6 +12,8 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6/kind"
 	"golang.org/x/text/language"
 	"golang.org/x/text/message"
+
+	"example.com/belfry/fsm/model"
 )
 
 // MaxErrorText limits the pointer and the reason of an Error, in bytes. Both may quote the input.
@@ -37,7 +39,7 @@ func at(path []string, reason string) *Error {
 	for _, name := range path {
 		pointer.WriteString("/" + escape(name))
 	}
-	return &Error{Pointer: shorten(pointer.String()), Reason: shorten(reason)}
+	return &Error{Pointer: model.Shorten(pointer.String(), MaxErrorText), Reason: model.Shorten(reason, MaxErrorText)}
 }
 
 func escape(name string) string {
@@ -46,15 +48,8 @@ func escape(name string) string {
 
 // before continues the pointer with rest.
 func (e *Error) before(rest string) *Error {
-	e.Pointer = shorten(e.Pointer + rest)
+	e.Pointer = model.Shorten(e.Pointer+rest, MaxErrorText)
 	return e
-}
-
-func shorten(s string) string {
-	if len(s) <= MaxErrorText {
-		return s
-	}
-	return strings.ToValidUTF8(s[:MaxErrorText-len("...")], "") + "..."
 }
 
 // schemaError explains why a schema does not compile.
