@@ -1,7 +1,6 @@
 package client
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -228,43 +227,45 @@ func TestPublisher_waits(t *testing.T) {
 // then waits until his context ends, Close or room.
 func TestPublisher_full(t *testing.T) {
 	t.Parallel()
-	big := bytes.Repeat([]byte("x"), MaxQueuedBytes/4)
-	for name, tt := range map[string]struct {
-		event Event
-		fit   int
-	}{
-		"events": {Event{}, 1 + 5}, // one is on its way
-		"bytes":  {Event{Payload: string(big)}, 3},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			synctest.Test(t, func(t *testing.T) {
-				p, _, got := newPublisher(t, PublisherOptions{MaxBatch: 1, MaxQueued: 5, RetryFor: time.Hour}, func(int, string, []string) reply { return down })
-				for i := range tt.fit {
-					if err := p.Queue(t.Context(), tt.event, got.of(fmt.Sprint(i))); err != nil {
-						t.Fatal(err)
-					}
-					synctest.Wait()
-				}
-				ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-				defer cancel()
-				if err := p.Queue(ctx, tt.event, got.of("late")); model.CodeOf(err) != model.CodeLimit || !errors.Is(err, context.DeadlineExceeded) {
-					t.Errorf("one above: %v", err)
-				}
-				waiting := make(chan error, 1)
-				go func() { waiting <- p.Queue(t.Context(), tt.event, got.of("later")) }()
-				synctest.Wait()
-				ctx, cancel = context.WithTimeout(t.Context(), time.Second)
-				defer cancel()
-				if err := p.Close(ctx); !errors.Is(err, context.DeadlineExceeded) {
-					t.Errorf("Close: %v", err)
-				}
-				if err := <-waiting; !errors.Is(err, ErrClosed) || len(got.codes) != tt.fit {
-					t.Errorf("%v; given up: %v", err, got.codes)
-				}
-			})
-		})
-	}
+	checkFull(t, Event{}, 1+5) // one is on its way
+}
+
+// TestPublisher_fullOfBytes is the same at MaxQueuedBytes.
+//
+//test:long
+func TestPublisher_fullOfBytes(t *testing.T) {
+	t.Parallel()
+	checkFull(t, Event{Payload: strings.Repeat("x", MaxQueuedBytes/4)}, 3)
+}
+
+// checkFull fills a Publisher that no node answers with fit events, and offers it more.
+func checkFull(t *testing.T, e Event, fit int) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		p, _, got := newPublisher(t, PublisherOptions{MaxBatch: 1, MaxQueued: 5, RetryFor: time.Hour}, func(int, string, []string) reply { return down })
+		for i := range fit {
+			if err := p.Queue(t.Context(), e, got.of(fmt.Sprint(i))); err != nil {
+				t.Fatal(err)
+			}
+			synctest.Wait()
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if err := p.Queue(ctx, e, got.of("late")); model.CodeOf(err) != model.CodeLimit || !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("one above: %v", err)
+		}
+		waiting := make(chan error, 1)
+		go func() { waiting <- p.Queue(t.Context(), e, got.of("later")) }()
+		synctest.Wait()
+		ctx, cancel = context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if err := p.Close(ctx); !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("Close: %v", err)
+		}
+		if err := <-waiting; !errors.Is(err, ErrClosed) || len(got.codes) != fit {
+			t.Errorf("%v; given up: %v", err, got.codes)
+		}
+	})
 }
 
 // TestPublisher_givesUp: an event that no node takes is told with the reason.

@@ -3,6 +3,7 @@ package apitest
 import (
 	"cmp"
 	"context"
+	"encoding/base64"
 	"errors"
 	"maps"
 	"net/http/httptest"
@@ -12,9 +13,10 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/crypto/argon2"
+
 	"example.com/belfry/api"
 	"example.com/belfry/api/client"
-	"example.com/belfry/api/internal/credential"
 	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
@@ -295,8 +297,13 @@ func SampleHarness(t *testing.T) *Harness {
 	return h
 }
 
-// SampleHash is the hash of Password, computed once.
-var SampleHash = sync.OnceValue(func() string { return credential.HashPassword(Canary + "-password") })
+// SampleHash is a hash of Password with the least work that argon2id allows. A stored hash names its own
+// parameters, so checking it is as cheap.
+func SampleHash() string {
+	salt, encode := []byte("of the tests"), base64.RawStdEncoding.EncodeToString
+	sum := argon2.IDKey([]byte(Password), salt, 1, 8, 1, 32)
+	return "$argon2id$v=19$m=8,t=1,p=1$" + encode(salt) + "$" + encode(sum)
+}
 
 // Send makes the sample's request with an Authorization header, "" for none.
 func (h *Harness) Send(t *testing.T, r *rest.Route, s Sample, authorization, remote string) *httptest.ResponseRecorder {
