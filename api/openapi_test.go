@@ -127,7 +127,7 @@ func TestDocument_operations(t *testing.T) {
 		if takes := op.Parameters.GetByInAndName("query", "consistency") != nil; takes != r.Linearize {
 			t.Errorf("%s documents consistency: %v, the table reads: %v", what, takes, r.Linearize)
 		}
-		// An operation's first query parameter changes its function in generated clients, so released ones say it in words.
+		// An operation's first query parameter changes its function in generated clients, so existing operations say it in words.
 		if takes := op.Parameters.GetByInAndName("query", rest.ParamAccount) != nil || strings.Contains(op.Description, "?accountId="); takes != (r.Account == rest.ByQuery || r.Account == rest.ByEvent) {
 			t.Errorf("%s documents the parameter accountId: %v, unlike the table", what, takes)
 		}

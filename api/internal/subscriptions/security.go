@@ -142,7 +142,7 @@ func (h *securityHandler) updateSecurity(r *rest.Request) error {
 		v.Add("credentials", "must not be null")
 	}
 	if u := &in.Credentials.Value.TokenURL; rest.Given(*u) && t == model.CredentialsOAuth && (unread != nil || old.TokenURL != u.Value) {
-		typedAddress(&u.Value, "credentials.tokenUrl", &v) // one that the released build has stored comes back as it is
+		typedAddress(&u.Value, "credentials.tokenUrl", &v) // one that was stored before this rule comes back as it is
 	}
 	if unread != nil {
 		old = model.Security{} // the update says why

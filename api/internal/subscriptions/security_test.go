@@ -232,7 +232,7 @@ func TestSecurity_putChecksWhatIsNew(t *testing.T) {
 		t.Errorf("got %v", e.Errors)
 	}
 	stored := h.Config.StoredSecurity[apitest.JoinPath("acme", "s")]
-	stored.HeaderName = "Expect" // as the released build took it
+	stored.HeaderName = "Expect" // as it could be stored before this rule
 	h.Config.StoredSecurity[apitest.JoinPath("acme", "s")] = stored
 	h.Must(t, "PUT", apitest.Security+"/s", apitest.KeyManage, `{"credentials":{"secretKey":"********","headerName":"Expect"}}`, 200)
 }
