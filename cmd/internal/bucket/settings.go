@@ -58,8 +58,8 @@ func findFile(variable, name string) (string, error) {
 	switch {
 	case err != nil && named != "" && !errors.Is(err, fs.ErrNotExist):
 		return "", fmt.Errorf("%s: %w", variable, err)
-	case err != nil: // a service may not see its home directory
-		return os.DevNull, nil
+	case err != nil:
+		return os.DevNull, nil //nolint:nilerr // a service may not see its home directory
 	case bytes.HasPrefix(text, []byte("\ufeff")), bytes.IndexByte(text, 0) >= 0:
 		return "", fmt.Errorf("%s has a byte order mark or is UTF-16: save it as UTF-8 without a byte order mark", path)
 	}
