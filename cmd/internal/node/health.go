@@ -6,7 +6,7 @@ import (
 
 	"example.com/belfry/api"
 	"example.com/belfry/api/client"
-	"example.com/belfry/cluster/drain"
+	"example.com/belfry/cluster"
 	"example.com/belfry/cmd/internal/node/diskguard"
 	"example.com/belfry/cmd/internal/node/fleet"
 )
@@ -44,7 +44,7 @@ func (n *Node) compareSettings() *fleet.Drift {
 // checkDrained is a readiness check.
 func (n *Node) checkDrained(context.Context) error {
 	if n.cluster.Drained() {
-		return drain.ErrDrained
+		return cluster.ErrDrained
 	}
 	return nil
 }

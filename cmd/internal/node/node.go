@@ -22,7 +22,6 @@ import (
 
 	"example.com/belfry/api"
 	"example.com/belfry/cluster"
-	"example.com/belfry/cluster/drain"
 	"example.com/belfry/cluster/nodetls"
 	"example.com/belfry/cmd/internal/node/adminkey"
 	"example.com/belfry/cmd/internal/node/autobackup"
@@ -108,7 +107,7 @@ type Node struct {
 	writer       *fsm.Writer
 	resolver     *destination.Resolver
 	ownership    *observe.Ownership
-	drainer      *drain.Gate
+	drainer      *cluster.DrainGate
 	waker        *observe.Waker
 	sweeper      *upkeep.Sweeper
 	members      members

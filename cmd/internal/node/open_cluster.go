@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"example.com/belfry/cluster"
-	"example.com/belfry/cluster/drain"
 	"example.com/belfry/cluster/nodetls"
 	"example.com/belfry/cluster/raftstore"
 	"example.com/belfry/cmd/internal/node/consistency"
@@ -59,7 +58,7 @@ func (n *Node) openCluster(ctx context.Context) error {
 	if advertise == "" {
 		advertise = n.apiAddr
 	}
-	n.drainer = &drain.Gate{
+	n.drainer = &cluster.DrainGate{
 		InFlight: n.waker.Busy, Owned: func() int { return n.ownership.Owned(n.cfg.NodeID) }, Timeout: n.cfg.DrainTimeout / inFlightShare, Logger: n.log,
 	}
 	events, err := n.eventGroupSpec(0)
@@ -105,7 +104,7 @@ func (n *Node) openCluster(ctx context.Context) error {
 	n.writer = fsm.NewWriter(fsm.WriterOptions{Proposer: keyring.Proposer{Next: consistency.Proposer{Group: group, Cluster: n.cluster}, Keys: n.keys}, Sealer: n.keys.Sealer(), Store: n.store, Now: n.cluster.Now, CatchUp: group.Linearize})
 	duty, err := partition.NewDuty(partition.DutyOptions{
 		Members: candidates{n.cluster}, Tables: n.ownership, Proposer: n.writer,
-		LeaseTTL: n.cfg.LeaseTTL, Holders: drain.ServeHolders(n.cluster, n.waker.Holding, n.drainer.Timeout),
+		LeaseTTL: n.cfg.LeaseTTL, Holders: cluster.ServeHolders(n.cluster, n.waker.Holding, n.drainer.Timeout),
 		Changed: n.cluster.CandidatesChanged(), Logger: n.log, Registerer: n.reg,
 	})
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"example.com/belfry/cluster/drain"
+	"example.com/belfry/cluster"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/job"
@@ -201,7 +201,7 @@ func TestSim_handover(t *testing.T) {
 		"the leader dies meanwhile": {slow, true, func(h *simHandover) { h.drain(); h.crash(h.leader); h.waitMoved(h.leader) }},
 		"the owner dies meanwhile":  {slow, true, func(h *simHandover) { h.drain(); h.crash(h.victim); h.waitMoved(h.victim) }},
 		"from a node of 0.3": {quick / 10, false, func(h *simHandover) {
-			h.Node(h.victim).Handle(drain.MethodHolding, func(context.Context, string, []byte) ([]byte, error) {
+			h.Node(h.victim).Handle(cluster.MethodHolding, func(context.Context, string, []byte) ([]byte, error) {
 				return nil, model.Errorf(model.CodeNotFound, "no such method")
 			})
 			h.lag(groupConfig)

@@ -18,7 +18,6 @@ import (
 	"example.com/belfry/chaos/history"
 	"example.com/belfry/cluster"
 	"example.com/belfry/cluster/clustertest"
-	"example.com/belfry/cluster/drain"
 	"example.com/belfry/cmd/internal/node/consistency"
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/cmd/internal/node/destination"
@@ -331,7 +330,7 @@ func (n *simNode) start(c *cluster.Node) {
 	lease := n.s.knobs.lease
 	duty, err := partition.NewDuty(partition.DutyOptions{
 		Members: candidates{c}, Tables: n.ownership, Proposer: n.writer, Changed: c.CandidatesChanged(), Logger: n.s.log.Named(n.id),
-		LeaseTTL: lease, Holders: drain.ServeHolders(c, n.waker.Holding, drain.MaxPatience),
+		LeaseTTL: lease, Holders: cluster.ServeHolders(c, n.waker.Holding, cluster.MaxHoldingPatience),
 	})
 	if err != nil {
 		t.Fatal(err)

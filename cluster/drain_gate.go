@@ -1,6 +1,4 @@
-// Package drain lets partitions move between nodes without duplicates. [Gate] stops the deliveries
-// of a node that an operator drains, and [Holders] tells the leader which are unfinished.
-package drain
+package cluster
 
 import (
 	"context"
@@ -25,10 +23,10 @@ const (
 // ErrDrained is why a drained node is not ready.
 var ErrDrained = errors.New("an operator has drained this node: it delivers nothing until the drain is ended")
 
-// Gate stands in front of the dispatcher's lease. A drained node closes it, finishes
+// DrainGate stands in front of the dispatcher's lease. A drained node closes it, finishes
 // what is in flight and only then gives its partitions away: the next owner's epoch
 // would reject the remaining outcomes, and those deliveries would be sent twice.
-type Gate struct {
+type DrainGate struct {
 	// InFlight counts the node's requests in flight, and Owned its partitions.
 	InFlight func(ctx context.Context) (int, error)
 	Owned    func() int
@@ -39,21 +37,21 @@ type Gate struct {
 	closed atomic.Pointer[context.Context] // the drain that closed the gate; nil: it is open
 }
 
-// Lease is a node's permission to deliver, as cluster.Node gives it.
+// Lease is a node's permission to deliver, as Node gives it.
 type Lease interface {
 	Lease() (valid bool, until time.Time)
 }
 
 // Guard returns a lease that is valid while lease is and the gate is open.
-func (g *Gate) Guard(lease Lease) Lease { return guarded{lease, g} }
+func (g *DrainGate) Guard(lease Lease) Lease { return guardedLease{lease, g} }
 
-type guarded struct {
+type guardedLease struct {
 	lease Lease
-	gate  *Gate
+	gate  *DrainGate
 }
 
 // Lease implements Lease.
-func (l guarded) Lease() (valid bool, until time.Time) {
+func (l guardedLease) Lease() (valid bool, until time.Time) {
 	if l.gate.closed.Load() != nil {
 		return false, time.Time{}
 	}
@@ -62,10 +60,10 @@ func (l guarded) Lease() (valid bool, until time.Time) {
 
 // Quiesce closes the gate. It returns when nothing is in flight, after the timeout, or at the end
 // of ctx. The gate opens again when the partitions have moved, or cannot.
-func (g *Gate) Quiesce(ctx context.Context) {
+func (g *DrainGate) Quiesce(ctx context.Context) {
 	g.closed.Store(&ctx)
 	g.Logger.Info("this node is being drained: its partitions move once its requests in flight have finished")
-	if ctx.Err() == nil && !until(ctx, g.Timeout, func() bool {
+	if ctx.Err() == nil && !pollUntil(ctx, g.Timeout, func() bool {
 		n, err := g.InFlight(ctx)
 		return err == nil && n == 0
 	}) && ctx.Err() == nil {
@@ -73,13 +71,13 @@ func (g *Gate) Quiesce(ctx context.Context) {
 	}
 	// On a goroutine of its own, as the partitions move only after the return.
 	go func() {
-		until(ctx, movingTimeout, func() bool { return g.Owned() == 0 })
+		pollUntil(ctx, movingTimeout, func() bool { return g.Owned() == 0 })
 		g.closed.CompareAndSwap(&ctx, nil) // unless there is another drain by now
 	}()
 }
 
-// until asks every quietCheck until ok; it reports whether that was in time.
-func until(ctx context.Context, limit time.Duration, ok func() bool) bool {
+// pollUntil asks every quietCheck until ok; it reports whether that was in time.
+func pollUntil(ctx context.Context, limit time.Duration, ok func() bool) bool {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	for !ok() {

@@ -1,4 +1,4 @@
-package drain
+package cluster
 
 import (
 	"context"
@@ -11,13 +11,13 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-type always struct{}
+type validLease struct{}
 
-func (always) Lease() (bool, time.Time) { return true, time.Time{} }
+func (validLease) Lease() (bool, time.Time) { return true, time.Time{} }
 
-// quietNode is a Gate whose work and partitions a test decides.
+// quietNode is a DrainGate whose work and partitions a test decides.
 type quietNode struct {
-	*Gate
+	*DrainGate
 
 	busy, owned atomic.Int64
 	fail        atomic.Bool
@@ -25,7 +25,7 @@ type quietNode struct {
 
 func newQuietNode() *quietNode {
 	q := &quietNode{}
-	q.Gate = &Gate{
+	q.DrainGate = &DrainGate{
 		Owned: func() int { return int(q.owned.Load()) }, Timeout: 10 * time.Second, Logger: hclog.NewNullLogger(),
 		InFlight: func(context.Context) (int, error) {
 			if q.fail.Load() {
@@ -38,11 +38,11 @@ func newQuietNode() *quietNode {
 	return q
 }
 
-func (q *quietNode) open() bool { ok, _ := q.Guard(always{}).Lease(); return ok }
+func (q *quietNode) open() bool { ok, _ := q.Guard(validLease{}).Lease(); return ok }
 
 // A drained node starts nothing from the first moment on, waits for what is in
 // flight, and delivers again when its partitions are gone.
-func TestGate_waitsForWork(t *testing.T) {
+func TestDrainGate_waitsForWork(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		q := newQuietNode()
@@ -74,7 +74,7 @@ func TestGate_waitsForWork(t *testing.T) {
 
 // What does not end, and partitions that nobody takes, are waited for no longer
 // than is said.
-func TestGate_limits(t *testing.T) {
+func TestDrainGate_limits(t *testing.T) {
 	t.Parallel()
 	for name, set := range map[string]func(q *quietNode){
 		"requests that hang":         func(q *quietNode) { q.busy.Store(1) },
@@ -104,7 +104,7 @@ func TestGate_limits(t *testing.T) {
 }
 
 // A drain that is ended opens the gate, but not that of the next one.
-func TestGate_ended(t *testing.T) {
+func TestDrainGate_ended(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		q := newQuietNode()
