@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -71,16 +72,24 @@ func Post(tb testing.TB, c http.Handler, path string, values url.Values) *httpte
 // SessionCookie is the Cookie header of a browser that is signed in.
 const SessionCookie = "blf_console=IBSSO:" + fakeapi.Token
 
+// formTokens holds the results of FormToken by account, because each takes a console and a page.
+var formTokens sync.Map
+
 // FormToken returns the token that the forms of the test session carry, as a browser finds it in a
 // page. account is the account that the page was opened for, or empty for the caller's own.
 func FormToken(tb testing.TB, account string) string {
 	tb.Helper()
+	known, _ := formTokens.Load(account)
+	if token, ok := known.(string); ok {
+		return token
+	}
 	page := Get(tb, New(tb, fakeapi.New()), "/settings?account="+account).Body.String()
 	_, rest, found := strings.Cut(page, `name="csrf" value="`)
 	if !found {
 		tb.Fatalf("the page has no form token:\n%s", page)
 	}
 	token, _, _ := strings.Cut(rest, `"`)
+	formTokens.Store(account, token)
 	return token
 }
 
