@@ -80,7 +80,7 @@ func follow(ctx context.Context, c *client.Client, f event.TailFilter, take func
 			return err
 		}
 		if !job.Sleep(ctx, tailPause) {
-			return nil //nolint:nilerr // ended as asked
+			return nil // ended as asked
 		}
 	}
 }
