@@ -97,6 +97,7 @@ func TestKept_isMadeOnce(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(4) {
 		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
+			t.Parallel()
 			rnd := rand.New(rand.NewPCG(seed, 24))
 			o := Options{Path: filepath.Join(t.TempDir(), "outbox.db"), TableIDs: 2}
 			a, b := keeping(t, o, 6), keeping(t, Options{}, 6)

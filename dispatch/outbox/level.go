@@ -70,13 +70,6 @@ func (l *Levels) compare(group int) (has, due uint64, err error) {
 	return has, max(has, due), err
 }
 
-// Due returns the feature level that applies to requests: the configuration's, or the first replica's if that
-// is higher. It does not wait for a replica to catch up.
-func (l *Levels) Due() uint64 {
-	_, due, _ := l.compare(0) // an unreadable configuration leaves the replica's level
-	return due
-}
-
 // Raise brings this node's replica of a group to the configuration's feature level and returns its level, or
 // fails with CodeUnavailable. A replica has a lower level after a start, until it has applied the log that its
 // file lacks, and for a moment after an upgrade or a restore. Proposing a Raise command and waiting until it

@@ -79,9 +79,6 @@ func TestLevels_Raise(t *testing.T) {
 		}
 	}
 	check("without a quorum", model.CodeUnavailable, 0, 1)
-	if got := set.Levels.Due(); got != config {
-		t.Errorf("requests are said to meet level %d, want %d", got, config)
-	}
 	log.err = nil
 	check("behind", "", config, 2)
 	check("up to date", "", config, 2)

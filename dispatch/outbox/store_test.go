@@ -98,8 +98,13 @@ func take(t *testing.T, s *Store, now time.Time, limit, maxBytes int) Batch {
 // outbox-receipts-bounded at their edges.
 func TestStore_idempotencyWindow(t *testing.T) {
 	t.Parallel()
-	t.Run("today", func(t *testing.T) { checkWindow(t, drive(t, openTest(t, Options{Limits: Limits{EventIDs: 2}}))) })
-	t.Run("release 0.1", func(t *testing.T) { checkWindow(t, driveAt(t, 0, openTest(t, Options{Limits: Limits{Receipts: 2}}))) })
+	checkWindow(t, drive(t, openTest(t, Options{Limits: Limits{EventIDs: 2}})))
+}
+
+// The same in a log of release 0.1.
+func TestOldData_idempotencyWindow(t *testing.T) {
+	t.Parallel()
+	checkWindow(t, driveAt(t, 0, openTest(t, Options{Limits: Limits{Receipts: 2}})))
 }
 
 // checkWindow takes a store that remembers two settled ids.

@@ -117,6 +117,7 @@ func TestUsage_model(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(5) {
 		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
+			t.Parallel()
 			failing, flushes := true, 0
 			o := Options{Path: filepath.Join(t.TempDir(), "outbox.db"), Hooks: Hooks{BeforeCommit: func() error {
 				if flushes++; failing && flushes%2 == 0 {

@@ -2,4 +2,4 @@
 // a circuit [Breaker], and a [Silence] that tells when it has stopped responding. Accounts share each [Pool]
 // of request slots fairly, and [Workers] send the requests. [Activity] counts the open requests and outcomes
 // of each partition, for handovers.
-package pool
+package flow
