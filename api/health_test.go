@@ -26,8 +26,8 @@ func TestReady(t *testing.T) {
 	var broken atomic.Bool
 	h := apitest.New(t, func(o *api.Options) {
 		o.Ready = []api.Check{
-			{"cluster", func(context.Context) error { return nil }},
-			{"disk", func(context.Context) error {
+			{Name: "cluster", Run: func(context.Context) error { return nil }},
+			{Name: "disk", Run: func(context.Context) error {
 				if broken.Load() {
 					return errors.New("no space\nleft")
 				}
@@ -87,7 +87,7 @@ func TestLive(t *testing.T) {
 	t.Parallel()
 	var hangs error
 	h := apitest.New(t, func(o *api.Options) {
-		o.Ready = []api.Check{{"cluster", func(context.Context) error { return errors.New("no leader") }}}
+		o.Ready = []api.Check{{Name: "cluster", Run: func(context.Context) error { return errors.New("no leader") }}}
 		o.Alive = func() error { return hangs }
 	})
 	h.SetDraining(true)
@@ -104,7 +104,7 @@ func TestReady_slowChecks(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		slow := func(ctx context.Context) error { <-ctx.Done(); return context.Cause(ctx) }
-		h := apitest.New(t, func(o *api.Options) { o.Ready = []api.Check{{"one", slow}, {"two", slow}} })
+		h := apitest.New(t, func(o *api.Options) { o.Ready = []api.Check{{Name: "one", Run: slow}, {Name: "two", Run: slow}} })
 		start := time.Now()
 		body := h.Must(t, "GET", "/readyz", "", "", 503)
 		want := "[-]one failed: context deadline exceeded\n[-]two failed: context deadline exceeded\nfailed\n"
@@ -151,8 +151,8 @@ func TestPages(t *testing.T) {
 func TestReady_warning(t *testing.T) {
 	t.Parallel()
 	h := apitest.New(t, func(o *api.Options) {
-		o.Ready = []api.Check{{"one", func(context.Context) error { return nil }}}
-		o.Warnings = []api.Check{{"disk", func(context.Context) error { return errors.New("nearly full") }}}
+		o.Ready = []api.Check{{Name: "one", Run: func(context.Context) error { return nil }}}
+		o.Warnings = []api.Check{{Name: "disk", Run: func(context.Context) error { return errors.New("nearly full") }}}
 	})
 	if got := h.Must(t, "GET", "/readyz", "", "", 200); got != "ok\n" {
 		t.Errorf("got %q", got)
@@ -165,7 +165,7 @@ func TestReady_warning(t *testing.T) {
 func TestReady_balancer(t *testing.T) {
 	t.Parallel()
 	h := apitest.New(t, func(o *api.Options) {
-		o.Balancer = []api.Check{{"room", func(context.Context) error { return errors.New("nearly full") }}}
+		o.Balancer = []api.Check{{Name: "room", Run: func(context.Context) error { return errors.New("nearly full") }}}
 	})
 	h.Must(t, "GET", "/readyz", "", "", 200)
 	if got, want := h.Must(t, "GET", "/readyz?balancer", "", "", 503), "[-]room failed: nearly full\nfailed\n"; got != want {
