@@ -34,7 +34,10 @@ func (n *Node) AddDuty(group string, d Duty) {
 // ctx ends.
 func (g *Group) lead(ctx context.Context) {
 	g.mu.Lock()
-	duties := append([]Duty{reconciler{g}}, g.duties...)
+	duties := []Duty{reconciler{g}}
+	for _, d := range g.duties {
+		duties = append(duties, afterStart{d, g.n})
+	}
 	g.mu.Unlock()
 	for ctx.Err() == nil {
 		changed := g.LeaderChanged()

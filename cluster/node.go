@@ -214,6 +214,11 @@ func (n *Node) Run(ctx context.Context) error {
 	}
 	var wg sync.WaitGroup
 	wg.Go(func() { n.runGroups(ctx) })
+	wg.Go(func() {
+		if n.awaitStart(ctx) {
+			n.reportNow()
+		}
+	})
 	wg.Go(func() { n.balance(ctx) })
 	wg.Go(func() {
 		select {
@@ -362,6 +367,9 @@ func (n *Node) serves() error {
 		case !g.caughtUp.Load():
 			return fmt.Errorf("this node is still catching up with group %s", g.name)
 		}
+	}
+	if !n.hasStarted() {
+		return ErrStarting
 	}
 	n.wasReady.Store(true)
 	return nil

@@ -139,6 +139,9 @@ type Options struct {
 	// build does not support it is not admitted. nil: 0.
 	Level   uint64
 	InForce func() uint64
+	// Started is closed when the node can work. Until then it takes part in raft and changes of members,
+	// but is not ready, asks for no lease and runs no duty. nil: it can work at once.
+	Started <-chan struct{}
 
 	// Identity returns the cluster's identity. It is called often. If it is nil, the identity is not
 	// known.

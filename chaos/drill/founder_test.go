@@ -55,13 +55,13 @@ func TestDrill_lostFounder(t *testing.T) {
 	load.Settled(hook)
 }
 
-// TestDrill_lostFounderAmongReleased: the others still run the released build, whose
+// TestDrill_lostFounderDuringUpgrade: the others still run the previous release, whose
 // members call a lost node as this one's do.
-func TestDrill_lostFounderAmongReleased(t *testing.T) {
+func TestDrill_lostFounderDuringUpgrade(t *testing.T) {
 	s := New(t)
-	// The released build founds the cluster: a new one of this build has a feature level
+	// The release founds the cluster: a new one of this build has a feature level
 	// at once that older nodes cannot join.
-	ns := s.clusterOf(Released(t), 3)
+	ns := s.clusterOf(Previous(t), 3)
 	first := ns[0]
 	first.Kill()
 	first.Binary = ""

@@ -89,8 +89,8 @@ func TestDrill_wrongKeyFile(t *testing.T) {
 	s := New(t)
 	right, wrong := filepath.Join(s.Dir(), "right.keys"), filepath.Join(s.Dir(), "wrong.keys")
 	first := s.Node("n1", "--bootstrap", "--master-key-file", right)
-	mustCommand(t, first, "keys", "create", "--out", right)
-	mustCommand(t, first, "keys", "create", "--out", wrong)
+	mustCommand(t, first, "cluster", "master-keys", "create", "--out", right)
+	mustCommand(t, first, "cluster", "master-keys", "create", "--out", wrong)
 	first.Start()
 	s.Voters(first)
 	hook, bad := signed(t, s)
@@ -143,15 +143,14 @@ func TestDrill_wrongKeyFile(t *testing.T) {
 	}
 }
 
-// TestDrill_wrongKeyFileAtReleased: the members are of the released build, which
-// cannot tell a node that joins whether its keys fit.
-func TestDrill_wrongKeyFileAtReleased(t *testing.T) {
+// TestDrill_wrongKeyFileDuringUpgrade: the member that checks the keys of a new node runs the previous release.
+func TestDrill_wrongKeyFileDuringUpgrade(t *testing.T) {
 	s := New(t)
 	right, wrong := filepath.Join(s.Dir(), "right.keys"), filepath.Join(s.Dir(), "wrong.keys")
 	first := s.Node("n1", "--bootstrap", "--master-key-file", right)
-	first.Binary = Released(t)
-	mustCommand(t, first, "keys", "create", "--out", right)
-	mustCommand(t, first, "keys", "create", "--out", wrong)
+	first.Binary = Previous(t)
+	mustCommand(t, first, "cluster", "master-keys", "create", "--out", right)
+	mustCommand(t, first, "cluster", "master-keys", "create", "--out", wrong)
 	first.Start()
 	s.Voters(first)
 	hook, bad := signed(t, s)
@@ -184,7 +183,7 @@ func TestDrill_keyRotation(t *testing.T) {
 		}
 		n := s.Node(name, append(how, "--master-key-file", files[name])...)
 		if len(ns) == 0 {
-			mustCommand(t, n, "keys", "create", "--out", files[name])
+			mustCommand(t, n, "cluster", "master-keys", "create", "--out", files[name])
 		} else {
 			copyKeys(t, files["n1"], files[name])
 		}

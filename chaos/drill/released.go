@@ -8,23 +8,19 @@ import (
 	"testing"
 )
 
-// ReleasedCommit is the first release. What it wrote and how it behaves must be
-// understood by every later build.
-const ReleasedCommit = "c3ac03b"
+// previousRelease is the commit of the only release that runs beside this build.
+const previousRelease = "2dd4715c"
 
-// Released builds the first release, unless BELFRY_RELEASED names its binary.
-func Released(tb testing.TB) string {
+// Previous builds the previous release.
+func Previous(tb testing.TB) string {
 	tb.Helper()
-	return Release(tb, ReleasedCommit)
+	return Release(tb, previousRelease)
 }
 
 // Release builds a released commit from the repository's history. Where there
 // is none, as in an archive of the sources, the drill is skipped.
 func Release(tb testing.TB, commit string) string {
 	tb.Helper()
-	if path := os.Getenv("BELFRY_RELEASED"); path != "" && commit == ReleasedCommit {
-		return path
-	}
 	dir := tb.TempDir()
 	src := filepath.Join(dir, "src")
 	archive := filepath.Join(dir, "src.tar")

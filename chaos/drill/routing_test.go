@@ -15,30 +15,15 @@ import (
 	"example.com/belfry/api/client"
 )
 
-// TestDrill_importedRouting: three nodes are upgraded from 0.3 one by one, and import an account
+// TestDrill_importedRouting: three nodes import an account
 // whose subscriptions overlap. Each webhook gets exactly its events, whichever node accepts them,
 // also those that are pending when the leader is killed.
 func TestDrill_importedRouting(t *testing.T) {
-	s, old := New(t), Release(t, "59fca5ec")
-	ns := s.clusterOf(old, 3)
+	s := New(t)
+	ns := s.Cluster(3)
 	source, hooks := otherServer(t, s)
 	t.Setenv("BELFRY_FROM_API_KEY", "the-key-of-the-other-server")
 	imp := []string{"import", "--from", source, "--rate", "1000"}
-	for _, n := range ns {
-		if out, ok := command(t, ns[0], AdminKey, imp...); ok || !strings.Contains(out, "upgrade all its nodes") {
-			t.Fatalf("the import did not ask for the upgrade of %s", n.Name)
-		}
-		if code := n.Stop(); code != 0 {
-			t.Errorf("%s ended with exit code %d", n.Name, code)
-		}
-		n.Binary = ""
-		n.Start()
-		s.Voters(ns...)
-	}
-	s.Wait("the cluster supports routing", func() bool {
-		me, _ := s.Client(ns[0]).Session(t.Context())
-		return me.Routing != ""
-	})
 	mustCommand(t, ns[0], imp...)
 
 	want := map[string][]string{}

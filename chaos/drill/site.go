@@ -117,7 +117,7 @@ func (s *Site) Equal(ns ...*Node) {
 		for _, g := range events.Added() {
 			groups = append(groups, g.Group)
 		}
-		return err == nil || model.CodeOf(err) == model.CodeNotFound // the released build has no list
+		return err == nil
 	})
 	for _, group := range groups {
 		s.Wait("the nodes have one state of "+group, func() bool {

@@ -15,21 +15,11 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// TestDrill_upgrade: three nodes go from each released build to this one, one
-// after the other, under load. In between they work as one cluster with equal
-// states, one goes back, and only the last upgrade raises the feature level.
-func TestDrill_upgrade(t *testing.T) {
-	for _, r := range []struct {
-		commit string
-		level  uint64
-	}{{ReleasedCommit, 0}, {"033c351", model.LevelTwo}, {"59fca5ec", model.LevelThree}, {"e97434b5", model.LevelFour}, {"2dd4715c", model.LevelFive}} {
-		t.Run(r.commit, func(t *testing.T) { upgrade(t, Release(t, r.commit), r.level) })
-	}
-}
-
-func upgrade(t *testing.T, old string, level uint64) {
-	t.Helper()
-	s := New(t)
+// TestDrill_rollingUpgrade: three nodes go from the previous release to this build, one after the other,
+// under load. In between they work as one cluster with equal states, one goes back, and only the last
+// upgrade raises the feature level.
+func TestDrill_rollingUpgrade(t *testing.T) {
+	s, old := New(t), Previous(t)
 	ns := s.clusterOf(old, 3)
 	hook, other := s.Webhook(), s.Webhook()
 	s.Subscribe("reports", hook.URL())
@@ -57,55 +47,42 @@ func upgrade(t *testing.T, old string, level uint64) {
 	restart(ns[0], "")
 	restart(ns[1], "")
 	pause()
-	raised := func() bool { return isRaised(ns) }
-	if level < model.FeatureLevel && raised() {
-		t.Error("the level was raised while n3 ran the released build")
+	if isRaised(ns) {
+		t.Error("the level was raised while n3 ran the previous release")
 	}
-	billing := client.Channel{Name: "BILLING", Events: []client.EventType{{EventType: model.EventType{Name: "invoice.paid"}}}}
-	if level == model.LevelThree {
-		billing.Name = "INSTAGRAM" // a free name to n3, and built in from level 4
-	}
-	s.Wait("a channel is accepted only if n3 can apply it", func() bool {
-		_, err := s.Client(ns[0]).Catalogue().PutChannel(t.Context(), billing)
-		if level >= model.LevelThree {
-			return err == nil
-		}
-		if err == nil {
-			t.Fatal("a channel was declared while n3 ran the released build")
-		}
-		return model.CodeOf(err) == model.CodeConflict
-	})
-	pause()
 	restart(ns[2], "")
-	s.Wait("the cluster is raised to the feature level of this build", raised)
-	ownEvents(t, s, billing, ns)
+	s.Wait("the cluster is raised to the feature level of this build", func() bool { return isRaised(ns) })
+	ownEvents(t, s, ns)
 	s.For(2 * time.Second)
 	load.Pause()
 	s.Equal(ns...)
 	load.Settled(hook, other)
 
-	if level == model.FeatureLevel {
-		return // the released build knows every command of this one
-	}
-	// Now the released build could not apply what there is: it says so.
-	stranger := s.Node("n4", "--join", ns[0].Peer)
+	refusesToJoin(t, s, old, ns[0])
+}
+
+// refusesToJoin: an older release could not apply what there is, and says so.
+func refusesToJoin(t *testing.T, s *Site, old string, member *Node) {
+	t.Helper()
+	stranger := s.Node("n4", "--join", member.Peer)
 	stranger.Binary = old
 	stranger.Start()
 	if code := stranger.ExitCode(); code == 0 || !strings.Contains(stranger.Log(), "start that node with the version that the others run") {
-		t.Errorf("the released build joined: exit code %d", code)
+		t.Errorf("the older release joined: exit code %d", code)
 	}
 }
 
 // isRaised reports whether a node has raised the cluster to the feature level of this build.
 func isRaised(ns []*Node) bool {
-	line := regexp.MustCompile(fmt.Sprintf(`supports the new feature level.*level\W+%d\b`, model.FeatureLevel))
+	line := regexp.MustCompile(fmt.Sprintf(`raised the feature level.*level\W+%d\b`, model.FeatureLevel))
 	return slices.ContainsFunc(ns, func(n *Node) bool { return line.MatchString(n.Log()) })
 }
 
 // ownEvents declares a channel and defaults on an upgraded cluster. Every node takes its
 // events and they are signed by the default scheme, which no older profile gets.
-func ownEvents(t *testing.T, s *Site, channel client.Channel, ns []*Node) {
+func ownEvents(t *testing.T, s *Site, ns []*Node) {
 	t.Helper()
+	channel := client.Channel{Name: "BILLING", Events: []client.EventType{{EventType: model.EventType{Name: "invoice.paid"}}}}
 	hook, c := s.Webhook(), s.Client(ns...)
 	hook.AnswerBy(func(a dispatchtest.Arrival) dispatchtest.Answer {
 		if a.Header.Get("Stripe-Signature") == "" {

@@ -32,10 +32,36 @@ func billedAt(t *testing.T, c *client.Client) (sum billed, ok bool) {
 	return sum, true
 }
 
-// TestDrill_upgradeDuringErasure: history, usage and a running erasure of release 0.3 come through a
-// rolling upgrade whole, with nothing counted twice.
+// TestDrill_upgradeDuringErasure: history, usage and a running erasure come through an upgrade whole, with
+// nothing counted twice: node by node from the previous release, and all at once from release 0.3.
 func TestDrill_upgradeDuringErasure(t *testing.T) {
-	old := Release(t, "59fca5ec")
+	t.Run("rolling", func(t *testing.T) { upgradeDuringErasure(t, Previous(t), rollAll) })
+	t.Run("at once", func(t *testing.T) { upgradeDuringErasure(t, Release(t, "59fca5ec"), stopAll) })
+}
+
+// rollAll upgrades nodes one by one. The load rests while one restarts, because there is no quorum then.
+func rollAll(s *Site, load *Load, hook *Webhook, ns []*Node) {
+	for _, n := range ns {
+		load.Resume()
+		s.For(time.Second)
+		load.Settled(hook)
+		stopWell(s.tb, n)
+		n.Binary = ""
+		n.Start()
+		n.Ready()
+	}
+}
+
+// stopAll upgrades nodes at once.
+func stopAll(s *Site, _ *Load, _ *Webhook, ns []*Node) {
+	for _, n := range ns {
+		stopWell(s.tb, n)
+	}
+	s.upgradeAtOnce(ns...)
+}
+
+func upgradeDuringErasure(t *testing.T, old string, upgrade func(*Site, *Load, *Webhook, []*Node)) {
+	t.Helper()
 	s := New(t)
 	ns, m := s.clusterOf(old, 3), newMessages(t, s)
 	hook, c := s.Webhook(), s.Client(ns...)
@@ -55,20 +81,11 @@ func TestDrill_upgradeDuringErasure(t *testing.T) {
 	load := s.Load("reports", ns...)
 	s.For(2 * time.Second)
 
-	// The erasure waits for the node that is away. So does the quorum while another one restarts,
-	// and the release would not count a post whose answer is lost then: the load rests.
+	// The erasure waits for the node that is away.
 	load.Settled(hook)
 	stopWell(t, ns[2])
 	state := m.erase(c)
-	for _, n := range ns[:2] {
-		load.Resume()
-		s.For(time.Second)
-		load.Settled(hook)
-		stopWell(t, n)
-		n.Binary = ""
-		n.Start()
-		n.Ready()
-	}
+	upgrade(s, load, hook, ns[:2])
 	s.Wait("the erasure still runs", func() bool { return state().State == client.ErasureRunning })
 	load.Resume()
 	ns[2].Binary = ""

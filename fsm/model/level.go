@@ -11,17 +11,20 @@ import "time"
 // back: raise the number, and keep what it was.
 const FeatureLevel = 6
 
+// MinLevel is the feature level of the previous release, the oldest that runs beside this build.
+// Below it a node only applies its log, so only Apply and what reads old data know lower levels.
+const MinLevel = LevelFive
+
 // NeedsUpgrade is the error text for a request that requires a higher feature level than the cluster
 // has.
 const NeedsUpgrade = "needs all servers to run this version: the operator has to upgrade the others first"
 
-// LevelTwo is the first level that allows anything: commands that the released
-// build c3ac03b does not know. A cluster that was never raised is at 0, and the
-// released build takes 1 for known, though it has nothing of it.
+// LevelTwo allows the commands and fields that release 0.1 (build c3ac03b) cannot apply. A cluster
+// that was never raised is at 0, and level 1 allows nothing.
 const LevelTwo uint64 = 2
 
-// LevelThree allows what the released build 033c351 does not know, and what
-// would give other results or other stored bytes than it does.
+// LevelThree allows the commands and fields that release 0.2 (build 033c351) cannot apply, or would
+// apply differently.
 const LevelThree uint64 = 3
 
 // LevelFour allows the commands and fields that release 0.3 (build 59fca5ec) cannot apply, or would

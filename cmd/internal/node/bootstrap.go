@@ -44,10 +44,8 @@ func (n *Node) founds(ctx context.Context) (bool, error) {
 	if !n.cfg.Bootstrap {
 		return false, nil
 	}
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	stop := context.AfterFunc(n.failure, func() { cancel(context.Cause(n.failure)) })
-	defer stop()
+	ctx, cancel := n.untilFailure(ctx)
+	defer cancel()
 	return n.cluster.Founder(ctx)
 }
 
@@ -72,11 +70,6 @@ func (n *Node) bootstrap(ctx context.Context) error {
 	// Whoever reads the first key uses it at once, and the events may have no leader yet.
 	if err := job.Retry(ctx, leaderPause, n.cluster.Ready); err != nil {
 		return fmt.Errorf("create the first account: %w", err)
-	}
-	// First the level: the key gets the scopes that it allows. A cluster whose other
-	// members do not report in time, or run an older build, is raised later.
-	if err := n.levelRaiser().First(ctx); err != nil {
-		return fmt.Errorf("raise the feature level: %w", err)
 	}
 	made := ""
 	var id string

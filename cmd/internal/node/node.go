@@ -81,51 +81,54 @@ type Node struct {
 	machine machine
 	time    clusterTime
 
-	closers      closers
-	reloader     job.Reloader
-	watchdog     lifecycle.Watchdog
-	failure      context.Context // ends with the error of a part that has ended by itself
-	fail         context.CancelCauseFunc
-	certificates *nodetls.Certificates
-	done         chan error
-	index        *index.Index
-	processors   *expr.Processors
-	store        *fsm.Store
-	identity     *identity.Cluster
-	outboxes     *outbox.Set
-	repair       *repair.Buffer
-	attempts     *history.Log
-	unmatched    history.Unmatched
-	archive      *archive.Archive     // nil: there is none
-	backups      *autobackup.Schedule // nil: there is none
-	sizes        capacity.Sizes
-	plainHTTP    *plainhttp.Set
-	descriptors  *diskguard.Descriptors
-	disk         *diskguard.Watch
-	cluster      *cluster.Node
-	keys         *keyring.Keyring
-	writer       *fsm.Writer
-	resolver     *destination.Resolver
-	ownership    *observe.Ownership
-	drainer      *cluster.DrainGate
-	waker        *observe.Waker
-	sweeper      *upkeep.Sweeper
-	members      members
-	guard        *webhook.Guard
-	sender       *webhook.Sender
-	erasures     *erasure.Service // set before canAsk is closed
-	publisher    *publish.Publisher
-	intake       *intake.Gate
-	questions    *query.Service
-	canAsk       chan struct{} // closed when questions is set
-	dispatcher   *dispatch.Dispatcher
-	temporaries  *upkeep.TemporaryProfiles
-	notices      *upkeep.Notices
-	platform     *upkeep.Platform
-	stats        *stats.Recorder
-	statsFile    *stats.File
-	tail         *tail.Ring
-	tracer       tracer // nil: no traces
+	closers closers
+	// historyClosers run after the cluster has stopped: until then other nodes read the history.
+	historyClosers closers
+	reloader       job.Reloader
+	watchdog       lifecycle.Watchdog
+	failure        context.Context // ends with the error of a part that has ended by itself
+	fail           context.CancelCauseFunc
+	certificates   *nodetls.Certificates
+	done           chan error
+	index          *index.Index
+	processors     *expr.Processors
+	store          *fsm.Store
+	identity       *identity.Cluster
+	outboxes       *outbox.Set
+	repair         *repair.Buffer
+	attempts       *history.Log
+	unmatched      history.Unmatched
+	archive        *archive.Archive     // nil: there is none
+	backups        *autobackup.Schedule // nil: there is none
+	sizes          capacity.Sizes
+	plainHTTP      *plainhttp.Set
+	descriptors    *diskguard.Descriptors
+	disk           *diskguard.Watch
+	cluster        *cluster.Node
+	keys           *keyring.Keyring
+	writer         *fsm.Writer
+	resolver       *destination.Resolver
+	ownership      *observe.Ownership
+	drainer        *cluster.DrainGate
+	waker          *observe.Waker
+	sweeper        *upkeep.Sweeper
+	members        members
+	guard          *webhook.Guard
+	sender         *webhook.Sender
+	erasures       *erasure.Service // set before canAsk is closed
+	publisher      *publish.Publisher
+	intake         *intake.Gate
+	questions      *query.Service
+	started        chan struct{} // closed when the node can deliver, and do the duties of a leader
+	canAsk         chan struct{} // closed when questions is set
+	dispatcher     *dispatch.Dispatcher
+	temporaries    *upkeep.TemporaryProfiles
+	notices        *upkeep.Notices
+	platform       *upkeep.Platform
+	stats          *stats.Recorder
+	statsFile      *stats.File
+	tail           *tail.Ring
+	tracer         tracer // nil: no traces
 
 	startup            lifecycle.Startup
 	apiTLS             apiTLS
@@ -173,7 +176,7 @@ func New(o Options) (*Node, error) {
 	reg.MustRegister(info, prometheus.NewCounterFunc(prometheus.CounterOpts{
 		Name: "belfry_log_lines_dropped_total", Help: "Log lines that were dropped because standard error was not read or could not be written.",
 	}, func() float64 { return float64(o.DroppedLogLines()) }))
-	n := &Node{canAsk: make(chan struct{}), cfg: o.Config, log: o.Logger, version: o.Version, listen: o.FounderWait, reg: reg, done: make(chan error, 1)}
+	n := &Node{canAsk: make(chan struct{}), started: make(chan struct{}), cfg: o.Config, log: o.Logger, version: o.Version, listen: o.FounderWait, reg: reg, done: make(chan error, 1)}
 	n.bootstrapsAlone = o.Config.BootstrapsAlone()
 	n.machine = machine{listen: preflight.Listen, openCluster: cluster.Open}
 	n.failure, n.fail = context.WithCancelCause(context.Background())
@@ -265,6 +268,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 			return err
 		}
 	}
+	n.sizes = capacity.Choose(n.cfg.DeliverySlots, int64(n.cfg.MemoryBudget), n.log)
 	n.dataDir().DropHistoryIfFull()
 	// INV node-read-is-durable: what a node has read at its start survives a power failure.
 	//mutant:read-before-durable
@@ -282,13 +286,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	n.statsFile = stats.NewFile(n.stats, filepath.Join(n.cfg.DataDir, datadir.StatsFile), n.log)
-	n.statsFile.Spare = n.dataDir().Spare
-	n.run("statistics file", n.statsFile.Run)
 	n.run("outbox writer", n.outboxes.Run)
-	n.run("attempt log writer", n.attempts.Run)
-	n.run("writer of unmatched events", n.unmatched.Run)
-	n.run("retention times", n.retention().Run)
 	n.startup.Step("opening its Raft logs and contacting the other nodes", nil)
 	if err := datadir.Opened(n.cfg.DataDir, func() error { return n.openCluster(ctx) }); err != nil {
 		return err
@@ -296,13 +294,19 @@ func (n *Node) start(ctx context.Context) (err error) {
 	if rejoin != "" {
 		n.run("--rejoin-unless", func(ctx context.Context) error { return rejoin.Run(ctx, n.cluster.Ready) })
 	}
-	n.sizes = capacity.Choose(n.cfg.DeliverySlots, int64(n.cfg.MemoryBudget), n.log)
-	n.watchDisk()
 	n.startup.Step("waiting for the cluster, to create, fetch or check the master key", n.cluster.Ready)
 	if err := n.openKeys(ctx); err != nil {
 		return err
 	}
+	if err := n.passGate(ctx); err != nil {
+		return err
+	}
 	n.startup.Step("starting its deliveries", nil)
+	if err := datadir.Opened(n.cfg.DataDir, n.openHistory); err != nil {
+		return err
+	}
+	n.runHistory()
+	n.watchDisk()
 	n.tracer = n.openTracer(ctx)
 	if err := n.openArchive(); err != nil {
 		return err
@@ -310,6 +314,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 	if err := n.openDelivery(); err != nil {
 		return err
 	}
+	close(n.started)
 	if err := n.openBackups(); err != nil {
 		return err
 	}
@@ -340,10 +345,6 @@ func (n *Node) openStores(keyFile keyring.File) error {
 	if err != nil {
 		return err
 	}
-	// The attempt log may be large, and is looked at while the others are read.
-	attempts := filepath.Join(n.cfg.DataDir, diskguard.AttemptsFile)
-	looked := make(chan error, 1)
-	go func() { looked <- boltfile.Check(attempts) }()
 	n.index, n.processors = index.New(), expr.NewProcessors(0, n.reg)
 	n.plainHTTP = plainhttp.New(webhook.PlainRule{RequireHTTPS: n.cfg.RequireHTTPS, Allow: allow})
 	n.ownership = observe.NewOwnership()
@@ -385,7 +386,25 @@ func (n *Node) openStores(keyFile keyring.File) error {
 	n.outboxes.Levels.Config = store.FeatureLevel
 	n.closers.add("outbox", func(context.Context) error { return n.outboxes.Close() })
 
-	return n.openHistory(attempts, looked)
+	n.closers.add("history", func(ctx context.Context) error { return n.historyClosers.close(ctx, n.log) })
+	if n.levelInForce() < model.MinLevel {
+		return nil // the history opens after the gate
+	}
+	// Before the log is applied, because the outbox's next flush waits only briefly for the history.
+	return n.openHistory()
+}
+
+// runHistory starts the writers of the history and the statistics.
+func (n *Node) runHistory() {
+	n.statsFile = stats.NewFile(n.stats, filepath.Join(n.cfg.DataDir, datadir.StatsFile), n.log)
+	n.statsFile.Spare = n.dataDir().Spare
+	n.run("statistics file", n.statsFile.Run)
+	n.run("writer of attempts", n.attempts.Run)
+	n.run("writer of unmatched events", n.unmatched.Run)
+	n.run("retention times", n.retention().Run)
+	// It stops after all that records history and before the cluster, so it can send the last records.
+	n.members.copies = n.newCopies()
+	n.run("copies of the history", n.members.copies.Run)
 }
 
 // run starts a part that lives until the node takes it down: the closer
@@ -418,6 +437,16 @@ func (n *Node) run(name string, part func(context.Context) error) {
 			return stopCtx.Err()
 		}
 	})
+}
+
+// untilFailure returns a context that also ends when a part fails, with its error as the cause.
+func (n *Node) untilFailure(ctx context.Context) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	stop := context.AfterFunc(n.failure, func() { cancel(context.Cause(n.failure)) })
+	return ctx, func() {
+		stop()
+		cancel(nil)
+	}
 }
 
 // Stop takes the node down: it stops taking requests, moves its partitions

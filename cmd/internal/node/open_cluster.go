@@ -74,7 +74,7 @@ func (n *Node) openCluster(ctx context.Context) error {
 		},
 		Added:            eventgroup.Added{Store: n.store, Outboxes: n.outboxes, Spec: n.eventGroupSpec},
 		HeartbeatTimeout: n.cfg.HeartbeatTimeout, ElectionTimeout: n.cfg.ElectionTimeout, LeaseTTL: n.cfg.LeaseTTL,
-		Level: model.FeatureLevel, InForce: n.levelInForce, Identity: n.identity.Identity,
+		Level: model.FeatureLevel, InForce: func() uint64 { return max(model.MinLevel, n.levelInForce()) }, Started: n.started, Identity: n.identity.Identity,
 		BeforeJoin: func(ctx context.Context, member string) error {
 			return n.keys.BeforeJoin(ctx, member, n.cluster.AskAddress)
 		},
@@ -99,7 +99,7 @@ func (n *Node) openCluster(ctx context.Context) error {
 			return err
 		}
 	}
-	n.members = members{n.cluster, n.ownership, n.newCopies()}
+	n.members = members{cluster: n.cluster, table: n.ownership}
 	group := n.cluster.Group(groupConfig)
 	n.writer = fsm.NewWriter(fsm.WriterOptions{Proposer: keyring.Proposer{Next: consistency.Proposer{Group: group, Cluster: n.cluster}, Keys: n.keys}, Sealer: n.keys.Sealer(), Store: n.store, Now: n.cluster.Now, CatchUp: group.Linearize})
 	duty, err := partition.NewDuty(partition.DutyOptions{
@@ -114,7 +114,5 @@ func (n *Node) openCluster(ctx context.Context) error {
 	n.cluster.AddDuty(groupConfig, keyring.Rewrapper{Keys: n.keys, Writer: n.writer, Logger: n.log})
 	n.addUpkeep()
 	n.run("cluster", n.cluster.Run)
-	// It stops after all that records history and before the cluster, so it can send the last records.
-	n.run("copies of the history", n.members.copies.Run)
 	return nil
 }

@@ -18,16 +18,19 @@ import (
 	"example.com/belfry/fsm"
 )
 
-// openHistory opens the logs of attempts and of unmatched events. looked has the result of checking the first.
-func (n *Node) openHistory(attempts string, looked <-chan error) (err error) {
+// openHistory opens the logs of attempts and of unmatched events, unless they are open.
+func (n *Node) openHistory() (err error) {
+	if n.attempts != nil {
+		return nil
+	}
 	if n.attempts, err = history.Open(history.Options{
-		Path: attempts, MaxAge: n.cfg.AttemptLogAge, MaxBytes: int64(n.cfg.AttemptLogBytes), Check: func(string) error { return <-looked },
+		Path: filepath.Join(n.cfg.DataDir, diskguard.AttemptsFile), MaxAge: n.cfg.AttemptLogAge, MaxBytes: int64(n.cfg.AttemptLogBytes), Check: boltfile.Check,
 		NodeID: n.cfg.NodeID, Retention: fsm.Shared{Store: n.store}.PayloadRetention, Logger: n.log.Named("attempts"), Reg: n.reg,
 		GoneBy: fsm.Shared{Store: n.store}.PayloadsGoneBy, Held: n.outboxes.Held, Now: n.time.Now, Agreed: n.time.Agreed,
 	}); err != nil {
 		return err
 	}
-	n.closers.add("attempt log", func(context.Context) error { return n.attempts.Close() })
+	n.historyClosers.add("attempt log", func(context.Context) error { return n.attempts.Close() })
 
 	// It is opened even if no events are to be kept, so that earlier ones are removed.
 	if n.unmatched, err = history.OpenUnmatched(history.Options{
@@ -37,7 +40,7 @@ func (n *Node) openHistory(attempts string, looked <-chan error) (err error) {
 	}); err != nil {
 		return err
 	}
-	n.closers.add("unmatched events", func(context.Context) error { return n.unmatched.Close() })
+	n.historyClosers.add("unmatched events", func(context.Context) error { return n.unmatched.Close() })
 	return nil
 }
 

@@ -1,6 +1,8 @@
 package node
 
 import (
+	"context"
+
 	"example.com/belfry/cmd/internal/node/diskguard"
 	"example.com/belfry/cmd/internal/node/upkeep"
 	"example.com/belfry/dispatch/history/query"
@@ -48,6 +50,15 @@ func (n *Node) addUpkeep() {
 
 func (n *Node) levelRaiser() upkeep.LevelRaiser {
 	return upkeep.LevelRaiser{Cluster: n.cluster, Store: n.store, Writer: n.writer, Logger: n.log}
+}
+
+// passGate waits until the node may do more than apply its log. A part that fails ends the wait.
+func (n *Node) passGate(ctx context.Context) error {
+	gate := upkeep.Gate{Cluster: n.cluster, Raiser: n.levelRaiser(), Outboxes: n.outboxes, CatchUpEvents: n.catchUpAllEvents}
+	n.startup.Step("waiting for its cluster", gate.Reason)
+	ctx, cancel := n.untilFailure(ctx)
+	defer cancel()
+	return gate.Wait(ctx)
 }
 
 // levelInForce is the feature level that the cluster was raised to.

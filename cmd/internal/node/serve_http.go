@@ -76,7 +76,6 @@ func (n *Node) serveHTTP() error {
 		{Name: "master key file", Run: n.keys.Ready},
 		{Name: "drained", Run: n.checkDrained},
 		{Name: "first account", Run: n.bootstrapped},
-		{Name: "feature level", Run: upkeep.LevelReached(n.levelInForce, n.outboxes)},
 	}
 	warnings := []api.Check{
 		{Name: "disk", Run: func(context.Context) error { return n.disk.Check() }},

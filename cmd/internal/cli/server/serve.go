@@ -93,6 +93,10 @@ func serve(ctx context.Context, o *cmdutil.Options, l *config.Loader, loaded con
 	startCtx, cancel := hurry(ctx, o.Fast)
 	err = n.Start(startCtx)
 	cancel()
+	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
+		log.Info("stopped while starting", "reason", err)
+		return nil
+	}
 	if err != nil {
 		return explain(cfg, err)
 	}

@@ -167,7 +167,7 @@ func TestServe_secondSignal(t *testing.T) {
 	}
 }
 
-// A signal during a start that does not come to an end stops it.
+// A signal during a start that does not come to an end stops it, as gracefully as any other stop.
 func TestServe_stopDuringStart(t *testing.T) {
 	t.Parallel()
 	n := newFakeNode()
@@ -175,7 +175,7 @@ func TestServe_stopDuringStart(t *testing.T) {
 	s := startServe(t, n)
 	<-n.started
 	s.stop()
-	if code := <-s.code; code != cli.ExitFailed || !strings.Contains(s.err.String(), "canceled") {
+	if code := <-s.code; code != 0 || !strings.Contains(s.err.String(), "stopped while starting") {
 		t.Errorf("exit %d: %s", code, s.err.String())
 	}
 }
