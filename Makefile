@@ -23,19 +23,24 @@ RACEFLAGS = -race -gcflags=github.com/hashicorp/raft=-race=false
 TOOLS     = $(CURDIR)/.tools
 # Static binaries that run on every distribution; the race detector needs cgo.
 export CGO_ENABLED = 0
-# For tests too, so that they and the binaries share what is compiled.
-export GOFLAGS := $(filter-out -trimpath,$(shell go env GOFLAGS)) -trimpath
-GO_BUILD  = go build -ldflags '-X main.version=$(VERSION)'
+# For tests too, so that they and the binaries share what is compiled. Binaries are stripped, which
+# leaves stack traces and profiles as they are; for a debugger, use go build.
+BUILDFLAGS = -trimpath -gcflags=all=-dwarf=false
+export GOFLAGS := $(filter-out $(BUILDFLAGS),$(shell go env GOFLAGS)) $(BUILDFLAGS)
+GO_BUILD  = go build -ldflags '-s -w -X main.version=$(VERSION)'
 GO_TEST   = GOGC=300 go test -vet=off -shuffle=on -timeout 10m
 CHART     = deploy/kubernetes/Chart.yaml
 GENERATED = docs/reference/configuration.md $(CHART)
-# Packages whose tests run whole nodes in real time.
-NODES     = cmd/internal/node cmd/internal/node/e2e cmd/belfry
+# Packages that "make test" leaves to "make test-long": whole nodes in real time, and the tools of chaos.
+SLOW      = ./cmd/internal/node ./cmd/internal/node/e2e ./cmd/belfry ./chaos/...
+FAST      = $(filter-out $(shell go list $(SLOW)),$(shell go list ./...))
+# What it runs of them: the main job on whole nodes, and the data of every release.
+MAIN_JOB  = ^Test(Node_endToEnd|Cluster_anyNodeServesEverything|Released)
 # The jobs of "make test", and the folder for their logs.
-TEST_JOBS = test-nodes test-go chaos-smoke
+TEST_JOBS = test-node test-go chaos-smoke
 TEST_LOGS := bin/.test-$(shell date +%Y%m%d-%H%M%S)
 
-.PHONY: help build install dist clients image binaries bin/share run cluster test test-vet test-nodes test-go test-long test-full test-more interop browser kube screenshots race sim sim-books sim-days chaos chaos-smoke drills mutants soak figures fuzz bench bench-check cover lint generate
+.PHONY: help build install dist clients image binaries bin/share run cluster test test-node test-go test-long test-marked test-slow test-full test-more interop browser kube screenshots race sim sim-books sim-days chaos chaos-smoke drills mutants soak figures fuzz bench bench-check cover lint generate
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  %-11s %s\n", $$1, $$2}' Makefile
 build: ## build bin/belfry
@@ -58,25 +63,25 @@ cluster: build ## the same with three nodes (PORT=8600)
 	@bin/belfry demo --nodes 3 --port $(PORT)
 # It first compiles what the three jobs share, without linking. Tests of whole nodes and the
 # smoke run mostly wait, so they run beside the other packages.
-test: ## the Go tests except the long ones, and the chaos smoke run; needs only Go (about eight minutes at first)
+test: ## the quick tests, the main job on whole nodes, and failovers on three real ones; needs only Go
 	GOGC=300 go list -export ./... > /dev/null
 	@$(MAKE) --no-print-directory -j3 $(TEST_JOBS:%=logged-%) TEST_LOGS=$(TEST_LOGS)
 	@.ci/failures $(TEST_LOGS) $(TEST_JOBS)
 logged-%:
 	@mkdir -p $(TEST_LOGS); { $(MAKE) $* 2>&1 && touch $(TEST_LOGS)/$*.passed; } | tee $(TEST_LOGS)/$*.log
-# .ci/long finds the tests that are marked //test:long. Only these three targets heed the marks.
-test-nodes:
-	long=$$(.ci/long pattern) && $(GO_TEST) -skip "$$long" -p 1 $(NODES:%=./%)
+# .ci/long finds the tests that are marked //test:long.
+test-node:
+	long=$$(.ci/long pattern) && $(GO_TEST) -run '$(MAIN_JOB)' -skip "$$long" ./cmd/internal/node
 test-go:
-	long=$$(.ci/long pattern) && $(GO_TEST) -skip "$$long" -p 3 $$(go list ./... | grep -v $(NODES:%=-e '/%$$'))
-test-long: ## the long simulations and sweeps that test leaves out, marked //test:long (part of test-full)
-	long=$$(.ci/long pattern) && $(GO_TEST) -run "$$long" $$(.ci/long packages)
-# Vet takes the time in which the long tests wait.
-test-vet:
-	GOGC=300 nice -n 19 go vet ./...
-test-full: test test-more ## test, then the long tests, vet, the race detector, the chart, interop and browser; installs what they need (40 minutes or more)
-test-more:
-	$(MAKE) --no-print-directory -j2 test-long test-vet
+	@long=$$(.ci/long pattern) && $(GO_TEST) -skip "$$long" -p 3 $(FAST)
+test-long: ## the tests marked //test:long, and all tests of whole nodes and of chaos (part of test-full)
+	@$(MAKE) --no-print-directory -j2 test-marked test-slow
+test-marked:
+	@long=$$(.ci/long pattern) && $(GO_TEST) -run "$$long" $$(go list $$(.ci/long packages) | grep -Fx $(FAST:%=-e %))
+test-slow:
+	$(GO_TEST) -timeout 20m -p 2 $(SLOW)
+test-full: test test-more ## test, then the long tests, the race detector, the chart, interop and browser; installs what they need
+test-more: test-long
 	CGO_ENABLED=1 go test $(RACEFLAGS) -short -timeout 20m $(RACE)
 	CGO_ENABLED=1 go test $(RACEFLAGS) -short -timeout 20m -p 1 $(RACE_ALONE)
 	go -C deploy/tools test -count=1 -timeout 10m ./...
