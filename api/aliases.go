@@ -1,7 +1,6 @@
 package api
 
 import (
-	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/cluster"
 	"example.com/belfry/api/internal/rest"
 )
@@ -28,34 +27,13 @@ type (
 	Puller = rest.Puller
 	// Cluster is the node's membership, and how current its reads are.
 	Cluster = rest.Cluster
-	// ConfigWriter proposes changes.
-	ConfigWriter = rest.ConfigWriter
-	// Events is the event plane as the API sees it.
-	Events = rest.Events
+	// Intake decides when a post of events may use the processors.
+	Intake = rest.Intake
+	// MasterKeys looks at the master keys of all nodes, and changes the one in use.
+	MasterKeys = rest.MasterKeys
 	// Erasures starts and reads the jobs that erase events.
 	Erasures = rest.Erasures
 )
-
-// The types of package client that a node fills in.
-type (
-	// NodeStatus is a member of the cluster.
-	NodeStatus = client.Node
-	// PartitionStatus is a group of destinations and the node that delivers to them.
-	PartitionStatus = client.Partition
-	// EventGroup is one raft group that stores events.
-	EventGroup = client.EventGroup
-	// ClusterDigests are the state digests of the nodes, ordered by node id.
-	ClusterDigests = client.Digests
-	// MasterKeyStatus lists the master keys of the nodes, ordered by node id, and the accounts that need them, ordered by key number.
-	MasterKeyStatus = client.MasterKeys
-	// MasterKeyUse is how many accounts need a key.
-	MasterKeyUse = client.MasterKeyUse
-	// ClusterHealth is the health of all nodes, ordered by node id.
-	ClusterHealth = client.ClusterHealth
-)
-
-// HistoryCopied says that any node can be replaced without loss of history.
-const HistoryCopied = client.HistoryCopied
 
 // GroupConfig and GroupEvents name what GET /cluster/1/digests sums up: the
 // configuration, and pending deliveries with dead letters. GroupEvents is the

@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/belfry/api"
+	"example.com/belfry/api/client"
 	"example.com/belfry/cmd/internal/node"
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/cmd/internal/node/nodetest"
@@ -167,9 +168,9 @@ func TestKeys_wrongFileAtStart(t *testing.T) {
 	c.Eventually("the restored node is ready", func() bool { return c.Do(c.Nodes[1], http.MethodGet, "/readyz", nil).Status == 200 })
 }
 
-func keyStatus(c *nodetest.Cluster, tn *nodetest.Node) api.MasterKeyStatus {
+func keyStatus(c *nodetest.Cluster, tn *nodetest.Node) client.MasterKeys {
 	c.TB.Helper()
-	var st api.MasterKeyStatus
+	var st client.MasterKeys
 	if err := json.Unmarshal(c.Must(tn, http.MethodGet, "/cluster/1/master-keys", nil).Body, &st); err != nil {
 		c.TB.Fatal(err)
 	}
@@ -236,7 +237,7 @@ func TestKeys_rotation(t *testing.T) {
 	signing := c.SigningSecret(c.Nodes[0], ofProfile)
 	c.Must(c.Nodes[0], http.MethodPost, ofAccount+"/rotate", fields{"secretKey": suppliedSecret})
 	c.Must(c.Nodes[1], http.MethodPost, "/cluster/1/master-keys/rotate", nil) // there is no other key
-	if st := keyStatus(c, c.Nodes[0]); st.InUse != 1 || len(st.Nodes) != 2 || st.Accounts[0] != (api.MasterKeyUse{Number: 1, Accounts: 4}) {
+	if st := keyStatus(c, c.Nodes[0]); st.InUse != 1 || len(st.Nodes) != 2 || st.Accounts[0] != (client.MasterKeyUse{Number: 1, Accounts: 4}) {
 		t.Fatalf("before: %+v", st)
 	}
 	if _, err := seal.AddKey(files[0]); err != nil {
@@ -256,7 +257,7 @@ func TestKeys_rotation(t *testing.T) {
 	c.Must(c.Nodes[0], http.MethodPost, "/cluster/1/master-keys/rotate", nil) // once more: nothing to do
 	c.Eventually("all accounts are wrapped again", func() bool {
 		st := keyStatus(c, c.Nodes[0])
-		return st.InUse == 2 && len(st.Accounts) == 1 && st.Accounts[0] == api.MasterKeyUse{Number: 2, Accounts: 4}
+		return st.InUse == 2 && len(st.Accounts) == 1 && st.Accounts[0] == client.MasterKeyUse{Number: 2, Accounts: 4}
 	})
 	works(before)
 	works(bearer())

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/belfry/api"
+	"example.com/belfry/api/client"
 	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch/dispatchtest"
@@ -85,7 +85,7 @@ func TestCluster_search(t *testing.T) {
 	// No node takes a copy from one that has yet to erase the deleted account.
 	c.Eventually("the erasure is done", func() bool { return says("/events/1/erasures", `"state":"DONE"`) })
 	c.Eventually("the history is copied", func() bool {
-		return nodetest.Decode[api.ClusterHealth](t, c.Must(first, http.MethodGet, "/cluster/1/health", nil)).History.State == api.HistoryCopied
+		return nodetest.Decode[client.ClusterHealth](t, c.Must(first, http.MethodGet, "/cluster/1/health", nil)).History.State == client.HistoryCopied
 	})
 	c.Stop(last)
 	want("/search/1/results?q=m-lonely", `"deliveries":[]}}],"unreachableNodes":["n3"],"historyFrom"`) // and not incomplete

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"example.com/belfry/api"
+	"example.com/belfry/api/client"
 	"example.com/belfry/chaos/books"
 	"example.com/belfry/dispatch/event"
 )
@@ -71,9 +71,9 @@ func (s booksStory) fullDisk() {
 	for _, id := range s.ids[1:] {
 		s.suffer(id+" is replaced", func() {
 			s.Wait("all history is on two nodes", func() bool {
-				var health api.ClusterHealth
+				var health client.ClusterHealth
 				_, text := s.whole.try("n1", http.MethodGet, "/cluster/1/health", "")
-				return json.Unmarshal([]byte(text), &health) == nil && health.History.State == api.HistoryCopied
+				return json.Unmarshal([]byte(text), &health) == nil && health.History.State == client.HistoryCopied
 			})
 			s.crash(id)
 			s.wipe(id)

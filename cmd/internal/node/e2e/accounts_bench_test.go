@@ -20,6 +20,7 @@ import (
 	"example.com/belfry/dispatch/boltfile"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/index"
+	"example.com/belfry/dispatch/tenant"
 	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/keyring"
 	"example.com/belfry/fsm/model"
@@ -124,7 +125,7 @@ func liveHeap() int64 {
 // benchOneAccount measures what concerns one account among n.
 func benchOneAccount(b *testing.B, store *fsm.Store, table *index.Index, n int) {
 	b.Helper()
-	srv, err := api.New(api.Options{Reader: store, Writer: struct{ api.ConfigWriter }{}, Cluster: quorum{}, Events: struct{ api.Events }{}, TokenKey: make([]byte, 32)})
+	srv, err := api.New(readOnlyOptions(store, tenant.Queries{Config: store}, nil))
 	if err != nil {
 		b.Fatal(err)
 	}

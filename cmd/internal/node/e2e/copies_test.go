@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"example.com/belfry/api"
+	"example.com/belfry/api/client"
 	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/dispatch/event"
 )
@@ -24,7 +24,7 @@ func TestNode_historyOutlivesItsNodes(t *testing.T) {
 	for i := range c.Nodes {
 		stays := c.Nodes[(i+1)%len(c.Nodes)]
 		c.Eventually("all history is on two nodes", func() bool {
-			return nodetest.Decode[api.ClusterHealth](t, c.Must(stays, http.MethodGet, "/cluster/1/health", nil)).History.State == api.HistoryCopied
+			return nodetest.Decode[client.ClusterHealth](t, c.Must(stays, http.MethodGet, "/cluster/1/health", nil)).History.State == client.HistoryCopied
 		})
 		c.Stop(c.Nodes[i])
 		cfg := c.Nodes[i].Config

@@ -8,7 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"example.com/belfry/api"
+	"example.com/belfry/api/client"
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/cmd/internal/node/nodetest"
 )
@@ -23,7 +23,7 @@ func TestCluster_healthAndDigests(t *testing.T) {
 	c.Must(c.Nodes[0], http.MethodPost, "/events/1/events", nodetest.SMSReport("e1")) // the node that has the subscription
 	h.Next(t)
 
-	var health api.ClusterHealth
+	var health client.ClusterHealth
 	if err := json.Unmarshal(c.Must(c.Nodes[1], http.MethodGet, "/cluster/1/health", nil).Body, &health); err != nil {
 		t.Fatal(err)
 	}
@@ -56,7 +56,7 @@ func TestCluster_healthAndDigests(t *testing.T) {
 
 	for _, group := range []string{"config", "events"} {
 		c.Eventually("three equal indices of "+group, func() bool {
-			var d api.ClusterDigests
+			var d client.Digests
 			if err := json.Unmarshal(c.Must(c.Nodes[2], http.MethodGet, "/cluster/1/digests?group="+group, nil).Body, &d); err != nil {
 				t.Fatal(err)
 			}
@@ -72,7 +72,7 @@ func TestCluster_healthAndDigests(t *testing.T) {
 
 	c.Stop(c.Nodes[0])
 	c.Eventually("n1 is named as unreachable", func() bool {
-		var h api.ClusterHealth
+		var h client.ClusterHealth
 		err := json.Unmarshal(c.Must(c.Nodes[2], http.MethodGet, "/cluster/1/health", nil).Body, &h)
 		return err == nil && len(h.Nodes) == 2 && len(h.Unreachable) == 1 && h.Unreachable[0] == "n1"
 	})

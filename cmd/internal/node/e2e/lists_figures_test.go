@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"example.com/belfry/api"
+	"example.com/belfry/api/client"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/history/query"
 	"example.com/belfry/dispatch/outbox"
@@ -103,7 +103,7 @@ func crowdedFigures(tb testing.TB, n int) query.Options {
 }
 
 // Nodes and Partitions of the cluster of the crowded pages.
-func (quorum) Nodes() []api.NodeStatus {
-	return []api.NodeStatus{{NodeID: "n1", Role: "LEADER", Voter: true, Live: true}}
+func (quorum) Nodes() []client.Node {
+	return []client.Node{{NodeID: "n1", Role: "LEADER", Voter: true, Live: true}}
 }
-func (quorum) Partitions() []api.PartitionStatus { return []api.PartitionStatus{{Owner: "n1"}} }
+func (quorum) Partitions() []client.Partition { return []client.Partition{{Owner: "n1"}} }

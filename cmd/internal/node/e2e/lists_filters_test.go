@@ -87,7 +87,7 @@ func textFilters(t *testing.T, c *crowdedPages) []textFilter {
 	for _, link := range elements(t, c.get(t, "/"), atom.A) {
 		path, ok := strings.CutPrefix(attribute(link, "href"), console.Prefix)
 		offered := link.Parent.DataAtom == atom.Li && inNav(link) || attribute(link, "data-key") != ""
-		if !ok || !offered || slices.ContainsFunc([]string{"/destinations", "/cluster", "/keys", "/users", "/accounts", "/audit", "/settings"}, func(s string) bool { return path == s }) {
+		if !ok || !offered || slices.ContainsFunc([]string{"/profiles?compare=failing&window=5m", "/cluster", "/keys", "/users", "/accounts", "/audit", "/settings"}, func(s string) bool { return path == s }) {
 			continue
 		}
 		for _, form := range elements(t, c.get(t, path), atom.Form) {

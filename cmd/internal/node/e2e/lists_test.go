@@ -14,15 +14,24 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+	"github.com/prometheus/client_golang/prometheus"
 
 	"example.com/belfry/api"
 	"example.com/belfry/api/console"
+	"example.com/belfry/cluster/nodetls"
+	"example.com/belfry/cmd/internal/node/datadir"
+	"example.com/belfry/cmd/internal/node/destination"
+	"example.com/belfry/cmd/internal/node/eventgroup"
+	"example.com/belfry/cmd/internal/node/fleet"
 	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/dispatch/history/query"
 	"example.com/belfry/dispatch/index"
+	"example.com/belfry/dispatch/stats"
 	"example.com/belfry/dispatch/tenant"
+	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/model"
+	"example.com/belfry/fsm/seal"
 )
 
 // counted is an API that notes how often it is asked and how much it answers.
@@ -52,7 +61,57 @@ type quorum struct{ api.Cluster }
 func (quorum) Linearize(context.Context) error { return nil }
 func (quorum) StateAge() (time.Duration, bool) { return 0, true }
 func (quorum) AppliedEverywhere(uint64) bool   { return true }
+func (quorum) Fresh() bool                     { return true }
 func (quorum) NodeID() string                  { return "n1" }
+
+// readOnly is the log of a node whose configuration nobody changes.
+type readOnly struct {
+	fsm.Proposer
+	fsm.Sealer
+}
+
+// noSecrets has no signing secrets.
+type noSecrets struct{ *fsm.Writer }
+
+func (noSecrets) SigningSecrets(string, string) (model.SigningSecrets, error) {
+	return model.SigningSecrets{}, model.Errorf(model.CodeUnavailable, "there is no master key")
+}
+
+// readOnlyOptions are those of an API that reads a store and figures. Its other parts are zero values,
+// which must not be asked.
+func readOnlyOptions(store *fsm.Store, queries tenant.Queries, figures *stats.Recorder) api.Options {
+	writer := fsm.NewWriter(fsm.WriterOptions{Proposer: readOnly{}, Sealer: readOnly{}, Store: store, Now: time.Now, CatchUp: quorum{}.Linearize})
+	finder := struct {
+		*fsm.Store
+		tenant.Queries
+	}{store, queries}
+	links := struct {
+		*fsm.Store
+		*fsm.Writer
+	}{store, writer}
+	builtIn := func() *model.Catalogue { return nil } // that of the current level, to which crowd does not raise the store
+	return api.Options{
+		Reader: store, Writer: writer, Catalogue: builtIn, Channels: fsm.Channels{Writer: writer}, Defaults: fsm.Defaults{Writer: writer},
+		Events: tenant.Events{Queries: queries}, Archive: queries, Watcher: queries, Destinations: queries, Resender: queries, Finder: finder,
+		EventHealth: tenant.Health{Queries: queries, Recorder: figures}, Erasures: noErasures{}, Drops: noDrops{}, SigningSecrets: noSecrets{writer},
+		Cluster: quorum{}, PortalLinks: links, SignOuts: api.SignOutFile(""), TokenKey: []byte(strings.Repeat("k", 32)),
+		Drill: func() bool { return false }, Gatherer: prometheus.NewRegistry(),
+
+		Opener: &seal.Sealer{}, Tester: destination.Tester{}, URLs: &webhook.Guard{}, StoredURLs: &webhook.Guard{}, Intake: noIntake{}, Puller: tenant.Puller{},
+		Fleet: &fleet.Fleet{}, EventGroups: eventgroup.Admin{}, JoinTokens: nodetls.JoinTokens{}, MasterKeys: noMasterKeys{}, Backup: datadir.Backups{},
+	}
+}
+
+type (
+	noIntake     struct{ api.Intake }
+	keysOfNodes  = api.MasterKeys // a name that its method does not have
+	noMasterKeys struct{ keysOfNodes }
+	noDrops      struct{}
+)
+
+func (noDrops) Drops(_ context.Context, _ string, changes []model.ObjectOutcome) (each []int, all bool) {
+	return make([]int, len(changes)), true
+}
 
 // crowdedPages are the console, the real API under it and the real state
 // machine under that, with n subscriptions, n profiles, n authentication
@@ -77,14 +136,7 @@ func newCrowdedPages(tb testing.TB, n int) *crowdedPages {
 	figures.Index, figures.Config = table, store
 	questions := query.New(figures)
 	queries := tenant.Queries{Config: fsm.Shared{Store: store}, Service: questions}
-	finder := struct {
-		*fsm.Store
-		tenant.Queries
-	}{store, queries}
-	srv, err := api.New(api.Options{
-		Reader: store, Writer: struct{ api.ConfigWriter }{}, Cluster: quorum{}, Events: tenant.Events{Queries: queries}, Archive: questions, Watcher: questions, Destinations: questions, TokenKey: []byte(strings.Repeat("k", 32)),
-		Erasures: noErasures{}, Finder: finder, EventHealth: tenant.Health{Queries: queries, Recorder: figures.Stats},
-	})
+	srv, err := api.New(readOnlyOptions(store, queries, figures.Stats))
 	if err != nil {
 		tb.Fatal(err)
 	}

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"example.com/belfry/api"
+	"example.com/belfry/api/client"
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/config"
@@ -84,7 +84,7 @@ func TestRestore(t *testing.T) {
 	c.Nodes = append(c.Nodes, c.Start(second))
 	c.WaitVoters(2)
 	c.Eventually("both have one state", func() bool {
-		var d api.ClusterDigests
+		var d client.Digests
 		err := json.Unmarshal(c.Must(n, http.MethodGet, "/cluster/1/digests", nil).Body, &d)
 		return err == nil && len(d.Digests) == 2 && d.Digests[0].Index > had.ConfigIndex && d.Digests[0].SHA256 == d.Digests[1].SHA256 && d.Digests[0].SHA256 != ""
 	})

@@ -5,7 +5,7 @@ import (
 	"context"
 	"errors"
 
-	"example.com/belfry/api"
+	"example.com/belfry/api/client"
 	"example.com/belfry/cluster"
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/dispatch/outbox"
@@ -70,12 +70,12 @@ type Admin struct {
 }
 
 // EventGroups implements api.EventGroups.
-func (a Admin) EventGroups() ([]api.EventGroup, error) {
+func (a Admin) EventGroups() ([]client.EventGroup, error) {
 	groups, err := a.Store.EventGroups()
 	if err != nil {
 		return nil, err
 	}
-	out := make([]api.EventGroup, groups.Count())
+	out := make([]client.EventGroup, groups.Count())
 	open := a.Cluster.Health()[1:]
 	for g := range out {
 		row := &out[g]
