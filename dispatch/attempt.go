@@ -156,8 +156,8 @@ func (d *Dispatcher) perform(ctx context.Context, a *attempt) {
 		a.pause.setup = dest.Setup()
 	}
 	d.record(a, dest, res)
-	if res.Class == webhook.ClassGone && first.Target.ProfileID != "" && a.pause.gone {
-		d.hooks.Go(func() { d.tellGone(first.Event.Account, first.Target.ProfileID, a.created, a.url) })
+	if a.pause.gone && first.Target.ProfileID != "" && d.opts.OnWebhookGone != nil {
+		d.hooks.Go(func() { d.opts.OnWebhookGone(first.Event.Account, first.Target.ProfileID, a.created, a.url) })
 	}
 }
 

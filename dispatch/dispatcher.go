@@ -101,11 +101,6 @@ type Ownership interface {
 type Attempts interface {
 	Record(ev *event.Event, e history.Entry)
 	Lookup(account, eventID string) (event.Record, bool, error)
-}
-
-// BufferedAttempts is an Attempts that may lose records when its buffer is full.
-type BufferedAttempts interface {
-	Attempts
 	// Crowded reports whether the buffer is so full that the dispatcher should wait before it drops more obsolete
 	// deliveries.
 	Crowded() bool
@@ -150,8 +145,6 @@ type DispatcherOptions struct {
 	// profile from a later one with the same id, and url is the one that answered, which the profile may have left
 	// since. It runs on its own goroutine and may block for a while; Run waits for it. nil: nothing happens.
 	OnWebhookGone func(account, profileID string, createdIndex uint64, url string)
-	// OnProfileGone is OnWebhookGone without the URL.
-	OnProfileGone func(account, profileID string, createdIndex uint64)
 	// OnAbandoned is called to disable a profile that has been failing for the DisableAfterDays of the platform's
 	// defaults. It is called in the same way as OnWebhookGone.
 	OnAbandoned func(account string, p model.Abandoned)
@@ -179,11 +172,6 @@ type DispatcherOptions struct {
 	MaxInFlightBytes int
 	// MaxIdleBytes is the memory for what was learned of destinations with nothing pending; 0: DefaultMaxIdleBytes.
 	MaxIdleBytes int
-
-	// Slot, SettleSpacing and ReuseRequests have no effect.
-	Slot          func(partition int) model.Assignment
-	SettleSpacing time.Duration
-	ReuseRequests bool
 
 	// Now is the cluster's time, for everything that is stored or compared with
 	// stored times. nil: time.Now.

@@ -21,6 +21,8 @@ import (
 // noHistory is a history that forgets.
 type noHistory struct{}
 
+func (noHistory) Crowded() bool { return false }
+
 func (noHistory) Record(*event.Event, history.Entry) {}
 func (noHistory) Lookup(string, string) (event.Record, bool, error) {
 	return event.Record{}, false, nil

@@ -102,16 +102,6 @@ func (d *Dispatcher) dropped(ds []outbox.Delivery, epoch uint64, why string) out
 	return d.ended(ds, epoch, outbox.Settlement{Status: event.StatusDropped}, why)
 }
 
-// tellGone reports that the webhook of a profile answered 410.
-func (d *Dispatcher) tellGone(account, profileID string, createdIndex uint64, url string) {
-	if d.opts.OnProfileGone != nil {
-		d.opts.OnProfileGone(account, profileID, createdIndex)
-	}
-	if d.opts.OnWebhookGone != nil {
-		d.opts.OnWebhookGone(account, profileID, createdIndex, url)
-	}
-}
-
 // replaced reports whether the profile of an attempt was deleted since that began, and another has its id.
 func (d *Dispatcher) replaced(a *attempt) bool {
 	if a.url == "" || !d.reconfigured(a) {

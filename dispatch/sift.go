@@ -228,7 +228,7 @@ func (s *scheduler) siftLanes() bool {
 // that cannot write does not hold them up for long.
 func (s *scheduler) historyCrowded() bool {
 	since := &s.sifter.crowded
-	if log, ok := s.d.opts.Attempts.(BufferedAttempts); !ok || !log.Crowded() {
+	if !s.d.opts.Attempts.Crowded() {
 		*since = time.Time{}
 		return false
 	}

@@ -89,9 +89,6 @@ type Options struct {
 	// Billed is told of new events and of those dead letters; repeated events do not count. nil: not reported.
 	Billed Billed
 
-	// SharePayloads has no effect.
-	SharePayloads bool
-
 	// Now is the cluster's time; nil: time.Now.
 	Now func() time.Time
 

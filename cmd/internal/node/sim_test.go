@@ -338,16 +338,14 @@ func (n *simNode) start(c *cluster.Node) {
 	c.AddDuty(groupConfig, duty)
 	c.AddDuty(groupConfig, upkeep.LevelRaiser{Cluster: c, Store: n.store, Writer: n.writer, Logger: n.s.log.Named(n.id)})
 	if n.publisher, err = publish.New(publish.Options{
-		SharePayloads: true,
-		NodeID:        n.id, Index: n.index, Groups: n.outboxes, Staleness: c.StateAge, Refresh: c.Refresh, Logger: n.s.log.Named(n.id),
+		NodeID: n.id, Index: n.index, Groups: n.outboxes, Staleness: c.StateAge, Refresh: c.Refresh, Logger: n.s.log.Named(n.id),
 	}); err != nil {
 		t.Fatal(err)
 	}
 	if n.dispatcher, err = dispatch.NewDispatcher(dispatch.DispatcherOptions{
-		SettleSpacing: dispatch.SettleSpacing, ReuseRequests: true,
 		NodeID: n.id, Groups: n.outboxes, Attempts: noHistory{}, Sender: simSender{n}, Resolver: n.resolver, Subscriptions: n.index,
-		Lease: c, Ownership: n.ownership, Slot: n.ownership.Slot, DrainTimeout: time.Millisecond,
-		OnProfileGone: n.gone, Logger: n.s.log.Named(n.id),
+		Lease: c, Ownership: n.ownership, DrainTimeout: time.Millisecond,
+		OnWebhookGone: n.gone, Logger: n.s.log.Named(n.id),
 	}); err != nil {
 		t.Fatal(err)
 	}
@@ -457,6 +455,8 @@ func (w tableWatch) Restored(v model.View) {
 
 // noHistory is an attempt log that forgets.
 type noHistory struct{}
+
+func (noHistory) Crowded() bool { return false }
 
 func (noHistory) Record(*event.Event, nodehistory.Entry) {}
 

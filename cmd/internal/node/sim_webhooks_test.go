@@ -135,7 +135,7 @@ func arrived(r *webhook.Request) history.Arrived {
 
 // gone disables a profile whose webhook wants no more, as Node.disableGone
 // does.
-func (n *simNode) gone(account, profile string, _ uint64) {
+func (n *simNode) gone(account, profile string, _ uint64, _ string) {
 	_ = n.s.ask("gone "+n.id+account, n, enabling(account, profile, false), false) // the next 410 tries again
 }
 
