@@ -11,7 +11,6 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/flow"
-	"example.com/belfry/dispatch/share"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
 )
@@ -162,7 +161,7 @@ func TestDispatcher_retriesGetAFifthOfTheSlots(t *testing.T) {
 		w.start()
 		pass(31 * time.Second)
 		w.sender.mu.Lock()
-		if most != 20*share.Factor/(share.Factor+1) {
+		if most != 20*flow.ShareFactor/(flow.ShareFactor+1) {
 			t.Errorf("retries in flight: got %d at most, want four fifths of 20 for one account", most)
 		}
 		w.sender.mu.Unlock()

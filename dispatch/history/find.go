@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/internal/searchterm"
+	"example.com/belfry/dispatch/internal/timeline"
 )
 
 const (
@@ -16,7 +16,7 @@ const (
 
 // Find is Scan for a filter with a Search, in one account or in event.AnyAccount.
 func (l *Log) Find(ctx context.Context, account string, f *event.Filter, after event.Ref, limit int) (out event.Hits, err error) {
-	term := searchterm.New(f.Search)
+	term := timeline.Term(f.Search)
 	w := walk{account: account, filter: f, after: after, values: term.Hashes(), unfolded: term.UnfoldedHashes(), most: maxFound}
 	err = l.read(ctx, account, func(r *reading) error {
 		out = event.Hits{}

@@ -3,7 +3,7 @@ package intake
 import (
 	"container/list"
 
-	"example.com/belfry/dispatch/share"
+	"example.com/belfry/dispatch/internal/flow"
 )
 
 // quantum is the cost that an account is given in each turn.
@@ -39,7 +39,7 @@ func (q *queue) add(name string, cost int) *waiter {
 	if a == nil {
 		a = &account{name: name}
 	}
-	if share.Room(a.posts.Len(), q.len, MaxWaiting) == 0 {
+	if flow.Room(a.posts.Len(), q.len, MaxWaiting) == 0 {
 		return nil
 	}
 	if a.turn == nil {

@@ -12,7 +12,6 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/internal/searchterm"
 	"example.com/belfry/dispatch/internal/timeline"
 )
 
@@ -65,7 +64,7 @@ func (s *Store) scan(account string, f *event.Filter, after event.Ref, run func(
 	// file, and moves from there to the file.
 	s.flushMu.Lock()
 	defer s.flushMu.Unlock()
-	c := scanning{s: s, f: f, term: searchterm.New(f.Search), after: after, most: MaxScan}
+	c := scanning{s: s, f: f, term: timeline.Term(f.Search), after: after, most: MaxScan}
 	s.mu.Lock()
 	if a := s.st.accounts[account]; a != nil {
 		c.events, c.dated, c.datedList = a.events.rest(), &a.dated, a.dated.List()

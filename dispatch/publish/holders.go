@@ -1,7 +1,7 @@
 package publish
 
 import (
-	"example.com/belfry/dispatch/share"
+	"example.com/belfry/dispatch/internal/flow"
 	"example.com/belfry/fsm/model"
 )
 
@@ -36,8 +36,8 @@ func (p *Publisher) roomy(size load, hs []holder) error {
 	}
 	for _, h := range hs {
 		own := p.of[h.account]
-		if p.held.events > 0 && (h.events > share.Room(own.events, p.held.events, p.opts.MaxQueuedEvents) ||
-			h.bytes > share.Room(own.bytes, p.held.bytes, p.opts.MaxQueuedBytes)) {
+		if p.held.events > 0 && (h.events > flow.Room(own.events, p.held.events, p.opts.MaxQueuedEvents) ||
+			h.bytes > flow.Room(own.bytes, p.held.bytes, p.opts.MaxQueuedBytes)) {
 			why = "the account has reached its share of the events in progress on this server"
 		}
 	}

@@ -2,8 +2,6 @@ package flow
 
 import (
 	"slices"
-
-	"example.com/belfry/dispatch/share"
 )
 
 // Kind identifies a pool.
@@ -49,7 +47,7 @@ type waiter[T any] struct {
 // Pool is a number of slots that accounts share. It is not safe for concurrent use.
 //
 // INV dispatch-fair-slots: an account gets a slot only while it holds less than
-// share.Factor times the free ones, so no account takes the last ones.
+// ShareFactor times the free ones, so no account takes the last ones.
 type Pool[T any] struct {
 	Kind Kind
 	Size int
@@ -80,7 +78,7 @@ func (p *Pool[T]) Room(a *Account[T]) int {
 	if p.saving != nil {
 		used += p.saving.Needs[p.Kind]
 	}
-	return share.Room(a.used[p.Kind], used, p.Size)
+	return Room(a.used[p.Kind], used, p.Size)
 }
 
 // Served ends the saving for a ticket that has had its turn or is given up, unless it still waits.

@@ -1,4 +1,5 @@
-// Package timeline orders events by their dates. An event's date is normally its log time, which never goes
+// Package timeline has what the outbox and the history share to list events: their order by dates, and the
+// [Term] to search for. An event's date is normally its log time, which never goes
 // back. After the clocks have gone back, new events are backdated to the time of the clocks.
 package timeline
 
