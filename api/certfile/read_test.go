@@ -119,7 +119,7 @@ func TestRead(t *testing.T) {
 		"certificate of a large key":     {content: keyPEM(f.key) + leaf + certPEM(largeRSA(maxRSABits+1)), field: MemberContent, says: "more than 8192 bits"},
 		"key cut short":                  {content: keyPEM(f.key)[:60] + "\n" + leaf, field: MemberContent, says: "2 PEM blocks, but only 1 can be read"},
 		"byte order mark before":         {content: "\ufeff" + keyPEM(f.key) + leaf, chain: 1},
-		"no line end between":            {content: strings.TrimSpace(leaf) + strings.TrimSpace(keyPEM(f.key)), chain: 1},
+		"no line end between":            {content: strings.TrimSpace(leaf) + strings.TrimSpace(keyPEM(f.key)), field: MemberContent, says: "on a line of its own"},
 		"null bytes and binary before":   {content: "\x00\xff\xfe\n" + keyPEM(f.key), field: MemberContent, says: "no certificate"},
 	}
 	for name, tt := range tests {

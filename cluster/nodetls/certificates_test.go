@@ -86,7 +86,7 @@ func TestCheck(t *testing.T) {
 		"fine":                     {cert: nodeCertificate(60), roots: roots, advertise: "n1.internal:8700"},
 		"fine, by address":         {cert: nodeCertificate(60), roots: roots},
 		"byte order mark before":   {cert: nodeCertificate(60), roots: "\ufeff" + certPEM(ca.Certificate()) + certPEM(other.Certificate())},
-		"no line end between":      {cert: nodeCertificate(60), roots: strings.TrimSpace(certPEM(other.Certificate())) + certPEM(ca.Certificate())},
+		"no line end between":      {cert: nodeCertificate(60), roots: strings.TrimSpace(certPEM(other.Certificate())) + certPEM(ca.Certificate()), says: []string{"on a line of its own"}},
 		"ends soon":                {cert: nodeCertificate(9), roots: roots, warns: "--peer-tls-cert: the certificate CN=n1 expires on"},
 		"has ended":                {cert: nodeCertificate(-1), roots: roots, says: []string{"--peer-tls-cert: the certificate CN=n1 expired on"}, api: "--api-tls-cert: the certificate CN=n1 expired on"},
 		"not valid yet":            {cert: with(func(c *x509.Certificate) { c.NotBefore = time.Now().Add(time.Hour) }), roots: roots, says: []string{"check the clock"}, api: "check the clock"},

@@ -8,15 +8,8 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
-	"strings"
 )
-
-// pemDelimiter is the first or last line of a block, wherever it stands.
-var pemDelimiter = regexp.MustCompile(`[ \t\n]*(-----(?:BEGIN|END) [^-\n]*-----)[ \t\n]*`)
-
-var pemLines = strings.NewReplacer("\ufeff", "", "\r\n", "\n", "\r", "\n")
 
 // What openssl makes PEM of.
 var (
@@ -26,13 +19,11 @@ var (
 )
 
 // PEMBlocks returns every block of a PEM file, and the certificates of PKCS#7 and
-// certificates or a plain key in DER form as blocks. Package pem alone passes over a
-// block in silence when a byte order mark stands before it, when another file
-// without a last line end was put before it, when it is indented, and when it
-// is damaged. The last is an error here, as are forms that must be changed into
-// PEM first; the errors go on after the name of the file or field.
+// certificates or a plain key in DER form as blocks. Package pem passes over a block
+// that it cannot read in silence. That is an error here, as are forms that must be
+// changed into PEM first; the errors go on after the name of the file or field.
 func PEMBlocks(text []byte) ([]*pem.Block, error) {
-	rest := pemDelimiter.ReplaceAll([]byte(pemLines.Replace(string(PlainText(text)))), []byte("\n$1\n"))
+	rest := PlainText(text)
 	begun := bytes.Count(rest, []byte("-----BEGIN "))
 	if begun == 0 {
 		return derBlocks(text)
@@ -65,7 +56,8 @@ func PEMBlocks(text []byte) ([]*pem.Block, error) {
 		blocks = append(blocks, b)
 	}
 	if read != begun {
-		return nil, fmt.Errorf("has %d PEM blocks, but only %d can be read: the others have a missing or damaged line", begun, read)
+		return nil, fmt.Errorf("has %d PEM blocks, but only %d can be read: put each BEGIN and END on a line of its own, "+
+			"with no indentation or byte order mark before it, and check for missing or damaged lines", begun, read)
 	}
 	return blocks, nil
 }

@@ -14,8 +14,7 @@ import (
 	"unicode/utf16"
 )
 
-// Every block is found, however the file came about, and one that cannot be
-// read is an error.
+// Every block is found, or the file is refused: none is passed over.
 func TestPEMBlocks(t *testing.T) {
 	t.Parallel()
 	block := func(text string, headers map[string]string) string {
@@ -33,12 +32,13 @@ func TestPEMBlocks(t *testing.T) {
 	}{
 		"plain":                     {a + b, 2, true},
 		"with text around":          {"subject: x\n" + a + "subject: y\n" + b + "end", 2, true},
-		"no last line end":          {strings.TrimSpace(a) + strings.TrimSpace(b), 2, true},
+		"no last line end":          {strings.TrimSpace(a + b), 2, true},
+		"no line end between":       {strings.TrimSpace(a) + strings.TrimSpace(b), 0, false},
 		"a byte order mark":         {"\ufeff" + a + b, 2, true},
-		"one in the middle":         {a + "\ufeff" + b, 2, true},
+		"one in the middle":         {a + "\ufeff" + b, 0, false},
 		"lines of Windows":          {strings.ReplaceAll(a+b, "\n", "\r\n"), 2, true},
-		"lines of old Macs":         {strings.ReplaceAll(a+b, "\n", "\r"), 2, true},
-		"indented":                  {"  " + strings.ReplaceAll(a+b, "\n", "\n  "), 2, true},
+		"lines of old Macs":         {strings.ReplaceAll(a+b, "\n", "\r"), 0, false},
+		"indented":                  {"  " + strings.ReplaceAll(a+b, "\n", "\n  "), 0, false},
 		"UTF-16":                    {string(wide), 2, true},
 		"nothing":                   {"", 0, true},
 		"no block":                  {"junk", 0, true},

@@ -35,14 +35,14 @@ func TestProfile_authorities(t *testing.T) {
 		return p.CACertificates
 	}
 	for name, x := range map[string]struct{ text, want string }{
-		"two":                   {first + second, first + second},
-		"with byte order marks": {"\ufeff" + first + "\ufeff" + second, first + second},
-		"from Windows, joined":  {strings.ReplaceAll(strings.TrimSpace(first)+second, "\n", "\r\n"), first + second},
-		"one twice":             {first + second + first, first + second},
-		"with text":             {"subject=CN = Acme\n" + first, first},
-		"a PEM file in Base64":  {base64.StdEncoding.EncodeToString([]byte(first)), first},
-		"a DER file in Base64":  {base64.StdEncoding.EncodeToString(block.Bytes) + "\n", first},
-		"none":                  {"", ""},
+		"two":                  {first + second, first + second},
+		"a byte order mark":    {"\ufeff" + first + second, first + second},
+		"from Windows":         {strings.ReplaceAll(first+second, "\n", "\r\n"), first + second},
+		"one twice":            {first + second + first, first + second},
+		"with text":            {"subject=CN = Acme\n" + first, first},
+		"a PEM file in Base64": {base64.StdEncoding.EncodeToString([]byte(first)), first},
+		"a DER file in Base64": {base64.StdEncoding.EncodeToString(block.Bytes) + "\n", first},
+		"none":                 {"", ""},
 	} {
 		h.Must(t, "PUT", apitest.Profiles+"/p", apitest.KeyManage, fmt.Sprintf(`{"caCertificates":%s}`, strictjson.Encode(x.text)), 200)
 		if got := get(); got != x.want {
@@ -58,6 +58,8 @@ func TestProfile_authorities(t *testing.T) {
 		"PKCS#12":       {pkcs12, "-nokeys"},
 		"text":          {"the certificate", "no certificate"},
 		"a damaged one": {strings.Replace(first, "-----END", "----END", 1), "can be read"},
+		"joined":        {strings.TrimSpace(first) + second, "on a line of its own"},
+		"a mark within": {first + "\ufeff" + second, "byte order mark"},
 		"a request":     {"-----BEGIN CERTIFICATE REQUEST-----\nAAAA\n-----END CERTIFICATE REQUEST-----\n", "not a certificate"},
 		"junk":          {"-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n", "cannot be read"},
 	} {
