@@ -1,6 +1,7 @@
 // Package bench implements "belfry bench", which measures a running cluster through its public
 // API. [Run] posts events, receives their deliveries and counts both by id, in accounts of its
-// own. [ServeReference] runs the baseline that the cluster is compared with. See DESIGN.md.
+// own. The tests that measure BENCH.md have the reference that a cluster is compared with.
+// See DESIGN.md.
 package bench
 
 import (
@@ -95,12 +96,20 @@ type Options struct {
 	// step, so the rate has held for Duration.
 	Confirm time.Duration
 
-	// Reference starts ServeReference. nil: no comparison.
+	// Reference starts the reference, which only the tests have. nil: no comparison.
 	Reference func(context.Context, Webhooks) (*Processes, error)
 	// Rival is a cluster on this machine that takes the place of the reference. Only its Admin,
 	// Key, URL and Pids are read.
 	Rival    *Options
 	Progress func(format string, args ...any)
+}
+
+// Webhooks tells a reference where events go.
+type Webhooks struct {
+	All []string // get every post as it is
+	// ByAccount get the payloads of their account. Their certificates come from Roots, in PEM form.
+	ByAccount map[string]string
+	Roots     []byte
 }
 
 // Processes are those of a running reference. The first takes the posts.
@@ -151,7 +160,7 @@ func (o *Options) Validate() error {
 	case o.Fleet.Hosts == 0:
 		return nil
 	case o.Fleet.Outage > 0 && (o.Highest || o.Reference != nil):
-		return errors.New("--outage cannot be combined with --highest, or with --reference, which does not retry")
+		return errors.New("--outage cannot be combined with --highest, or with a reference, which does not retry")
 	case o.Accounts != o.Fleet.Hosts || o.Destinations != 1:
 		return errors.New("--hosts creates an account with one endpoint for each host: omit --accounts and --destinations")
 	}
@@ -323,7 +332,7 @@ func (r *run) addReference(ctx context.Context, o Options) error {
 	o.Key = model.Secret{}
 	b, err := r.newBench(ctx, o)
 	if err != nil {
-		return fmt.Errorf("--reference: %w", err)
+		return fmt.Errorf("the reference: %w", err)
 	}
 	var w Webhooks
 	if o.Fleet.Hosts > 0 {
@@ -340,7 +349,7 @@ func (r *run) addReference(ctx context.Context, o Options) error {
 	}
 	p, err := o.Reference(ctx, w)
 	if err != nil {
-		return fmt.Errorf("--reference: %w", err)
+		return fmt.Errorf("the reference: %w", err)
 	}
 	r.undo = append(r.undo, func() error { p.Stop(); return nil })
 	b.Pids = p.Pids

@@ -58,7 +58,7 @@ func (r role) serve() error {
 	}
 	fmt.Println("ready")
 	if events == nil {
-		return ServeReference(context.Background(), l, r.Dir, webhooks)
+		return serveFromFile(context.Background(), l, r.Dir, webhooks)
 	}
 	return serveReference(context.Background(), l, webhooks, func(b []byte) error { return events.Apply(bytes.Clone(b), 0).Error() })
 }

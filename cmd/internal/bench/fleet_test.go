@@ -231,3 +231,19 @@ func TestValidate_fleet(t *testing.T) {
 		}
 	}
 }
+
+const (
+	// A fleet's reference keeps as many connections to a host, and waits as long for a response,
+	// as a profile with default settings.
+	forwardConnections = 20
+	forwardTimeout     = 10 * time.Second
+)
+
+func fleetTransport(roots []byte) *http.Transport {
+	config := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: x509.NewCertPool(), ClientSessionCache: tls.NewLRUClientSessionCache(MaxHosts)}
+	config.RootCAs.AppendCertsFromPEM(roots)
+	return &http.Transport{
+		MaxIdleConnsPerHost: forwardConnections, DisableCompression: true,
+		TLSClientConfig: config, TLSHandshakeTimeout: forwardTimeout, ForceAttemptHTTP2: true,
+	}
+}

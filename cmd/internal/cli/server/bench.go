@@ -1,18 +1,10 @@
 package server
 
 import (
-	"bufio"
 	"cmp"
-	"context"
 	"crypto/tls"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"net"
-	"os"
-	"os/exec"
-	"strings"
 	"text/tabwriter"
 	"time"
 
@@ -26,10 +18,9 @@ import (
 // BenchCommand returns the command "belfry bench".
 func BenchCommand(o *cmdutil.Options) *cobra.Command {
 	var (
-		r           cmdutil.Remote
-		b           bench.Options
-		reference   bool
-		dir, issuer string
+		r      cmdutil.Remote
+		b      bench.Options
+		issuer string
 	)
 	cmd := &cobra.Command{
 		Use:   "bench",
@@ -41,18 +32,13 @@ func BenchCommand(o *cmdutil.Options) *cobra.Command {
 			"and some hosts fail or hang. Only healthy hosts count. The key also requires admin:events, and the\n" +
 			"defaults become --rate 1000 --batch 10 --event-ids --connections 256 --bucket 0 --window 0.\n\n" +
 			"Exits with 1 if a delivery was lost.",
-		Example: "  belfry bench --hosts 2000 --highest --reference\n  belfry bench --hosts 2000 --outage 1m\n" +
+		Example: "  belfry bench --hosts 2000 --highest\n  belfry bench --hosts 2000 --outage 1m\n" +
 			"  belfry bench --hosts 2000 --tls ecdsa,rsa --http 1.1,2 --keep-alive 5s,75s --skew 1\n" +
-			"  belfry bench --connections 64 --spread --reference\n  belfry bench --rate 200 --hanging 1000 --listen 10.0.0.9:9000",
+			"  belfry bench --connections 64 --spread\n  belfry bench --rate 200 --hanging 1000 --listen 10.0.0.9:9000",
 		Args: cmdutil.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			if !cmd.Flags().Changed("fan-out") {
 				b.FanOut = b.Destinations
-			}
-			if reference {
-				b.Reference = func(ctx context.Context, w bench.Webhooks) (*bench.Processes, error) {
-					return startReference(ctx, o, dir, w)
-				}
 			}
 			if b.Fleet.Outage > 0 && !cmd.Flags().Changed("rounds") {
 				b.Rounds = 1
@@ -121,11 +107,8 @@ func BenchCommand(o *cmdutil.Options) *cobra.Command {
 	f.StringVar(&b.Listen, "listen", "127.0.0.1:0", "`HOST:PORT` of the receiver")
 	f.StringVar(&b.Advertise, "advertise", "", "`URL` at which the nodes reach the receiver (default: the address of --listen)")
 	f.BoolVar(&b.Pull, "pull", false, "alternate with rounds that poll the same profiles, and print the ratios")
-	f.BoolVar(&reference, "reference", false, "alternate with a local reference program that only syncs and forwards, and print the ratios")
-	f.StringVar(&dir, "reference-dir", ".", "`DIR` for the reference program's file; use the same disk as the nodes")
 	f.BoolVar(&b.Keep, "keep", false, "do not delete the accounts afterwards")
 	r.Register(f)
-	cmd.AddCommand(referenceCommand(o))
 	return cmd
 }
 
@@ -156,63 +139,4 @@ func fleetDefaults(f *pflag.FlagSet, l *bench.Load) error {
 		l.EventIDs = usual.EventIDs
 	}
 	return nil
-}
-
-// referenceCommand is a process of its own, as a node is. It reads its webhooks, prints its
-// URL, and ends with its input, so that it never outlives the benchmark.
-func referenceCommand(o *cmdutil.Options) *cobra.Command {
-	return &cobra.Command{
-		Use: "reference DIR [WEBHOOK...]", Short: "Run the program that --reference compares with", Hidden: true, Args: cobra.MinimumNArgs(1),
-		Example: "  belfry bench reference /var/tmp http://127.0.0.1:9000/in",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			webhooks := bench.Webhooks{All: args[1:]}
-			if len(webhooks.All) == 0 { // those of a fleet are too many for a command line
-				if err := json.NewDecoder(o.Stdin).Decode(&webhooks); err != nil {
-					return fmt.Errorf("reading the webhooks from standard input: %w", err)
-				}
-			}
-			ctx, cancel := context.WithCancel(cmd.Context())
-			defer cancel()
-			go func() {
-				_, _ = io.Copy(io.Discard, o.Stdin)
-				cancel()
-			}()
-			l, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
-			if err != nil {
-				return err
-			}
-			fmt.Fprintf(o.Stdout, "http://%s\n", l.Addr())
-			return bench.ServeReference(ctx, l, args[0], webhooks)
-		},
-	}
-}
-
-func startReference(ctx context.Context, o *cmdutil.Options, dir string, webhooks bench.Webhooks) (*bench.Processes, error) {
-	self, err := os.Executable()
-	if err != nil {
-		return nil, err
-	}
-	cmd := exec.CommandContext(ctx, self, "bench", "reference", "--", dir) //nolint:gosec // this program
-	in, err := cmd.StdinPipe()
-	if err != nil {
-		return nil, err
-	}
-	cmd.Stderr, cmd.Cancel = o.Stderr, in.Close
-	out, err := cmd.StdoutPipe()
-	if err != nil {
-		return nil, err
-	}
-	if err := cmd.Start(); err != nil {
-		return nil, err
-	}
-	stop := func() { _, _ = in.Close(), cmd.Wait() }
-	var url string
-	if err = json.NewEncoder(in).Encode(webhooks); err == nil {
-		url, err = bufio.NewReader(out).ReadString('\n')
-	}
-	if err != nil {
-		stop()
-		return nil, err
-	}
-	return &bench.Processes{URLs: []string{strings.TrimSpace(url)}, Pids: []int{cmd.Process.Pid}, Stop: stop}, nil
 }

@@ -1,10 +1,10 @@
+//go:build chaos
+
 package bench
 
 import (
 	"bytes"
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"io"
@@ -12,7 +12,6 @@ import (
 	"net/http"
 	"os"
 	"sync"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
@@ -21,20 +20,7 @@ const (
 	referenceWorkers = 64
 	// referenceQueue is how many requests may wait for a worker; then posts wait too.
 	referenceQueue = 4096
-
-	// A fleet's reference keeps as many connections to a host, and waits as long for a response,
-	// as a profile with default settings.
-	forwardConnections = 20
-	forwardTimeout     = 10 * time.Second
 )
-
-// Webhooks tells a reference where events go.
-type Webhooks struct {
-	All []string // get every post as it is
-	// ByAccount get the payloads of their account. Their certificates come from Roots, in PEM form.
-	ByAccount map[string]string
-	Roots     []byte
-}
 
 // reference is the least program that could do belfry's job: it appends bodies to one
 // file, syncs that in groups before the 202, and sends them on. It does not parse or
@@ -57,8 +43,8 @@ type outgoing struct {
 	body []byte
 }
 
-// ServeReference runs the reference on l until ctx ends, with its file in dir.
-func ServeReference(ctx context.Context, l net.Listener, dir string, webhooks Webhooks) error {
+// serveFromFile runs the reference on l until ctx ends, with its file in dir.
+func serveFromFile(ctx context.Context, l net.Listener, dir string, webhooks Webhooks) error {
 	file, err := os.CreateTemp(dir, "belfry-reference-")
 	if err != nil {
 		return err
@@ -100,15 +86,6 @@ func serveReference(ctx context.Context, l net.Listener, webhooks Webhooks, stor
 	workers.Wait()
 	transport.CloseIdleConnections()
 	return err
-}
-
-func fleetTransport(roots []byte) *http.Transport {
-	config := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: x509.NewCertPool(), ClientSessionCache: tls.NewLRUClientSessionCache(MaxHosts)}
-	config.RootCAs.AppendCertsFromPEM(roots)
-	return &http.Transport{
-		MaxIdleConnsPerHost: forwardConnections, DisableCompression: true,
-		TLSClientConfig: config, TLSHandshakeTimeout: forwardTimeout, ForceAttemptHTTP2: true,
-	}
 }
 
 func (r *reference) accept(w http.ResponseWriter, req *http.Request) {
