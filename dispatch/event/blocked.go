@@ -37,11 +37,3 @@ type Blocked struct {
 	// if no time is known.
 	Until *time.Time `json:"until,omitempty"`
 }
-
-// BlockReasons lists them all.
-func BlockReasons() []BlockReason {
-	return []BlockReason{
-		BlockedAccountDisabled, BlockedDisabled, BlockedPaused, BlockedPlainHTTP, BlockedAwaitingPoll, BlockedGone, BlockedRetryAfter, BlockedUnauthorized, BlockedProxy, BlockedCircuitOpen, BlockedWindowFull, BlockedNoSlot,
-		BlockedRetryLater, BlockedOtherGroup, BlockedConfigOld, BlockedFirstTries, BlockedRateLimit, BlockedStorage,
-	}
-}

@@ -45,7 +45,12 @@ func TestStateOf(t *testing.T) {
 // Every reason that the API names has words.
 func TestStateOf_everyReason(t *testing.T) {
 	t.Parallel()
-	for _, r := range event.BlockReasons() {
+	for _, r := range []event.BlockReason{
+		event.BlockedAccountDisabled, event.BlockedDisabled, event.BlockedPaused, event.BlockedPlainHTTP, event.BlockedAwaitingPoll,
+		event.BlockedGone, event.BlockedRetryAfter, event.BlockedUnauthorized, event.BlockedProxy, event.BlockedCircuitOpen,
+		event.BlockedWindowFull, event.BlockedNoSlot, event.BlockedRetryLater, event.BlockedOtherGroup, event.BlockedConfigOld,
+		event.BlockedFirstTries, event.BlockedRateLimit, event.BlockedStorage,
+	} {
 		if w := blockWords[r]; w.words == "" || w.tone == "" {
 			t.Errorf("%s has no words", r)
 		}
