@@ -19,7 +19,7 @@ func TestTakeBatch_declared(t *testing.T) {
 		var queue []outbox.Delivery
 		for i, batched := range []bool{true, false, true, false} {
 			n := string(rune('0' + i))
-			c := model.NewCatalogue([]model.ChannelSpec{{Name: of[0], Events: []model.EventType{
+			c := model.NewCatalogueAt(model.FeatureLevel, []model.ChannelSpec{{Name: of[0], Events: []model.EventType{
 				{Name: of[1], Batched: batched, Example: json.RawMessage(`{"n": ` + n + `}`)},
 			}}})
 			e := event.Event{Channel: of[0], Name: of[1], Payload: sample.Of(c, of[0], of[1]), Counted: true}

@@ -99,7 +99,7 @@ func TestRender_xmlAsAccepted(t *testing.T) {
 	const payload, list = `{"a":1}`, `{"results":[{"a":1}]}`
 	const reports = xml.Header + "<DeliveryReports><results><result><a>1</a></result></results></DeliveryReports>"
 	early := model.BuiltInAt(model.LevelThree)
-	own := model.NewCatalogue([]model.ChannelSpec{{Name: "INSTAGRAM", Own: true, Events: []model.EventType{{Name: "DELIVERY", Batched: true}}}})
+	own := model.NewCatalogueAt(model.FeatureLevel, []model.ChannelSpec{{Name: "INSTAGRAM", Own: true, Events: []model.EventType{{Name: "DELIVERY", Batched: true}}}})
 	for _, tc := range []struct {
 		channel, name string
 		before        *model.Catalogue

@@ -74,11 +74,6 @@ func readTimedRow(tx *bbolt.Tx, k []byte) (at time.Time, rest []byte) {
 	return time.UnixMilli(int64(readUint(row[:8]))).UTC(), row[8:] //nolint:gosec // timedRow converted it from an int64
 }
 
-// CheckBackup is ReadBackup without a look at the contents.
-func CheckBackup(r io.Reader, dir string) (index uint64, err error) {
-	return ReadBackup(r, dir, nil)
-}
-
 // ReadBackup reads a backup to its end and returns its index. It needs as much room in dir as
 // the backup has. The error of one that is damaged, cut short or of another version says so. If
 // it is whole, see is called with its contents, unless it is nil.

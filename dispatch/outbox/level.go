@@ -103,12 +103,12 @@ type raisingProposer struct {
 
 // Propose implements Proposer.
 func (p raisingProposer) Propose(ctx context.Context, cmd []byte) (uint64, []byte, error) {
-	if p.levels.Of(p.group) < model.LevelFive {
+	if p.levels.Of(p.group) < model.MinLevel {
 		level, err := p.levels.Raise(ctx, p.group)
 		if err != nil {
 			return 0, nil, err
 		}
-		if level < model.LevelFive {
+		if level < model.MinLevel {
 			return 0, nil, errBehind()
 		}
 	}

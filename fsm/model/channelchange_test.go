@@ -29,7 +29,7 @@ func TestCatalogue_CheckChange(t *testing.T) {
 		return ChannelChange{Name: channel, Events: []EventType{e}}
 	}
 	// SEEN was declared on RCS before a release built it in.
-	catalogue := NewCatalogue([]ChannelSpec{{Name: "Billing"}, {Name: "RCS", Events: []EventType{{Name: "SEEN"}}}})
+	catalogue := NewCatalogueAt(FeatureLevel, []ChannelSpec{{Name: "Billing"}, {Name: "RCS", Events: []EventType{{Name: "SEEN"}}}})
 	for i, tc := range []struct {
 		change ChannelChange
 		field  string

@@ -161,10 +161,7 @@ func (c *Catalogue) Awaited(channel, event string) string {
 	return NeedsUpgrade
 }
 
-// NewCatalogue adds specs, which must have distinct names, to the built-in channels.
-func NewCatalogue(specs []ChannelSpec) *Catalogue { return NewCatalogueAt(FeatureLevel, specs) }
-
-// NewCatalogueAt is NewCatalogue with the built-in channels of a feature level.
+// NewCatalogueAt adds specs, which must have distinct names, to the built-in channels of a feature level.
 func NewCatalogueAt(level uint64, specs []ChannelSpec) *Catalogue {
 	c := &Catalogue{channels: slices.Clone(BuiltInAt(level).Channels()), beforeFour: level < LevelFour}
 	for _, spec := range specs {

@@ -39,7 +39,7 @@ func (c fakeChannels) replace(name string, specs ...model.ChannelSpec) {
 			specs = append(specs, ch.Declared)
 		}
 	}
-	c.f.Catalogue.Store(model.NewCatalogue(specs))
+	c.f.Catalogue.Store(model.NewCatalogueAt(model.FeatureLevel, specs))
 }
 
 func (f *FakeConfig) validateSubscription(s model.Subscription, v *model.Violations) {

@@ -14,7 +14,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-var platformTypes = model.NewCatalogue([]model.ChannelSpec{
+var platformTypes = model.NewCatalogueAt(model.FeatureLevel, []model.ChannelSpec{
 	{Name: "BILLING", Own: true, Events: []model.EventType{
 		{Name: "invoice.paid", Example: json.RawMessage(`{"id": "in_1"}`), Schema: json.RawMessage(`{"required":["id"]}`)},
 		{Name: "invoice.checked", Validate: true, Schema: json.RawMessage(`{"required":["id"],"properties":{"id":{"type":"string"}}}`)},
@@ -160,7 +160,7 @@ func TestPublish_catalogueChangedElsewhere(t *testing.T) {
 		{model.EventType{Name: "e"}, "BILLING e bare"},
 	} {
 		cluster.OnCatchUp = func() {
-			current.Store(model.NewCatalogue([]model.ChannelSpec{{Name: "BILLING", Own: true, Events: []model.EventType{c.to}}}))
+			current.Store(model.NewCatalogueAt(model.FeatureLevel, []model.ChannelSpec{{Name: "BILLING", Own: true, Events: []model.EventType{c.to}}}))
 		}
 		if got := outcomeOf(t, h, plane, nil, `{"event":"e","payload":{}}`); !strings.HasPrefix(got, c.want) {
 			t.Errorf("%+v: %s, want %s", c.to, got, c.want)

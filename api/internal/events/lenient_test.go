@@ -67,7 +67,7 @@ func batchesHarness(t *testing.T, change ...func(*api.Options)) (*apitest.Harnes
 
 func billing(name string) *model.Catalogue {
 	typed := model.EventType{Name: name, Validate: true, Schema: json.RawMessage(`{"additionalProperties":{"pattern":"^[0-9]+$"}}`)}
-	return model.NewCatalogue([]model.ChannelSpec{{Name: "BILLING", Own: true, Events: []model.EventType{typed}}})
+	return model.NewCatalogueAt(model.FeatureLevel, []model.ChannelSpec{{Name: "BILLING", Own: true, Events: []model.EventType{typed}}})
 }
 
 func smsWith(members string) string {

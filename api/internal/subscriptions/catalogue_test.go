@@ -143,7 +143,7 @@ func TestCatalogue_laggingNode(t *testing.T) {
 		var h *apitest.Harness
 		h = apitest.New(t, func(o *api.Options) {
 			o.Cluster = laggingCluster{o.Cluster, func() {
-				h.Config.Catalogue.Store(model.NewCatalogue([]model.ChannelSpec{{Name: channel, Events: []model.EventType{{Name: "x"}}}}))
+				h.Config.Catalogue.Store(model.NewCatalogueAt(model.FeatureLevel, []model.ChannelSpec{{Name: channel, Events: []model.EventType{{Name: "x"}}}}))
 			}}
 		})
 		h.Must(t, "POST", apitest.ContractPrefix+"/subscription/"+channel, apitest.KeyManage, `{"subscriptionId":"s","events":["x"],"profile":{"profileId":"p","webhook":{"notifyUrl":"https://hooks.acme.example/in"}}}`, 201)

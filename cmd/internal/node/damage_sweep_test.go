@@ -40,7 +40,7 @@ func openAll(t *testing.T, tn *nodetest.Node) (is whatIsStored, err error) {
 			t.Errorf("close: %v", cerr)
 		}
 	}()
-	keys, err := keyring.ReadFile(tn.Config)
+	keys, err := keyring.LoadFile(node.KeyFileOptions(tn.Config))
 	if err != nil {
 		t.Fatal(err)
 	}

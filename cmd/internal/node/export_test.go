@@ -55,3 +55,5 @@ func (n *Node) Snapshot() error {
 	}
 	return nil
 }
+
+func KeyFileOptions(c config.Config) keyring.FileOptions { return keyFileOptions(c) }

@@ -249,7 +249,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 		return err
 	}
 	n.startup.Step("reading its keys, certificates and data directory", nil)
-	keyFile, err := keyring.ReadFile(n.cfg)
+	keyFile, err := keyring.LoadFile(keyFileOptions(n.cfg))
 	if err != nil {
 		return err
 	}

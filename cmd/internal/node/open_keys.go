@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/config"
 	"example.com/belfry/dispatch/history/query"
 	"example.com/belfry/fsm/datafile"
 	"example.com/belfry/fsm/keyring"
@@ -80,4 +81,8 @@ func (m masterKeys) MasterKeys(ctx context.Context) (client.MasterKeys, error) {
 		out.Accounts = append(out.Accounts, client.MasterKeyUse{Number: u.Master, Accounts: u.Accounts})
 	}
 	return out, err
+}
+
+func keyFileOptions(c config.Config) keyring.FileOptions {
+	return keyring.FileOptions{MasterKeyFile: c.MasterKeyFile, DataDir: c.DataDir, Dev: c.Dev, AutoTLS: c.AutoTLS}
 }

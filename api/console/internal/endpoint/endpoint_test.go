@@ -13,7 +13,7 @@ import (
 )
 
 func offered() (out []model.Channel) {
-	cat := model.NewCatalogue([]model.ChannelSpec{{Name: "SHOP", Events: []model.EventType{{Name: "order.paid"}, {Name: "order.old", Archived: true}, {Name: "ping"}}}})
+	cat := model.NewCatalogueAt(model.FeatureLevel, []model.ChannelSpec{{Name: "SHOP", Events: []model.EventType{{Name: "order.paid"}, {Name: "order.old", Archived: true}, {Name: "ping"}}}})
 	for _, name := range []string{"SHOP", "SMS"} {
 		c, _ := cat.Channel(name)
 		out = append(out, c)

@@ -15,7 +15,7 @@ func channels(names ...string) (out []model.Channel) {
 		spec.Events = append(spec.Events, model.EventType{Name: name})
 	}
 	for _, name := range names {
-		c, _ := model.NewCatalogue([]model.ChannelSpec{spec}).Channel(name)
+		c, _ := model.NewCatalogueAt(model.FeatureLevel, []model.ChannelSpec{spec}).Channel(name)
 		out = append(out, c)
 	}
 	return out

@@ -17,7 +17,7 @@ const ChannelsRoute = "GET /catalogue/1/channels"
 // Declare makes f serve a catalogue of the built-in channels and specs, and returns f.
 func (f *API) Declare(specs ...model.ChannelSpec) *API {
 	var summaries []client.Channel
-	for _, c := range model.NewCatalogue(specs).Channels() {
+	for _, c := range model.NewCatalogueAt(model.FeatureLevel, specs).Channels() {
 		summaries = append(summaries, channelAnswer(c, true, nil))
 		f.Set(ChannelsRoute+"/"+c.Name, func(r *http.Request) any { return channelAnswer(c, false, r.URL.Query()["event"]) })
 	}

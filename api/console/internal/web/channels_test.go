@@ -10,7 +10,7 @@ import (
 
 func TestCatalogue_offered(t *testing.T) {
 	t.Parallel()
-	cat := model.NewCatalogue(fakeapi.BuiltInHidden(fakeapi.Billing(), model.ChannelSpec{Name: "OLD", Archived: true}))
+	cat := model.NewCatalogueAt(model.FeatureLevel, fakeapi.BuiltInHidden(fakeapi.Billing(), model.ChannelSpec{Name: "OLD", Archived: true}))
 	got := OfferedChannels(cat, "SMS")
 	if len(got) != 2 || got[0].Name != "BILLING" || got[1].Name != "SMS" {
 		t.Fatalf("offered channels = %v, want BILLING and SMS", got)

@@ -10,7 +10,7 @@ import (
 func TestListen_allOfAnExtendedChannel(t *testing.T) {
 	t.Parallel()
 	l := listener{channels: []string{"SMS"}}
-	got, err := l.wanted(model.NewCatalogue([]model.ChannelSpec{{Name: "SMS", Events: []model.EventType{{Name: "OPT_OUT"}}}}))
+	got, err := l.wanted(model.NewCatalogueAt(model.FeatureLevel, []model.ChannelSpec{{Name: "SMS", Events: []model.EventType{{Name: "OPT_OUT"}}}}))
 	if err != nil || len(got) != 1 || len(got[0].Events) != 0 {
 		t.Errorf("got %+v, %v", got, err)
 	}

@@ -54,7 +54,7 @@ func TestBackupEvents(t *testing.T) {
 	if err != nil || want.Owed == 0 || want.EventsIndex == 0 || want.EventsIndex >= h.s.outboxes.Store(0).AppliedIndex() || want.ConfigIndex != h.s.config.AppliedIndex() {
 		t.Fatalf("it has %+v, %v", want, err)
 	}
-	if _, err := fsm.CheckBackup(bytes.NewReader(whole), t.TempDir()); err == nil || !strings.Contains(err.Error(), "has format 2, this version of belfry reads 1") {
+	if _, err := fsm.ReadBackup(bytes.NewReader(whole), t.TempDir(), nil); err == nil || !strings.Contains(err.Error(), "has format 2, this version of belfry reads 1") {
 		t.Errorf("without knowing events: %v", err)
 	}
 	second := bytes.Index(whole, []byte("belfry-outbox"))

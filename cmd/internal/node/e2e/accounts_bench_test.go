@@ -16,7 +16,6 @@ import (
 
 	"example.com/belfry/api"
 	"example.com/belfry/cmd/internal/node/nodetest"
-	"example.com/belfry/config"
 	"example.com/belfry/dispatch/boltfile"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/index"
@@ -88,7 +87,7 @@ func benchAccounts(b *testing.B, n int) {
 	if err := seal.WriteRing(keyPath, ring); err != nil {
 		b.Fatal(err)
 	}
-	file, err := keyring.ReadFile(config.Config{MasterKeyFile: keyPath})
+	file, err := keyring.LoadFile(keyring.FileOptions{MasterKeyFile: keyPath})
 	if err != nil {
 		b.Fatal(err)
 	}
