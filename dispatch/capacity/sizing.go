@@ -1,6 +1,6 @@
 // Package capacity chooses delivery limits that fit the machine. [Choose] scales requests in
 // flight, open connections and cached destination state with the memory and the file descriptor
-// limit.
+// limit. [Watch] reports which of them a node has reached.
 //
 // Delivery gets half of the memory that remains after the node itself and --memory-budget. The
 // other half is for garbage, the backlog, the bodies of API requests and the page cache. A

@@ -8,7 +8,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/belfry/api"
-	"example.com/belfry/cmd/internal/node/consistency"
 	"example.com/belfry/config"
 	"example.com/belfry/fsm/datafile"
 	"example.com/belfry/fsm/job"
@@ -104,7 +103,7 @@ func (n *Node) upToDate(ctx context.Context) error {
 // before there is a key that it could know.
 func (n *Node) bootstrapped(context.Context) error {
 	if !n.begun.Load() {
-		return consistency.ErrNoAccount
+		return errNoAccount
 	}
 	return nil
 }

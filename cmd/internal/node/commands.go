@@ -7,17 +7,17 @@ import (
 
 	"example.com/belfry/api"
 	"example.com/belfry/cluster/nodetls"
-	"example.com/belfry/cmd/internal/node/adminkey"
-	"example.com/belfry/cmd/internal/node/preflight"
+	"example.com/belfry/cmd/internal/node/lifecycle"
+	"example.com/belfry/cmd/internal/node/upkeep"
 	"example.com/belfry/config"
 )
 
 // This file has what the command line needs without a running node.
 
-// CheckMachine checks the data directory and the addresses of a configuration, see preflight.Check, and
+// CheckMachine checks the data directory and the addresses of a configuration, see lifecycle.Check, and
 // the files of single sign-on.
 func CheckMachine(ctx context.Context, c config.Config) (warnings []string, err error) {
-	warnings, err = preflight.Check(ctx, c)
+	warnings, err = lifecycle.Check(ctx, c)
 	_, unread := readSSO(c)
 	return warnings, errors.Join(err, unread)
 }
@@ -36,9 +36,9 @@ func CheckCertificates(c config.Config) (warnings []string, err error) {
 	return warnings, errors.Join(append(errs, err)...)
 }
 
-// RequestAdminKey asks the node of a data directory for an admin key, see adminkey.Request.
+// RequestAdminKey asks the node of a data directory for an admin key, see upkeep.RequestAdminKey.
 func RequestAdminKey(dataDir string) (key string, done func() bool, err error) {
-	return adminkey.Request(dataDir)
+	return upkeep.RequestAdminKey(dataDir)
 }
 
 // ConfigurationSchema returns the JSON schema of configuration files.

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"example.com/belfry/cluster"
-	"example.com/belfry/cmd/internal/node/eventgroup"
 	"example.com/belfry/cmd/internal/node/upkeep"
 	"example.com/belfry/dispatch"
 	"example.com/belfry/dispatch/outbox"
@@ -48,8 +47,8 @@ func (n *Node) eventGroupSpec(group int) (cluster.GroupSpec, error) {
 	}, err
 }
 
-func (n *Node) eventGroups() eventgroup.Admin {
-	return eventgroup.Admin{Cluster: n.cluster, Store: n.store, Writer: n.writer, Outboxes: n.outboxes}
+func (n *Node) eventGroups() groupAdmin {
+	return groupAdmin{Cluster: n.cluster, Store: n.store, Writer: n.writer, Outboxes: n.outboxes}
 }
 
 // replayDuty runs the replay jobs of an event group that need the history of all nodes.

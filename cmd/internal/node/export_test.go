@@ -57,3 +57,5 @@ func (n *Node) Snapshot() error {
 }
 
 func KeyFileOptions(c config.Config) keyring.FileOptions { return keyFileOptions(c) }
+
+var ErrNoAccount = errNoAccount

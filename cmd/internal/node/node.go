@@ -23,15 +23,12 @@ import (
 	"example.com/belfry/api"
 	"example.com/belfry/cluster"
 	"example.com/belfry/cluster/nodetls"
-	"example.com/belfry/cmd/internal/node/adminkey"
 	"example.com/belfry/cmd/internal/node/autobackup"
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/cmd/internal/node/destination"
 	"example.com/belfry/cmd/internal/node/diskguard"
-	"example.com/belfry/cmd/internal/node/eventgroup"
 	"example.com/belfry/cmd/internal/node/identity"
 	"example.com/belfry/cmd/internal/node/lifecycle"
-	"example.com/belfry/cmd/internal/node/preflight"
 	"example.com/belfry/cmd/internal/node/upkeep"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch"
@@ -178,7 +175,7 @@ func New(o Options) (*Node, error) {
 	}, func() float64 { return float64(o.DroppedLogLines()) }))
 	n := &Node{canAsk: make(chan struct{}), started: make(chan struct{}), cfg: o.Config, log: o.Logger, version: o.Version, listen: o.FounderWait, reg: reg, done: make(chan error, 1)}
 	n.bootstrapsAlone = o.Config.BootstrapsAlone()
-	n.machine = machine{listen: preflight.Listen, openCluster: cluster.Open}
+	n.machine = machine{listen: lifecycle.Listen, openCluster: cluster.Open}
 	n.failure, n.fail = context.WithCancelCause(context.Background())
 	return n, nil
 }
@@ -328,7 +325,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 		return err
 	}
 	n.begun.Store(true)
-	requests := adminkey.Watcher{DataDir: n.cfg.DataDir, NodeID: n.cfg.NodeID, Store: n.store, Writer: n.writer, Now: n.cluster.Now, Logger: n.log}
+	requests := upkeep.AdminKeyRequests{DataDir: n.cfg.DataDir, NodeID: n.cfg.NodeID, Store: n.store, Writer: n.writer, Now: n.cluster.Now, Logger: n.log}
 	n.run("admin key requests", requests.Run)
 	return nil
 }
@@ -382,7 +379,7 @@ func (n *Node) openStores(keyFile keyring.File) error {
 	if err != nil {
 		return err
 	}
-	n.outboxes = outbox.NewSet(first, eventgroup.Proposers(func() *cluster.Node { return n.cluster }))
+	n.outboxes = outbox.NewSet(first, groupProposers(func() *cluster.Node { return n.cluster }))
 	n.outboxes.Levels.Config = store.FeatureLevel
 	n.closers.add("outbox", func(context.Context) error { return n.outboxes.Close() })
 

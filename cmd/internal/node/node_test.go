@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"example.com/belfry/cmd/internal/node"
-	"example.com/belfry/cmd/internal/node/consistency"
 	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/cmd/internal/signature"
 	"example.com/belfry/config"
@@ -147,7 +146,7 @@ func TestNode_restart_keepsConfigAndObligations(t *testing.T) {
 // is not ready before.
 func TestNode_readyWithItsFirstKey(t *testing.T) {
 	t.Parallel()
-	if err := new(node.Node).Bootstrapped(t.Context()); !errors.Is(err, consistency.ErrNoAccount) {
+	if err := new(node.Node).Bootstrapped(t.Context()); !errors.Is(err, node.ErrNoAccount) {
 		t.Errorf("a node that has not begun: %v", err)
 	}
 	c := nodetest.NewCluster(t, 1)

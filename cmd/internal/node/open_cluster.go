@@ -9,9 +9,7 @@ import (
 	"example.com/belfry/cluster"
 	"example.com/belfry/cluster/nodetls"
 	"example.com/belfry/cluster/raftstore"
-	"example.com/belfry/cmd/internal/node/consistency"
 	"example.com/belfry/cmd/internal/node/datadir"
-	"example.com/belfry/cmd/internal/node/eventgroup"
 	"example.com/belfry/dispatch/partition"
 	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/keyring"
@@ -72,7 +70,7 @@ func (n *Node) openCluster(ctx context.Context) error {
 			{Name: groupConfig, FSM: n.store, Stamp: fsm.Stamp, Log: raftstore.LogBolt, PagesChecked: true, DurableFSM: true, SnapshotThreshold: uint64(n.cfg.SnapshotThreshold)}, //nolint:gosec // config bounds it
 			events,
 		},
-		Added:            eventgroup.Added{Store: n.store, Outboxes: n.outboxes, Spec: n.eventGroupSpec},
+		Added:            addedGroups{Store: n.store, Outboxes: n.outboxes, Spec: n.eventGroupSpec},
 		HeartbeatTimeout: n.cfg.HeartbeatTimeout, ElectionTimeout: n.cfg.ElectionTimeout, LeaseTTL: n.cfg.LeaseTTL,
 		Level: model.FeatureLevel, InForce: func() uint64 { return max(model.MinLevel, n.levelInForce()) }, Started: n.started, Identity: n.identity.Identity,
 		BeforeJoin: func(ctx context.Context, member string) error {
@@ -101,7 +99,7 @@ func (n *Node) openCluster(ctx context.Context) error {
 	}
 	n.members = members{cluster: n.cluster, table: n.ownership}
 	group := n.cluster.Group(groupConfig)
-	n.writer = fsm.NewWriter(fsm.WriterOptions{Proposer: keyring.Proposer{Next: consistency.Proposer{Group: group, Cluster: n.cluster}, Keys: n.keys}, Sealer: n.keys.Sealer(), Store: n.store, Now: n.cluster.Now, CatchUp: group.Linearize})
+	n.writer = fsm.NewWriter(fsm.WriterOptions{Proposer: keyring.Proposer{Next: spreadingProposer{Group: group, Cluster: n.cluster}, Keys: n.keys}, Sealer: n.keys.Sealer(), Store: n.store, Now: n.cluster.Now, CatchUp: group.Linearize})
 	duty, err := partition.NewDuty(partition.DutyOptions{
 		Members: candidates{n.cluster}, Tables: n.ownership, Proposer: n.writer,
 		LeaseTTL: n.cfg.LeaseTTL, Holders: cluster.ServeHolders(n.cluster, n.waker.Holding, n.drainer.Timeout),

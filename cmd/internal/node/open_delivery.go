@@ -10,7 +10,6 @@ import (
 
 	"example.com/belfry/api"
 	"example.com/belfry/cluster"
-	"example.com/belfry/cmd/internal/node/consistency"
 	"example.com/belfry/cmd/internal/node/destination"
 	"example.com/belfry/cmd/internal/node/identity"
 	"example.com/belfry/dispatch"
@@ -116,7 +115,7 @@ func (n *Node) openDelivery() (err error) {
 	querying := n.openQueries(limits)
 	if n.publisher, err = publish.New(publish.Options{
 		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Index: n.index, Groups: n.outboxes, IdempotencyWindow: n.cfg.IdempotencyWindow,
-		Staleness: consistency.Staleness(n.cluster), Refresh: consistency.RefreshOnce(n.cluster), Tail: n.tail, History: n.attempts, Billed: n.stats.Billed(), OnNotice: n.notices.Notify, First: n.questions.Event, Unmatched: n.keepUnmatched,
+		Staleness: staleness(n.cluster), Refresh: refreshOnce(n.cluster), Tail: n.tail, History: n.attempts, Billed: n.stats.Billed(), OnNotice: n.notices.Notify, First: n.questions.Event, Unmatched: n.keepUnmatched,
 		Censors: n.attempts.Censors, ErasedOnRequest: querying.ErasedOnRequest, Processors: n.processors, Admission: limits, Registerer: n.reg, Logger: n.log,
 	}); err != nil {
 		return err

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"example.com/belfry/cmd/internal/node/diskguard"
-	"example.com/belfry/cmd/internal/node/eventgroup"
 	"example.com/belfry/dispatch/boltfile"
 	"example.com/belfry/dispatch/capacity"
 	"example.com/belfry/dispatch/history"
@@ -50,7 +49,7 @@ func (n *Node) openQueries(limits publish.Admission) query.Options {
 	querying := query.Options{
 		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Caller: n.cluster.Caller(), Peers: n.members.others, Down: n.members.down, Whole: n.members.copies.Whole, CatchUp: n.members.catchUpEvents, Recall: n.repair.Repair, Recovered: n.repair.Recovered,
 		Deliveries: n.dispatcher, Attempts: settled, LookupHistory: settled.Lookup, Outbox: n.outboxes, Serves: n.servesHistory,
-		Stats: n.stats, Tail: n.tail, Index: n.index, Config: n.store, Profile: n.resolver.Profile, Room: eventgroup.AdmitResend(n.outboxes, limits), EndIncident: n.dispatcher.EndIncident,
+		Stats: n.stats, Tail: n.tail, Index: n.index, Config: n.store, Profile: n.resolver.Profile, Room: admitResend(n.outboxes, limits), EndIncident: n.dispatcher.EndIncident,
 		Unmatched: n.unmatched, Uncopied: n.repair.Gaps, Subscription: n.store.Subscription, ListProfiles: n.store.ListProfiles, Processors: n.processors, Account: n.store.Account, PlainHTTP: n.plainHTTP,
 		IdempotencyWindow: n.cfg.IdempotencyWindow, HadNamesake: fsm.Shared{Store: n.store}.HadNamesake, HasErasures: fsm.Shared{Store: n.store}.HasErasures,
 	}

@@ -17,12 +17,10 @@ import (
 	"example.com/belfry/api"
 	"example.com/belfry/api/console"
 	"example.com/belfry/api/forwarded"
-	"example.com/belfry/cmd/internal/node/consistency"
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/cmd/internal/node/destination"
 	"example.com/belfry/cmd/internal/node/lifecycle"
 	"example.com/belfry/cmd/internal/node/upkeep"
-	"example.com/belfry/dispatch/bottleneck"
 	"example.com/belfry/dispatch/capacity"
 	"example.com/belfry/dispatch/intake"
 	"example.com/belfry/dispatch/tenant"
@@ -65,7 +63,7 @@ func (n *Node) openAPI(ctx context.Context) error {
 func (n *Node) serveHTTP() error {
 	n.intake = intake.New(intake.Options{Outcomes: n.dispatcher.Outcomes, Registerer: n.reg})
 	n.run("intake", n.intake.Run)
-	limits := bottleneck.New(bottleneck.Options{
+	limits := capacity.NewWatch(capacity.WatchOptions{
 		Sizes: n.sizes, Dispatcher: n.dispatcher.Pressure, Sender: n.sender.Pressure, Intake: n.intake.Overloaded, Registerer: n.reg, Logger: n.log,
 	})
 	n.run("limits", limits.Run)
@@ -132,7 +130,7 @@ func (n *Node) serveHTTP() error {
 		TokenKey:  n.keys.DerivedTokenKey(),
 		TokenKeys: func() [][]byte { return n.keys.TokenKeys(n.cluster.Now()) },
 
-		Cluster: consistency.Cluster{Members: n.members, Node: n.cluster, Config: queries.Config, Current: n.publisher.Current},
+		Cluster: currentCluster{Members: n.members, Node: n.cluster, Config: queries.Config, Current: n.publisher.Current},
 		Backup:  datadir.Backups{Store: n.store, Outbox: n.outboxes, Now: n.cluster.Now},
 		Fleet:   all, EventGroups: n.eventGroups(), JoinTokens: n.joinTokens(), MasterKeys: n.serveMasterKeys(), Drill: n.identity.Drill,
 

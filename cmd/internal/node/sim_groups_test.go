@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"example.com/belfry/cmd/internal/node/eventgroup"
 	"example.com/belfry/cmd/internal/node/upkeep"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/job"
@@ -39,7 +38,7 @@ func (s *sim) grow(count int) {
 	rng := simRand(s.seed, fmt.Sprint("grow", count))
 	s.Wait("the number of event groups is raised", func() bool {
 		n := s.anyNode(rng)
-		return eventgroup.Admin{Cluster: n.cluster, Store: n.store, Writer: n.writer, Outboxes: n.outboxes}.SetEventGroups(s.t.Context(), job.System, count) == nil
+		return groupAdmin{Cluster: n.cluster, Store: n.store, Writer: n.writer, Outboxes: n.outboxes}.SetEventGroups(s.t.Context(), job.System, count) == nil
 	})
 	s.did = append(s.did, fmt.Sprintf("%v %d event groups", time.Since(s.begin).Round(time.Millisecond), count))
 	time.Sleep(time.Duration(rng.Int64N(int64(2*s.knobs.heartbeat + upkeep.LevelInterval))))

@@ -15,7 +15,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// INV historyrepair-first-after-start: a node is killed before it has written its last records, and is back
+// INV repair-first-after-start: a node is killed before it has written its last records, and is back
 // before anybody has missed it.
 //
 //test:long
@@ -47,7 +47,7 @@ func TestSim_historyAfterQuickRestart(t *testing.T) {
 	})
 }
 
-// INV historyrepair-before-snapshot: a node settles deliveries while it hears nothing from the leader, and gets
+// INV repair-before-snapshot: a node settles deliveries while it hears nothing from the leader, and gets
 // their ends in a snapshot. It keeps its partitions, so nothing else makes the others look for its records.
 func TestSim_historyAfterSnapshot(t *testing.T) {
 	t.Parallel()
@@ -85,7 +85,7 @@ func TestSim_historyAfterSnapshot(t *testing.T) {
 	})
 }
 
-// INV query-all-recall, INV historyrepair-first-after-start: a node loses its disk with the only record of an unmatched
+// INV query-all-recall, INV repair-first-after-start: a node loses its disk with the only record of an unmatched
 // event, and the leader restarts. So the third node alone remembers the event's count.
 //
 //test:long

@@ -18,10 +18,8 @@ import (
 	"example.com/belfry/chaos/history"
 	"example.com/belfry/cluster"
 	"example.com/belfry/cluster/clustertest"
-	"example.com/belfry/cmd/internal/node/consistency"
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/cmd/internal/node/destination"
-	"example.com/belfry/cmd/internal/node/eventgroup"
 	"example.com/belfry/cmd/internal/node/upkeep"
 	"example.com/belfry/dispatch"
 	"example.com/belfry/dispatch/event"
@@ -224,7 +222,7 @@ func newSim(t *testing.T, nodes int, seed uint64) *sim {
 			o.HeartbeatTimeout, o.LeaseTTL = s.knobs.heartbeat, s.knobs.lease
 			o.Level = model.FeatureLevel
 			n := s.node(o.NodeID)
-			o.Added = eventgroup.Added{Store: n.store, Outboxes: n.outboxes, Spec: func(g int) (cluster.GroupSpec, error) { return n.eventGroupSpec(g), nil }}
+			o.Added = addedGroups{Store: n.store, Outboxes: n.outboxes, Spec: func(g int) (cluster.GroupSpec, error) { return n.eventGroupSpec(g), nil }}
 			o.WallClock = s.wallClock(o.NodeID)
 		},
 		Started: func(c *cluster.Node) { s.node(c.NodeID()).start(c) },
@@ -326,7 +324,7 @@ func (n *simNode) start(c *cluster.Node) {
 	t := n.s.t
 	t.Helper()
 	n.cluster = c
-	n.writer = fsm.NewWriter(fsm.WriterOptions{Proposer: consistency.Proposer{Group: mortal{n, groupConfig}, Cluster: c}, Sealer: n.sealer, Store: n.store, Now: n.cluster.Now, CatchUp: n.catchUp})
+	n.writer = fsm.NewWriter(fsm.WriterOptions{Proposer: spreadingProposer{Group: mortal{n, groupConfig}, Cluster: c}, Sealer: n.sealer, Store: n.store, Now: n.cluster.Now, CatchUp: n.catchUp})
 	lease := n.s.knobs.lease
 	duty, err := partition.NewDuty(partition.DutyOptions{
 		Members: candidates{c}, Tables: n.ownership, Proposer: n.writer, Changed: c.CandidatesChanged(), Logger: n.s.log.Named(n.id),

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -17,11 +18,11 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"example.com/belfry/api"
+	"example.com/belfry/api/client"
 	"example.com/belfry/api/console"
 	"example.com/belfry/cluster/nodetls"
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/cmd/internal/node/destination"
-	"example.com/belfry/cmd/internal/node/eventgroup"
 	"example.com/belfry/cmd/internal/node/fleet"
 	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/dispatch/history/query"
@@ -98,7 +99,7 @@ func readOnlyOptions(store *fsm.Store, queries tenant.Queries, figures *stats.Re
 		Drill: func() bool { return false }, Gatherer: prometheus.NewRegistry(),
 
 		Opener: &seal.Sealer{}, Tester: destination.Tester{}, URLs: &webhook.Guard{}, StoredURLs: &webhook.Guard{}, Intake: noIntake{}, Puller: tenant.Puller{},
-		Fleet: &fleet.Fleet{}, EventGroups: eventgroup.Admin{}, JoinTokens: nodetls.JoinTokens{}, MasterKeys: noMasterKeys{}, Backup: datadir.Backups{},
+		Fleet: &fleet.Fleet{}, EventGroups: noGroups{}, JoinTokens: nodetls.JoinTokens{}, MasterKeys: noMasterKeys{}, Backup: datadir.Backups{},
 	}
 }
 
@@ -107,7 +108,11 @@ type (
 	keysOfNodes  = api.MasterKeys // a name that its method does not have
 	noMasterKeys struct{ keysOfNodes }
 	noDrops      struct{}
+	noGroups     struct{}
 )
+
+func (noGroups) EventGroups() ([]client.EventGroup, error)              { return nil, errors.ErrUnsupported }
+func (noGroups) SetEventGroups(context.Context, model.Actor, int) error { return errors.ErrUnsupported }
 
 func (noDrops) Drops(_ context.Context, _ string, changes []model.ObjectOutcome) (each []int, all bool) {
 	return make([]int, len(changes)), true

@@ -36,7 +36,7 @@ func consoleOf(t *testing.T, tn *nodetest.Node, key string) func(path string) st
 	}
 }
 
-// INV attemptlog-body-exact: every node shows what the webhook got, for each event of the
+// INV history-body-exact: every node shows what the webhook got, for each event of the
 // request, and also after the profile has changed.
 func TestCluster_sentBodies(t *testing.T) {
 	t.Parallel()

@@ -1,6 +1,6 @@
-// Package lifecycle provides the behaviour that a process manager expects of a node. [Startup]
-// answers probes during the start, [Watchdog] detects parts that hang, and [ShutdownDelay] keeps
-// serving for a while after a stop signal.
+// Package lifecycle provides the behaviour that a process manager expects of a node. [Check]
+// verifies that it can start on this machine, [Startup] answers probes during the start, [Watchdog]
+// detects parts that hang, and [ShutdownDelay] keeps serving for a while after a stop signal.
 package lifecycle
 
 import (

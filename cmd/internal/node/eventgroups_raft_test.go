@@ -1,4 +1,4 @@
-package eventgroup
+package node
 
 import (
 	"fmt"
@@ -14,7 +14,7 @@ import (
 func TestAdmitResend(t *testing.T) {
 	t.Parallel()
 	groups := dispatchtest.NewGroups(t, &dispatchtest.Group{Stores: []*outbox.Store{dispatchtest.OpenOutbox(t)}})
-	admit := AdmitResend(groups.Set, publish.Admission{MaxAccountBacklog: 4, MaxBacklog: 8, Disk: func() error { return nil }})
+	admit := admitResend(groups.Set, publish.Admission{MaxAccountBacklog: 4, MaxBacklog: 8, Disk: func() error { return nil }})
 	for i, tt := range []struct {
 		grows, asks string // accounts
 		full        bool

@@ -1,7 +1,4 @@
-// Package consistency ensures that a config change applies, on every node, to all requests that
-// follow its response. [Proposer] waits until a change is in effect everywhere, and [Cluster]
-// makes a stale node catch up.
-package consistency
+package node
 
 import (
 	"context"
@@ -15,20 +12,20 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// Proposer proposes to the config group, and returns when the change is in effect on
+// spreadingProposer proposes to the config group, and returns when the change is in effect on
 // every node. A node that was skipped catches up before it matches, see
 // publish.Options.Refresh.
 //
 // INV node-answered-is-in-effect: an event is matched, on any node, with every change that was
 // answered before it was posted.
-type Proposer struct {
+type spreadingProposer struct {
 	Group   fsm.Proposer
 	Cluster *cluster.Node
 }
 
 // Propose implements fsm.Proposer. A rejection waits too: "it exists" is the response to a
 // client that repeats a change whose first response was lost.
-func (p Proposer) Propose(ctx context.Context, cmd []byte) (index uint64, resp []byte, err error) {
+func (p spreadingProposer) Propose(ctx context.Context, cmd []byte) (index uint64, resp []byte, err error) {
 	index, resp, err = p.Group.Propose(ctx, cmd)
 	if index == 0 || model.CodeOf(err) == model.CodeUnknownOutcome || fsm.IsUpkeep(cmd) {
 		return index, resp, err
@@ -39,12 +36,14 @@ func (p Proposer) Propose(ctx context.Context, cmd []byte) (index uint64, resp [
 	return index, resp, err
 }
 
-// ErrNoAccount says that a new cluster is not ready for requests yet.
-var ErrNoAccount = errors.New("the first account and its key are still being created")
+var _ api.Cluster = currentCluster{}
 
-// Cluster is the cluster as the API sees it: it begins with its first account. Until then
+// errNoAccount says that a new cluster is not ready for requests yet.
+var errNoAccount = errors.New("the first account and its key are still being created")
+
+// currentCluster is the cluster as the API sees it: it begins with its first account. Until then
 // no node can tell whether a key is the first one.
-type Cluster struct {
+type currentCluster struct {
 	api.Members
 
 	Node   *cluster.Node
@@ -53,41 +52,41 @@ type Cluster struct {
 	Current func() error
 }
 
-func (c Cluster) bootstrapped() bool {
+func (c currentCluster) bootstrapped() bool {
 	_, err := c.Config.Account(model.DefaultAccount)
 	return model.CodeOf(err) != model.CodeNotFound
 }
 
-// Linearize implements the API's Cluster.
-func (c Cluster) Linearize(ctx context.Context) error {
+// Linearize implements api.Cluster.
+func (c currentCluster) Linearize(ctx context.Context) error {
 	if err := c.Members.Linearize(ctx); err != nil || c.bootstrapped() {
 		return err
 	}
-	return &model.Error{Code: model.CodeUnavailable, Message: ErrNoAccount.Error(), RetryAfter: 1}
+	return &model.Error{Code: model.CodeUnavailable, Message: errNoAccount.Error(), RetryAfter: 1}
 }
 
-// Fresh implements the API's Cluster.
-func (c Cluster) Fresh() bool { return c.Node.Fresh() && c.bootstrapped() }
+// Fresh implements api.Cluster.
+func (c currentCluster) Fresh() bool { return c.Node.Fresh() && c.bootstrapped() }
 
-// Refresh implements the API's Cluster. A node that has been without the leader for long does
+// Refresh implements api.Cluster. A node that has been without the leader for long does
 // not wait for it: the publisher rejects the events at once.
-func (c Cluster) Refresh(ctx context.Context) (context.Context, error) {
+func (c currentCluster) Refresh(ctx context.Context) (context.Context, error) {
 	if c.Current() != nil {
 		return ctx, nil //nolint:nilerr // the publisher counts and returns it
 	}
 	return context.WithValue(ctx, refreshed{}, true), c.Node.Refresh(ctx)
 }
 
-// Staleness returns publish.Options.Staleness, which lets events in while a large change is applied.
-func Staleness(c *cluster.Node) func() time.Duration {
+// staleness returns publish.Options.Staleness, which lets events in while a large change is applied.
+func staleness(c *cluster.Node) func() time.Duration {
 	return func() time.Duration { return cluster.Staleness(c) }
 }
 
 // refreshed marks the context of a request for which the leader was asked.
 type refreshed struct{}
 
-// RefreshOnce returns publish.Options.Refresh, which does not ask the leader twice for one request.
-func RefreshOnce(c *cluster.Node) func(context.Context) error {
+// refreshOnce returns publish.Options.Refresh, which does not ask the leader twice for one request.
+func refreshOnce(c *cluster.Node) func(context.Context) error {
 	return func(ctx context.Context) error {
 		if ctx.Value(refreshed{}) != nil {
 			return nil

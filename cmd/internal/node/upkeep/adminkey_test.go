@@ -1,4 +1,4 @@
-package adminkey
+package upkeep
 
 import (
 	"encoding/json"
@@ -14,7 +14,7 @@ func TestWatcher_rejects(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	path := filepath.Join(dir, requestFile)
-	r := Watcher{DataDir: dir}
+	r := AdminKeyRequests{DataDir: dir}
 	put := func(at time.Time, mode os.FileMode) {
 		t.Helper()
 		b, err := json.Marshal(request{ID: "k", Hash: make([]byte, 32), At: at})

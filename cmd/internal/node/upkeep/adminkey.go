@@ -1,7 +1,4 @@
-// Package adminkey recovers admin access to a cluster. Anyone who can write to a node's data
-// directory can leave a [Request] there, and the node's [Watcher] then creates a temporary
-// admin key.
-package adminkey
+package upkeep
 
 import (
 	"context"
@@ -47,10 +44,10 @@ type request struct {
 	At   time.Time `json:"at"`
 }
 
-// Request leaves a request for an admin key in the data directory of a node, replacing any
+// RequestAdminKey leaves a request for an admin key in the data directory of a node, replacing any
 // pending one. It returns the key, which is stored nowhere, and a function that reports
 // whether the node has processed the request.
-func Request(dataDir string) (key string, done func() bool, err error) {
+func RequestAdminKey(dataDir string) (key string, done func() bool, err error) {
 	switch _, err := os.Stat(filepath.Join(dataDir, datadir.ConfigFile)); {
 	case errors.Is(err, fs.ErrPermission):
 		return "", nil, fmt.Errorf("--data-dir: %w; run this as root or as the node's user", err)
@@ -114,8 +111,9 @@ func readRequest(path string) (r request, err error) {
 	return r, nil
 }
 
-// Watcher creates the keys that are requested in a data directory.
-type Watcher struct {
+// AdminKeyRequests recovers admin access: it creates a temporary admin key for anyone who can write
+// a request to the data directory.
+type AdminKeyRequests struct {
 	DataDir, NodeID string
 	Store           *fsm.Store
 	Writer          *fsm.Writer
@@ -124,7 +122,7 @@ type Watcher struct {
 }
 
 // Run polls until ctx ends. A request that fails is retried at every poll, and logged once.
-func (w Watcher) Run(ctx context.Context) error {
+func (w AdminKeyRequests) Run(ctx context.Context) error {
 	logged := ""
 	return job.Every(ctx, pollInterval, func() error {
 		problem := ""
@@ -140,7 +138,7 @@ func (w Watcher) Run(ctx context.Context) error {
 }
 
 // poll processes the pending request, if any. One that fails stays until it expires.
-func (w Watcher) poll(ctx context.Context) error {
+func (w AdminKeyRequests) poll(ctx context.Context) error {
 	path := filepath.Join(w.DataDir, requestFile)
 	req, err := readRequest(path)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -1,5 +1,4 @@
-// Package eventgroup connects the outboxes of a node to the raft groups that replicate them.
-package eventgroup
+package node
 
 import (
 	"context"
@@ -14,8 +13,8 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// Added opens the event groups after the first when the cluster asks for them.
-type Added struct {
+// addedGroups opens the event groups after the first when the cluster asks for them.
+type addedGroups struct {
 	Store    *fsm.Store
 	Outboxes *outbox.Set
 	// Spec describes the raft group of an open outbox.
@@ -23,37 +22,37 @@ type Added struct {
 }
 
 // Founders implements cluster.AddedGroups.
-func (a Added) Founders() ([][]model.Founder, error) {
+func (a addedGroups) Founders() ([][]model.Founder, error) {
 	groups, err := a.Store.EventGroups()
 	return groups.Added, err
 }
 
 // Open implements cluster.AddedGroups.
-func (a Added) Open(i int) (cluster.GroupSpec, error) {
+func (a addedGroups) Open(i int) (cluster.GroupSpec, error) {
 	if _, err := a.Outboxes.Add(); err != nil {
 		return cluster.GroupSpec{}, err
 	}
 	return a.Spec(i + 1)
 }
 
-// Proposers returns the proposers of all event groups that there may be. The outboxes
+// groupProposers returns the proposers of all event groups that there may be. The outboxes
 // need them before the cluster is open, so node is called for each proposal.
-func Proposers(node func() *cluster.Node) func(group int) outbox.Proposer {
+func groupProposers(node func() *cluster.Node) func(group int) outbox.Proposer {
 	var all [model.MaxEventGroups]outbox.Proposer
 	for g := range all {
-		all[g] = proposer{node, model.EventGroupName(g)}
+		all[g] = groupProposer{node, model.EventGroupName(g)}
 	}
 	return func(group int) outbox.Proposer { return all[group] }
 }
 
-// proposer proposes to an event group, which may be about to be opened.
-type proposer struct {
+// groupProposer proposes to an event group, which may be about to be opened.
+type groupProposer struct {
 	node func() *cluster.Node
 	name string
 }
 
 // Propose implements outbox.Proposer.
-func (p proposer) Propose(ctx context.Context, cmd []byte) (uint64, []byte, error) {
+func (p groupProposer) Propose(ctx context.Context, cmd []byte) (uint64, []byte, error) {
 	g, err := p.node().AwaitGroup(ctx, p.name)
 	if err != nil {
 		return 0, nil, err
@@ -61,8 +60,8 @@ func (p proposer) Propose(ctx context.Context, cmd []byte) (uint64, []byte, erro
 	return g.Propose(ctx, cmd)
 }
 
-// Admin lists and changes the event groups.
-type Admin struct {
+// groupAdmin lists and changes the event groups.
+type groupAdmin struct {
 	Cluster  *cluster.Node
 	Store    *fsm.Store
 	Writer   *fsm.Writer
@@ -70,7 +69,7 @@ type Admin struct {
 }
 
 // EventGroups implements api.EventGroups.
-func (a Admin) EventGroups() ([]client.EventGroup, error) {
+func (a groupAdmin) EventGroups() ([]client.EventGroup, error) {
 	groups, err := a.Store.EventGroups()
 	if err != nil {
 		return nil, err
@@ -90,7 +89,7 @@ func (a Admin) EventGroups() ([]client.EventGroup, error) {
 }
 
 // SetEventGroups implements api.EventGroups.
-func (a Admin) SetEventGroups(ctx context.Context, by model.Actor, count int) error {
+func (a groupAdmin) SetEventGroups(ctx context.Context, by model.Actor, count int) error {
 	if err := a.Cluster.Group(datadir.GroupConfig).Linearize(ctx); err != nil {
 		return err
 	}
@@ -98,7 +97,7 @@ func (a Admin) SetEventGroups(ctx context.Context, by model.Actor, count int) er
 }
 
 // KeepEntries sets how many entries the logs of all event groups keep.
-func (a Admin) KeepEntries(entries uint64) (err error) {
+func (a groupAdmin) KeepEntries(entries uint64) (err error) {
 	for _, h := range a.Cluster.Health()[1:] {
 		err = errors.Join(err, a.Cluster.Group(h.Group).KeepEntries(entries))
 	}
@@ -109,9 +108,9 @@ func (a Admin) KeepEntries(entries uint64) (err error) {
 // which leaves space for new events. The step of a replay that reaches it is completed.
 const resendShare = 2
 
-// AdmitResend returns query.Options.Room, which says why deliveries of an account cannot be
+// admitResend returns query.Options.Room, which says why deliveries of an account cannot be
 // resent now. limits are those of new events.
-func AdmitResend(outboxes *outbox.Set, limits publish.Admission) func(account string) error {
+func admitResend(outboxes *outbox.Set, limits publish.Admission) func(account string) error {
 	return func(account string) error {
 		if own, all := outboxes.Backlog(account); own*resendShare >= limits.MaxAccountBacklog || all*resendShare >= limits.MaxBacklog {
 			return &model.Error{Code: model.CodeLimit, Message: "too many deliveries are pending: resend this one when the backlog is smaller", RetryAfter: 30}

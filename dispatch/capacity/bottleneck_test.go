@@ -1,4 +1,4 @@
-package bottleneck
+package capacity
 
 import (
 	"context"
@@ -13,7 +13,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"example.com/belfry/dispatch"
-	"example.com/belfry/dispatch/capacity"
 	"example.com/belfry/dispatch/webhook"
 )
 
@@ -44,13 +43,13 @@ func TestWatch(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		state       state
-		by          capacity.Source
+		by          Source
 		limit, text string
 	}{
-		{state{Pressure: dispatch.Pressure{Slots: true}}, capacity.ByFlag, "slots", "700, set by --delivery-slots"},
-		{state{Pressure: dispatch.Pressure{Slots: true}}, capacity.ByMemory, "slots", "add memory"},
-		{state{Pressure: dispatch.Pressure{Slots: true}}, capacity.ByDescriptors, "slots", "ulimit -n"},
-		{state{Pressure: dispatch.Pressure{Slots: true}}, capacity.ByMaximum, "slots", "add nodes"},
+		{state{Pressure: dispatch.Pressure{Slots: true}}, ByFlag, "slots", "700, set by --delivery-slots"},
+		{state{Pressure: dispatch.Pressure{Slots: true}}, ByMemory, "slots", "add memory"},
+		{state{Pressure: dispatch.Pressure{Slots: true}}, ByDescriptors, "slots", "ulimit -n"},
+		{state{Pressure: dispatch.Pressure{Slots: true}}, ByMaximum, "slots", "add nodes"},
 		{state{Pressure: dispatch.Pressure{Deliveries: true}}, "", "deliveries", "16384"},
 		{state{Pressure: dispatch.Pressure{Bytes: true}}, "", "bodies", "9 MiB"},
 		{state{Pressure: dispatch.Pressure{Commits: true}}, "", "commits", "disks"},
@@ -71,8 +70,8 @@ func TestWatch(t *testing.T) {
 			}
 			var log strings.Builder
 			reg := prometheus.NewRegistry()
-			w := New(Options{
-				Sizes:      capacity.Sizes{Slots: 700, SlotsBy: tt.by, Connections: 900, ConnectionsBy: capacity.ByDescriptors, BodyBytes: 9 << 20},
+			w := NewWatch(WatchOptions{
+				Sizes:      Sizes{Slots: 700, SlotsBy: tt.by, Connections: 900, ConnectionsBy: ByDescriptors, BodyBytes: 9 << 20},
 				Dispatcher: func(context.Context) (dispatch.Pressure, error) { return now().Pressure, nil },
 				Sender: func() (p webhook.Pressure) {
 					if now().evicts {
@@ -131,11 +130,11 @@ func TestRunQueueLong(t *testing.T) {
 
 func TestLimits_nameTheMemoryLimit(t *testing.T) {
 	t.Parallel()
-	for of, want := range map[capacity.MemoryLimit]string{
-		capacity.OfMachine: "add memory", capacity.OfCgroup: "MemoryMax=", capacity.OfMemoryHigh: "MemoryHigh=", capacity.OfRuntime: "GOMEMLIMIT",
+	for of, want := range map[MemoryLimit]string{
+		OfMachine: "add memory", OfCgroup: "MemoryMax=", OfMemoryHigh: "MemoryHigh=", OfRuntime: "GOMEMLIMIT",
 	} {
 		var naming []string
-		for _, l := range limitsOf(capacity.Sizes{SlotsBy: capacity.ByMemory, ConnectionsBy: capacity.ByMemory, MemoryOf: of}) {
+		for _, l := range limitsOf(Sizes{SlotsBy: ByMemory, ConnectionsBy: ByMemory, MemoryOf: of}) {
 			if strings.Contains(l.text, want) {
 				naming = append(naming, l.name)
 			}

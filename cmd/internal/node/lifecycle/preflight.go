@@ -1,6 +1,4 @@
-// Package preflight checks that a node can start on this machine: [Check] verifies that the
-// data directory is writable and the addresses are free.
-package preflight
+package lifecycle
 
 import (
 	"context"

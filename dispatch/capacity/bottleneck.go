@@ -1,9 +1,4 @@
-// Package bottleneck reports which limits a node has reached, in its health, log and metrics.
-//
-// A [Watch] samples the limits, so that short peaks are ignored. A limit counts as reached once
-// half of the samples of the last ten seconds show it, and until at most a quarter do. That is
-// only a warning: a busy node stays ready, or its load would move to the others.
-package bottleneck
+package capacity
 
 import (
 	"context"
@@ -21,7 +16,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"example.com/belfry/dispatch"
-	"example.com/belfry/dispatch/capacity"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/job"
 )
@@ -33,9 +27,9 @@ const (
 	minUnsettled = 16
 )
 
-// Options of New. All but Registerer are required.
-type Options struct {
-	Sizes      capacity.Sizes
+// WatchOptions of NewWatch. All but Registerer are required.
+type WatchOptions struct {
+	Sizes      Sizes
 	Dispatcher func(context.Context) (dispatch.Pressure, error)
 	Sender     func() webhook.Pressure
 	// Intake reports whether events were rejected lately because the node did not keep up.
@@ -59,16 +53,20 @@ type limit struct {
 	reached atomic.Bool
 }
 
-// Watch samples the limits of a node. It needs Run.
+// Watch reports which limits a node has reached, in its health, log and metrics. It needs Run.
+//
+// It samples the limits, so that short peaks are ignored. A limit counts as reached once half of
+// the samples of the last ten seconds show it, and until at most a quarter do. That is only a
+// warning: a busy node stays ready, or its load would move to the others.
 type Watch struct {
-	o       Options
+	o       WatchOptions
 	limits  []*limit
 	crowded func() bool // goroutines queue for the processors
 	evicted uint64      // at the last sample
 }
 
-// New returns a Watch at which no limit is reached.
-func New(o Options) *Watch {
+// NewWatch returns a Watch at which no limit is reached.
+func NewWatch(o WatchOptions) *Watch {
 	w := &Watch{o: o, limits: limitsOf(o.Sizes), crowded: runQueueLong}
 	with := promauto.With(o.Registerer)
 	for _, l := range w.limits {
@@ -81,7 +79,7 @@ func New(o Options) *Watch {
 			return 0
 		})
 	}
-	size := func(name, help string, n int, by capacity.Source) {
+	size := func(name, help string, n int, by Source) {
 		with.NewGauge(prometheus.GaugeOpts{
 			Name: name, Help: help + ", by what set it: flag, memory, descriptors or maximum.", ConstLabels: prometheus.Labels{"set_by": string(by)},
 		}).Set(float64(n))
@@ -91,7 +89,7 @@ func New(o Options) *Watch {
 	return w
 }
 
-func limitsOf(s capacity.Sizes) []*limit {
+func limitsOf(s Sizes) []*limit {
 	return []*limit{
 		{
 			name: "slots", in: func(s *sample) bool { return s.Slots },
@@ -128,15 +126,15 @@ func limitsOf(s capacity.Sizes) []*limit {
 	}
 }
 
-func remedy(by capacity.Source, memory capacity.MemoryLimit) string {
+func remedy(by Source, memory MemoryLimit) string {
 	switch by {
-	case capacity.ByFlag:
+	case ByFlag:
 		return "set by --delivery-slots: raise it or remove it"
-	case capacity.ByMemory:
+	case ByMemory:
 		return "set by the node's memory: " + memory.Remedy()
-	case capacity.ByDescriptors:
+	case ByDescriptors:
 		return "set by the open file limit: raise it with ulimit -n or systemd's LimitNOFILE="
-	case capacity.ByMaximum:
+	case ByMaximum:
 	}
 	return "the most that a node chooses: add nodes"
 }
