@@ -3,19 +3,7 @@ package config
 import (
 	"errors"
 	"path/filepath"
-	"strings"
 )
-
-// ArchiveBucket splits HistoryArchive. ok is false if that is empty or a directory.
-func (c Config) ArchiveBucket() (bucket, prefix string, ok bool) {
-	place, _, _ := strings.Cut(c.HistoryArchive, "?")
-	rest, ok := strings.CutPrefix(place, "s3://")
-	if !ok {
-		return "", "", false
-	}
-	bucket, prefix, _ = strings.Cut(rest, "/")
-	return bucket, strings.Trim(prefix, "/"), true
-}
 
 func (c Config) archiveSecrets() error { return bucketSecrets(c.HistoryArchive) }
 

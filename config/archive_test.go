@@ -37,7 +37,4 @@ func TestConfig_archive(t *testing.T) {
 			t.Errorf("%s: got %v, want %q", location, err, want)
 		}
 	}
-	if bucket, prefix, ok := (Config{HistoryArchive: "s3://history/eu/prod/?sse=AES256"}).ArchiveBucket(); bucket != "history" || prefix != "eu/prod" || !ok {
-		t.Errorf("got %q, %q, %t", bucket, prefix, ok)
-	}
 }

@@ -12,28 +12,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// ListAudit lists the records of the account that has the id now, from the newest to the oldest.
-func (s *Store) ListAudit(account string, page, size int) (model.Page[model.AuditRecord], error) {
-	return s.QueryAudit(model.AuditQuery{Account: account}, page, size)
-}
-
-// AuditBefore goes on with ListAudit at a place; 0 is the beginning. That is not
-// the number that the record has in its account.
-func (s *Store) AuditBefore(account string, before uint64, size int) (model.Part[model.AuditRecord], error) {
-	return s.QueryAuditBefore(model.AuditQuery{Account: account}, before, size)
-}
-
-// ListAuditIn is ListAudit for the records of a period.
-func (s *Store) ListAuditIn(account string, in model.Period, page, size int) (model.Page[model.AuditRecord], error) {
-	return s.QueryAudit(model.AuditQuery{Account: account, In: in}, page, size)
-}
-
-// AuditInBefore is AuditBefore for the records of a period.
-func (s *Store) AuditInBefore(account string, in model.Period, before uint64, size int) (model.Part[model.AuditRecord], error) {
-	return s.QueryAuditBefore(model.AuditQuery{Account: account, In: in}, before, size)
-}
-
-// QueryAudit is ListAudit for the records that q selects.
+// QueryAudit lists the records that q selects, from the newest to the oldest.
 func (s *Store) QueryAudit(q model.AuditQuery, page, size int) (model.Page[model.AuditRecord], error) {
 	return readPage(s, page, size, func(tx *bbolt.Tx) model.Page[model.AuditRecord] {
 		l := selectAudit(tx, q)
@@ -52,7 +31,8 @@ func (s *Store) QueryAudit(q model.AuditQuery, page, size int) (model.Page[model
 	})
 }
 
-// QueryAuditBefore is AuditBefore for the records that q selects.
+// QueryAuditBefore goes on with QueryAudit at a place; 0 is the beginning. That is not the number
+// that the record has in its account.
 func (s *Store) QueryAuditBefore(q model.AuditQuery, before uint64, size int) (model.Part[model.AuditRecord], error) {
 	return readPage(s, 0, size, func(tx *bbolt.Tx) model.Part[model.AuditRecord] {
 		l := selectAudit(tx, q)

@@ -62,19 +62,6 @@ func erasureState(tx *bbolt.Tx) ErasureState {
 	return ErasureState{orderAt(tx, kErasureOrder), orderAt(tx, kErasedOrder), counter(tx, countUnfinished, nil), counter(tx, countRetaining, nil) > 0}
 }
 
-// Unfinished returns the jobs that are not done, in their Order, and the state that they belong to.
-func (e Erasures) Unfinished() (jobs []model.Erasure, state ErasureState, err error) {
-	err = e.Writer.o.Store.view(func(tx *bbolt.Tx) error {
-		for _, k := range scan(tx, bCluster, unfinishedJobs) {
-			x, _ := erasures.get(tx, k)
-			jobs = append(jobs, x)
-		}
-		state = erasureState(tx)
-		return nil
-	})
-	return jobs, state, err
-}
-
 // ErasureWork describes the unfinished erasures, for the workers of the members.
 type ErasureWork struct {
 	ErasureState

@@ -19,8 +19,6 @@ const (
 	// MaxScan is how many events one Scan looks at, not counting the rest of
 	// the last instant.
 	MaxScan = 2000
-	// MaxResentScan is how many events one ScanResent returns at most.
-	MaxResentScan = 10_000
 	// MaxLanes is how many lanes one Lanes returns.
 	MaxLanes = 1000
 )
@@ -39,24 +37,6 @@ func (s *Store) Scan(account string, f *event.Filter, after event.Ref, limit int
 		refs, upto := timeline.Merge([]event.Scan{logged, dated}, math.MaxInt)
 		return event.Scan{Refs: refs, Upto: upto, Done: logged.Done && dated.Done}, err
 	})
-}
-
-// ScanResent is like Store.Scan over all event groups, but returns only the events whose date is earlier than
-// the time at which they were stored, such as resent events. Store.Scan returns those too.
-func (set *Set) ScanResent(account string, f *event.Filter, after event.Ref) (event.Scan, error) {
-	var scans []event.Scan
-	for _, s := range set.Of(account) {
-		found, err := s.scan(account, f, after, func(c *scanning) (event.Scan, error) {
-			c.most = MaxResentScan
-			return c.runByDate(0)
-		})
-		if err != nil {
-			return event.Scan{}, err
-		}
-		scans = append(scans, found)
-	}
-	refs, upto := timeline.Merge(scans, MaxResentScan)
-	return event.Scan{Refs: refs, Upto: upto, Done: upto == event.Ref{}}, nil
 }
 
 func (s *Store) scan(account string, f *event.Filter, after event.Ref, run func(*scanning) (event.Scan, error)) (event.Scan, error) {

@@ -101,12 +101,12 @@ func TestScan_deliveryIDAgain(t *testing.T) {
 	}
 }
 
-// Scan pages through any number of resent events. ScanResent says where its limit has stopped it.
+// Scan pages through any number of resent events.
 func TestScan_manyResent(t *testing.T) {
 	t.Parallel()
-	set, ds := openSet(t, Options{}, 1)
+	_, ds := openSet(t, Options{}, 1)
 	made := 0
-	for _, total := range []int{MaxResentScan, MaxResentScan + 1} {
+	for _, total := range []int{10_000, 10_001} {
 		c := &Resend{At: testEpoch, Account: "acme"}
 		for ; made < total; made++ {
 			id := fmt.Sprint(made)
@@ -115,12 +115,9 @@ func TestScan_manyResent(t *testing.T) {
 			})
 		}
 		ds[0].apply(c)
-		x, err := set.ScanResent("acme", &event.Filter{}, event.Ref{})
-		if err != nil || len(x.Refs) != MaxResentScan || x.Done != (total == MaxResentScan) {
-			t.Errorf("ScanResent has %d of %d, done: %t, %v", len(x.Refs), total, x.Done, err)
-		}
+		var err error
 		found := 0
-		for x = (event.Scan{}); !x.Done && err == nil; found += len(x.Refs) {
+		for x := (event.Scan{}); !x.Done && err == nil; found += len(x.Refs) {
 			x, err = ds[0].s.Scan("acme", &event.Filter{}, x.Upto, 0)
 		}
 		if err != nil || found != total {

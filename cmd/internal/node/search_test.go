@@ -10,6 +10,7 @@ import (
 	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch/dispatchtest"
+	"example.com/belfry/fsm/model"
 )
 
 //test:long
@@ -53,7 +54,7 @@ func TestCluster_search(t *testing.T) {
 	want("/subscriptions/1/subscription?search=/PAUSED", `"subscriptionId":"in"`)
 	want("/subscriptions/1/subscription/SMS?search=/paused&sortBy=NAME", `"totalResults":1`)
 	want("/search/1/results?q=m-theirs", `"accountId":"acme"`)
-	if log, err := first.Store().ListAudit("acme", 0, 1); err != nil || log.Items[0].Action != "account.view" {
+	if log, err := first.Store().QueryAudit(model.AuditQuery{Account: "acme"}, 0, 1); err != nil || log.Items[0].Action != "account.view" {
 		t.Errorf("the audit log does not say who looked: %+v, %v", log, err)
 	}
 	want("/search/1/results?q=m-waits", `"eventId":"waits"`)
