@@ -88,10 +88,10 @@ test-more: test-long
 	$(MAKE) interop
 	$(MAKE) browser
 interop: ## webhooks and the API against a real nginx, webhooks against Apache, HAProxy, Node.js, Python, OpenSSL, an OAuth server and libraries that verify signatures, installed under .tools, clients generated from the API document, CloudEvents SDKs, syslog-ng as a forwarder, the history archive with MinIO and DuckDB, the commands of the manual and of /docs, and the Debian package (part of test-full)
-	go test -tags interop -run Interop -count=1 -timeout 20m ./dispatch/webhook ./cmd/internal/backup ./cmd/internal/bucket ./cmd/internal/node/e2e ./cmd/belfry
+	go test -tags interop -run Interop -v -count=1 -timeout 20m ./dispatch/webhook ./cmd/internal/backup ./cmd/internal/bucket ./cmd/internal/node/e2e ./cmd/belfry
 # One package after the other: four tabs keep two cores busy.
 browser: ## the console in a headless Chromium, installed from Debian when missing (part of test-full)
-	go test -tags browser -run Browser -p 1 -parallel 4 -count=1 -timeout 25m ./api/console/... ./cmd/internal/node/e2e ./cmd/belfry
+	go test -tags browser -run Browser -v -p 1 -parallel 4 -count=1 -timeout 25m ./api/console/... ./cmd/internal/node/e2e ./cmd/belfry
 kube: ## the Helm chart with Helm 3 and 4 against a real kube-apiserver, installed under .tools with micromamba
 	go -C deploy/tools test -tags kube -run Kube -count=1 -timeout 40m ./chart
 screenshots: ## the manual's pictures in docs/screenshots, from a node that has delivered events for 25 minutes (TRAFFIC=5s for a trial)

@@ -275,7 +275,7 @@ func TestDrill_lostAdminKey(t *testing.T) {
 	hook := s.Webhook()
 	s.Subscribe("reports", hook.URL())
 	load := s.Load("reports", ns...)
-	out := mustCommand(t, ns[1], "keys", "recover-admin", "--data-dir", ns[1].Dir)
+	out := mustCommand(t, ns[1], "cluster", "recover-admin", "--data-dir", ns[1].Dir)
 	key := regexp.MustCompile(`blf_\S+`).FindString(out)
 	for _, n := range ns {
 		if out, ok := command(t, n, key, "cluster", "nodes"); !ok {

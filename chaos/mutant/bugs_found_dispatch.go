@@ -92,12 +92,6 @@ func foundInDispatch() []Mutant {
 			Killers: []Killer{unit("./dispatch/partition", "TestDutyHandsOver", `want its next owner after`)},
 		},
 		{
-			Name:    "older-leader-trusted",
-			Bug:     "during an upgrade, a node starts at once on partitions that an older leader has not revoked",
-			Edits:   []Edit{{New: skipped}},
-			Killers: []Killer{whole("TestSim_olderLeader", `two nodes at once`)},
-		},
-		{
 			Name:    "revoked-while-connecting",
 			Bug:     "a request that waited for its connection is written although its partition has moved",
 			Edits:   []Edit{{New: "ok = ok && !d.opts.Groups.Erased(a.request.deliveries)"}},

@@ -36,14 +36,14 @@ func startDeclared(t *testing.T, key string) (node, hook string, document []byte
 func TestInterop_releasedEnums(t *testing.T) {
 	t.Parallel()
 	w := newWorkshop(t)
-	file, err := filepath.Abs("../internal/released/testdata/033c351/openapi.yaml")
+	file, err := filepath.Abs("../internal/released/testdata/baseline/openapi.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
 	w.run(w.tool("ogen"), "--config", "ogen.yml", "--target", "api", "--package", "api", file)
 	const key = "released-test-key-0123"
 	node, hook, _ := startDeclared(t, key)
-	if got, want := w.run("go", "run", "-trimpath", "-tags", "released", "./ogen", node, key, hook), "ogen-1 ACCEPTED 1\nogen-1 SMS\n"+hook+"\n"; got != want {
+	if got, want := w.run("go", "run", "-trimpath", "./ogen", node, key, hook), "ogen-1 ACCEPTED 1\nogen-1 SMS\n"+hook+"\n"; got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
 }

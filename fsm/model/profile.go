@@ -195,7 +195,7 @@ type ProfilePatch struct {
 }
 
 // profileFields has the rules of the fields of a profile. The API, its client, the
-// console and configuration files take the plain ones from here: see CONTRIBUTING.md.
+// console and configuration files take the plain ones from here: see docs/checklists.md.
 var profileFields = []ProfileField{
 	{goName: "MaxBucketSize", Name: "maxBucketSize", Plain: true, Default: DefaultMaxBucketSize, Min: MinMaxBucketSize, Max: MaxMaxBucketSize},
 	{goName: "WindowSize", Name: "windowSize", Plain: true, Default: DefaultWindowSize, Min: MinWindowSize, Max: MaxWindowSize},

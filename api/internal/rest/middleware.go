@@ -132,7 +132,8 @@ func (s *Router) chain(r *Request) error {
 	}
 	// The refusal of an expression that may be valid gets its own code. In the handler it is a
 	// violation like any other, which keeps the request from changing anything.
-	if err := r.Route.Handle(r); r.overShare == nil {
+	err = r.Route.Handle(r)
+	if r.overShare == nil {
 		return err
 	}
 	return r.overShare

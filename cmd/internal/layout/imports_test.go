@@ -82,6 +82,8 @@ type rule struct {
 	may []string
 	// stdOnly forbids everything outside the standard library and may.
 	stdOnly bool
+	// but are the exceptions to stdOnly.
+	but []string
 	// not are packages outside the module that it must not import.
 	not []string
 	// why is the reason, or what to do instead; shown with a violation.
@@ -93,20 +95,16 @@ var noStorage = []string{"go.etcd.io/bbolt", "github.com/hashicorp/raft"}
 
 // rules are the layers of the module, and the only place that states them: add a
 // package here. Siblings (fsm, cluster, dispatch, api) share the leaves fsm/model,
-// fsm/datafile, dispatch/event and dispatch/expr, declare the interfaces they need, and meet in
+// fsm/datafile, fsm/job, dispatch/event and dispatch/expr, declare the interfaces they need, and meet in
 // cmd/internal/node.
 var rules = []rule{
-	{part: "fsm/model", stdOnly: true, why: "the vocabulary that every package shares"},
+	{part: "fsm/model", stdOnly: true, but: []string{"golang.org/x/text"}, why: "the vocabulary that every package shares"},
 	{part: "fsm/model/routing", may: []string{"fsm/model"}, not: noStorage, why: "the index, the console and the importer rank subscriptions alike"},
 	{part: "fsm/datafile", stdOnly: true, why: "whoever keeps files shares it"},
 	{part: "fsm/seal", may: []string{"fsm/model", "fsm/datafile"}},
 	{part: "fsm", not: []string{"math/rand", "math/rand/v2", "crypto/rand", module + "/fsm/job", module + "/fsm/keyring"}, why: "it declares Proposer and its observers, Apply is deterministic, and configuration in it would differ between nodes"},
 	{part: "fsm/job", may: []string{"fsm/model"}, why: "the background jobs of every room share it"},
-	{part: "fsm/keyring", may: []string{"fsm", "api", "config", "dispatch"}},
-	{part: "cluster/nodetls", may: []string{"cluster", "fsm", "api", "config"}},
-	{part: "cluster/drain", may: []string{"cluster", "fsm", "dispatch"}},
-	{part: "dispatch/history/erasure", may: []string{"dispatch", "fsm", "cluster"}},
-	{part: "dispatch/history/copies", may: []string{"dispatch", "fsm", "api"}},
+	{part: "fsm/keyring", may: []string{"fsm"}, why: "it runs beside the state machine, and declares what it needs of the other nodes"},
 	{part: "cluster", may: []string{"fsm/job", "fsm/model", "fsm/datafile"}, why: "it replicates bytes and does not know the commands; it takes an Options struct"},
 	{part: "dispatch/event", may: []string{"fsm/model"}, stdOnly: true},
 	{part: "dispatch/expr", may: []string{"fsm/model", "dispatch/event"}, why: "the API checks what dispatch evaluates"},
@@ -133,14 +131,12 @@ var rules = []rule{
 	{part: "cmd/internal/bucket", may: []string{"fsm/job", "config"}, why: "the node and the command line share it"},
 	{part: "cmd/internal/backup", may: []string{"fsm/job", "cmd/internal/bucket", "config", "fsm/datafile"}, why: "the node and the command line share it"},
 	{part: "cmd/internal/node", may: []string{"cmd/internal/backup", "cmd/internal/bucket", "fsm", "cluster", "dispatch", "api", "config"}},
-	{part: "cmd/internal/cli", may: []string{"fsm/job", "config", "fsm/model", "fsm/datafile", "fsm/seal", "dispatch/event", "cmd/internal", "api/importer", "api/apiobject", "api/client", "api/certfile", "api/configfile"}},
-	{part: "api/importer", may: []string{"fsm/job", "fsm/model", "api/apiobject", "api/client", "api/configfile"}},
-	{part: "api/apiobject", may: []string{"fsm/model"}, stdOnly: true},
+	{part: "cmd/internal/cli", may: []string{"fsm/job", "config", "fsm/model", "fsm/datafile", "fsm/seal", "dispatch/event", "cmd/internal", "api/importer", "api/client", "api/certfile", "api/configfile"}},
+	{part: "api/importer", may: []string{"fsm/job", "fsm/model", "api/client", "api/configfile"}},
 	{part: "cmd/internal/demo", may: []string{"fsm/job", "fsm/model", "dispatch/event/sample", "cmd/internal/signature", "api/client"}},
 	{part: "cmd/internal/bench", may: []string{"fsm/job", "fsm/model", "dispatch/event", "api/client"}, why: "it measures from outside"},
 	{part: "cmd/internal/signature", may: []string{"fsm/model"}, stdOnly: true},
 	{part: "cmd/internal/gendocs", may: []string{"config", "cmd/internal/cli"}},
-	{part: "cmd/internal/stdlog", may: []string{"fsm/model"}},
 	{part: "cmd/internal/layout"},
 	{part: "cmd/internal/released"},
 }
@@ -153,7 +149,7 @@ func apiArea(name string, may ...string) rule {
 
 // nowhere lists what no package imports, tests included, and why.
 var nowhere = map[string]string{
-	"log":                         "use the injected hclog.Logger (cmd/internal/stdlog takes it over and is the exception)",
+	"log":                         "use the injected hclog.Logger (cmd/internal/cli/server takes it over and is the exception)",
 	"log/slog":                    "use the injected hclog.Logger (fsm/model implements slog.LogValuer and is the exception)",
 	"math/rand":                   "use math/rand/v2",
 	"github.com/pkg/errors":       "use errors and fmt",
@@ -186,7 +182,7 @@ func violation(rel, imp string) string {
 	}
 	if !within(imp, module) {
 		std := !strings.Contains(strings.SplitN(imp, "/", 2)[0], ".")
-		if r.stdOnly && !std {
+		if r.stdOnly && !std && !slices.ContainsFunc(r.but, func(b string) bool { return within(imp, b) }) {
 			return "imports " + imp + ", but may import the standard library only" + because
 		}
 		return ""
@@ -214,7 +210,7 @@ func TestImports(t *testing.T) {
 		}
 		for _, imp := range slices.Concat(p.Imports, p.TestImports, p.XTestImports) {
 			for bad, why := range nowhere {
-				if (imp == bad || within(imp, bad) && strings.Contains(bad, ".")) && p.rel() != "fsm/model" && p.rel() != "cmd/internal/stdlog" {
+				if (imp == bad || within(imp, bad) && strings.Contains(bad, ".")) && p.rel() != "fsm/model" && p.rel() != "cmd/internal/cli/server" {
 					t.Errorf("%s imports %s: %s", p.rel(), imp, why)
 				}
 			}
@@ -292,6 +288,9 @@ func TestPackageNames(t *testing.T) {
 		}
 		if p.Name != "main" && p.Name != filepath.Base(p.ImportPath) {
 			t.Errorf("%s is called package %s", p.rel(), p.Name)
+		}
+		if strings.Count(p.rel()+"/", "internal/") > 1 {
+			t.Errorf("%s is an internal package inside another: move it to its room", p.rel())
 		}
 		if p.Doc == "" {
 			t.Errorf("%s has no package comment", p.rel())

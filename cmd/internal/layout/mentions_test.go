@@ -20,7 +20,7 @@ import (
 // notOurs are the folders of what is built or downloaded, and of what releases wrote.
 var notOurs = []string{
 	".git", ".tools", "bin", "chaos-out", "cover", "data", "dist",
-	"cmd/internal/released/testdata", "deploy/tools/chart/testdata",
+	"cmd/internal/released/testdata",
 }
 
 // textFile is a file of the repository, with its path from the root.

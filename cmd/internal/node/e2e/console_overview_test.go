@@ -99,8 +99,8 @@ func TestConsole_overview(t *testing.T) {
 	if strings.Contains(support.body, "tile ok") {
 		t.Error("a green figure stands beside a failing customer")
 	}
-	support.reads("/platform?q=tinker", "in 24 hours", "Tinker Ltd acme", "1 entry")
-	support.reads("/destinations?account=acme&sort=name", "billing failing", "crm failing", "reports failing")
+	support.reads("/?q=tinker&sort=delivered&window=24h", "in 24 hours", "Tinker Ltd acme", "1 entry")
+	support.reads("/profiles?account=acme&compare=name&window=5m", "billing failing", "crm failing", "reports failing")
 	for _, from := range []string{"", "&account=acme"} {
 		support.open("/console/palette.json?q=tinker"+from, nil)
 		support.sees(`"kind":"Account","label":"Tinker Ltd"`)

@@ -55,7 +55,7 @@ func TestBrowser_supportRole(t *testing.T) {
 	u.See("1 webhook is failing.")
 	u.Press(".switch > summary")
 	u.keepsPictures(t, "role-2-event")
-	u.Go(u.url() + "/console/destinations?account=acme")
+	u.Go(u.url() + "/console/profiles?account=acme&compare=failing&window=5m")
 	u.Press("#list tbody th a")
 	u.See("Failing since")
 	u.keepsPictures(t, "role-3-health")

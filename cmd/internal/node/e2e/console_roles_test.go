@@ -134,7 +134,7 @@ var (
 	// troubleTexts are those of a page that lacks a part.
 	troubleTexts = regexp.MustCompile(`(?i).{0,60}(could not (load|be loaded)|access denied|status is unknown|the scope \S+ is required|do not have permission to do).{0,100}`)
 	// operatorAddresses are the operator's screens, below the portal's base.
-	operatorAddresses = regexp.MustCompile(`^(|destinations|hierarchy|new-(profile|subscription|replay)|(selected/|export/)?(profiles|subscriptions|dead-letters|replays)(/.*)?)$`)
+	operatorAddresses = regexp.MustCompile(`^(|hierarchy|new-(profile|subscription|replay)|(selected/|export/)?(profiles|subscriptions|dead-letters|replays)(/.*)?)$`)
 	// brandWords are the product's, and those of the API that it follows.
 	brandWords = regexp.MustCompile(`(?i).{0,40}(belfry|infobip|bucket).{0,40}`)
 	// profileWords matches the word, but not the API's names that have it: profile.disabled, profileId, /profiles/, test-profile-….
