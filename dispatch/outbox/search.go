@@ -28,23 +28,11 @@ const (
 // be more than limit. f's conditions on a delivery apply to its pending and
 // dead ones.
 func (s *Store) Scan(account string, f *event.Filter, after event.Ref, limit int) (event.Scan, error) {
-	return s.scan(account, f, after, func(c *scanning) (event.Scan, error) {
-		logged, err := c.run(limit)
-		if err != nil || len(c.datedList) == 0 {
-			return logged, err
-		}
-		dated, err := c.runByDate(limit)
-		refs, upto := timeline.Merge([]event.Scan{logged, dated}, math.MaxInt)
-		return event.Scan{Refs: refs, Upto: upto, Done: logged.Done && dated.Done}, err
-	})
-}
-
-func (s *Store) scan(account string, f *event.Filter, after event.Ref, run func(*scanning) (event.Scan, error)) (event.Scan, error) {
 	// No flush may run in between: every row is in memory's lists or in the
 	// file, and moves from there to the file.
 	s.flushMu.Lock()
 	defer s.flushMu.Unlock()
-	c := scanning{s: s, f: f, term: timeline.Term(f.Search), after: after, most: MaxScan}
+	c := scanning{s: s, f: f, term: timeline.Term(f.Search), after: after}
 	s.mu.Lock()
 	if a := s.st.accounts[account]; a != nil {
 		c.events, c.dated, c.datedList = a.events.rest(), &a.dated, a.dated.List()
@@ -55,7 +43,7 @@ func (s *Store) scan(account string, f *event.Filter, after event.Ref, run func(
 	err := s.view(func(tx *bolt.Tx) error {
 		c.tx = tx
 		var err error
-		out, err = run(&c)
+		out, err = c.runBoth(limit)
 		return err
 	})
 	return out, err
@@ -105,7 +93,6 @@ type scanning struct {
 	after     event.Ref
 	events    []uint64          // see eventList; read under the lock
 	unwritten map[uint64][]*row // by event
-	most      int               // how many events to look at
 	dated     *timeline.Dates   // read under the lock
 	datedList timeline.Dated
 	byDate    bool // events has only the dated ones, in the order of their dates
@@ -174,6 +161,17 @@ func (c *scanning) latest() int64 {
 	return latest
 }
 
+// runBoth merges the two passes of a scan.
+func (c *scanning) runBoth(limit int) (event.Scan, error) {
+	logged, err := c.run(limit)
+	if err != nil || len(c.datedList) == 0 {
+		return logged, err
+	}
+	dated, err := c.runByDate(limit)
+	refs, upto := timeline.Merge([]event.Scan{logged, dated}, math.MaxInt)
+	return event.Scan{Refs: refs, Upto: upto, Done: logged.Done && dated.Done}, err
+}
+
 // runByDate is the second pass of a scan. It covers the events in accountState.dated, in the order of their
 // dates.
 //
@@ -217,7 +215,7 @@ func (c *scanning) run(limit int) (out event.Scan, err error) {
 		}
 		if c.instant(h) != instant {
 			sortInstant()
-			if len(out.Refs) >= limit && limit > 0 || looked >= c.most {
+			if len(out.Refs) >= limit && limit > 0 || looked >= MaxScan {
 				// Event ids are not empty, so this is the last position of the
 				// instant.
 				out.Upto = event.Ref{AcceptedAt: fromNano(instant)}

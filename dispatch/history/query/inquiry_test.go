@@ -402,7 +402,7 @@ func TestService_Search_resent(t *testing.T) {
 	if !listed(event.StatusRetrying, ref(51)) || listed(event.StatusRetrying, ref(49)) || listed(event.StatusDelivered, event.Ref{}) {
 		t.Error("it is not listed as retrying at its place alone")
 	}
-	for round, n := range []int{outbox.MaxResentScan - 1, 1} {
+	for round, n := range []int{9_999, 1} {
 		accept := &outbox.Accept{At: time.Now()}
 		for i := range n {
 			id := fmt.Sprint(round, "-", i)

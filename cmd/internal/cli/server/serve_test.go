@@ -172,7 +172,7 @@ func TestServe_stopDuringStart(t *testing.T) {
 	t.Parallel()
 	n := newFakeNode()
 	n.blockStart = true
-	s := startServe(t, n)
+	s := startServe(t, n, "--log-level", "info")
 	<-n.started
 	s.stop()
 	if code := <-s.code; code != 0 || !strings.Contains(s.err.String(), "stopped while starting") {
