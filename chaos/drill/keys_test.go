@@ -219,7 +219,7 @@ func TestDrill_keyRotation(t *testing.T) {
 		}
 	}
 	s.Wait("the cluster is at the feature level of a rotation", func() bool {
-		return strings.Contains(ns[0].Log()+ns[1].Log()+ns[2].Log(), "supports the new feature level")
+		return isRaised(ns)
 	})
 	load := s.Load("reports", ns...)
 

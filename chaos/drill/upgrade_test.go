@@ -74,7 +74,7 @@ func refusesToJoin(t *testing.T, s *Site, old string, member *Node) {
 
 // isRaised reports whether a node has raised the cluster to the feature level of this build.
 func isRaised(ns []*Node) bool {
-	line := regexp.MustCompile(fmt.Sprintf(`raised the feature level.*level\W+%d\b`, model.FeatureLevel))
+	line := regexp.MustCompile(fmt.Sprintf(`has a new feature level.*level\W+%d\b`, model.FeatureLevel))
 	return slices.ContainsFunc(ns, func(n *Node) bool { return line.MatchString(n.Log()) })
 }
 

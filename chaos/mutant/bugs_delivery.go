@@ -37,7 +37,7 @@ func delivery() []Mutant {
 	"example.com/belfry/dispatch/outbox"
 )
 
-func (p *Publisher) hasty(ctx context.Context, to Proposer, c *outbox.Accept) (uint64, []byte, error) {
+func (p *Publisher) hasty(ctx context.Context, to outbox.Proposer, c *outbox.Accept) (uint64, []byte, error) {
 	results := make([]outbox.Result, len(c.Events))
 	for i, e := range c.Events {
 		if e.Event.GivenID {

@@ -111,7 +111,8 @@ type (
 	noGroups     struct{}
 )
 
-func (noGroups) EventGroups() ([]client.EventGroup, error)              { return nil, errors.ErrUnsupported }
+func (noGroups) EventGroups() ([]client.EventGroup, error) { return nil, errors.ErrUnsupported }
+
 func (noGroups) SetEventGroups(context.Context, model.Actor, int) error { return errors.ErrUnsupported }
 
 func (noDrops) Drops(_ context.Context, _ string, changes []model.ObjectOutcome) (each []int, all bool) {

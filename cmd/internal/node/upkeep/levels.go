@@ -44,7 +44,7 @@ func (r LevelRaiser) raise(ctx context.Context, level uint64) error {
 	}
 	err = r.Cluster.Unchanging(ctx, func() error { return r.Writer.SetFeatureLevel(ctx, job.System, level) })
 	if err == nil {
-		r.Logger.Info("raised the feature level: its features are in use, and nodes with older versions of belfry can no longer join", "level", level)
+		r.Logger.Info("the cluster has a new feature level: its features are in use, and nodes with older versions of belfry can no longer join", "level", level)
 	}
 	return err
 }
