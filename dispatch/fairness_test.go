@@ -1,10 +1,12 @@
 package dispatch
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -297,14 +299,27 @@ func TestDispatcher_retriesLeaveHalfOfTheDeliveries(t *testing.T) {
 		const accounts, batch = 40, 10
 		w.opts.MaxInFlight, w.opts.MaxUnsettled = 1000, accounts*batch
 		hangingAccounts(w, accounts, many(batch, batching(`{}`)))
-		w.start()
-		pass(25 * time.Second) // all first attempts are over
-		most := 0
-		for range 300 {
-			pass(time.Second)
-			n, _ := w.d.Busy(w.t.Context())
-			most = max(most, n)
+		// Counted at the sender: the dispatcher's own count includes outcomes that wait to be settled.
+		var mu sync.Mutex
+		now, most := 0, 0
+		add := func(n int) {
+			mu.Lock()
+			defer mu.Unlock()
+			now += n
+			most = max(most, now)
 		}
+		retries := time.Now().Add(25 * time.Second) // all first attempts are over
+		w.sender.script(func(ctx context.Context, _ int, r *webhook.Request) webhook.Result {
+			if n := bytes.Count(r.Body, []byte("{}")); time.Now().After(retries) {
+				add(n)
+				defer add(-n)
+			}
+			return hangs(ctx, 10*time.Second)
+		})
+		w.start()
+		pass(325 * time.Second)
+		mu.Lock()
+		defer mu.Unlock()
 		if half := accounts * batch / 2; most > half+batch || most < half-batch {
 			w.t.Errorf("retries had %d deliveries in flight at most, want about %d", most, half)
 		}
