@@ -56,9 +56,9 @@ func (h *accountHandler) listAccounts(r *rest.Request) error {
 		return err
 	}
 	if r.Sorts() {
-		return rest.RespondSorted(r, l, accountWire, rest.ConfigReader.SortedAccounts)
+		return rest.RespondSorted(r, l, accountWire, h.reader.SortedAccounts)
 	}
-	return rest.RespondList(r, l, accountWire, h.reader.ListAccounts, rest.ConfigReader.AccountsBefore)
+	return rest.RespondList(r, l, accountWire, h.reader.ListAccounts, h.reader.AccountsBefore)
 }
 
 func (h *accountHandler) createAccount(r *rest.Request) error {

@@ -22,8 +22,8 @@ func (l auditLog) page(page, size int) (model.Page[model.AuditRecord], error) {
 	return l.h.reader.QueryAudit(l.q, page, size)
 }
 
-func (l auditLog) older(o rest.ConfigReader, before uint64, size int) (model.Part[model.AuditRecord], error) {
-	return o.QueryAuditBefore(l.q, before, size)
+func (l auditLog) older(before uint64, size int) (model.Part[model.AuditRecord], error) {
+	return l.h.reader.QueryAuditBefore(l.q, before, size)
 }
 
 // hasDeleted reports whether there are records of deleted accounts among them.

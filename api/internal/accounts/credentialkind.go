@@ -18,8 +18,8 @@ type credentialKind[T rest.Versioned, Out any] struct {
 	account     func(T) string
 	read        func(id string) (T, error)
 	page        func(account string, page, size int) (model.Page[T], error)
-	older       func(o rest.ConfigReader, account string, before uint64, size int) (model.Part[T], error)
-	sorted      func(lists rest.ConfigReader, account string, o model.Order) (model.Page[T], error)
+	older       func(account string, before uint64, size int) (model.Part[T], error)
+	sorted      func(account string, o model.Order) (model.Page[T], error)
 	remove      func(ctx context.Context, by model.Actor, account, id string) error
 	removed     func(*rest.Request) // adds warnings; may be nil
 	wire        func(T) Out
@@ -61,13 +61,13 @@ func (k credentialKind[T, Out]) list(r *rest.Request) error {
 		return err
 	}
 	if r.Sorts() {
-		return rest.RespondSorted(r, l, k.wire, func(lists rest.ConfigReader, o model.Order) (model.Page[T], error) {
-			return k.sorted(lists, account, o)
+		return rest.RespondSorted(r, l, k.wire, func(o model.Order) (model.Page[T], error) {
+			return k.sorted(account, o)
 		})
 	}
 	return rest.RespondList(r, l, k.wire, func(page, size int) (model.Page[T], error) { return k.page(account, page, size) },
-		func(o rest.ConfigReader, before uint64, size int) (model.Part[T], error) {
-			return k.older(o, account, before, size)
+		func(before uint64, size int) (model.Part[T], error) {
+			return k.older(account, before, size)
 		})
 }
 

@@ -25,7 +25,7 @@ func (h *auditHandler) listDeletedAccounts(r *rest.Request) error {
 	}
 	return rest.RespondList(r, l, func(d model.DeletedAccount) client.DeletedAccount {
 		return client.DeletedAccount{AccountID: d.ID, Name: d.Name, DeletedAt: d.DeletedAt, DeletedBy: d.DeletedBy, Records: d.Records, KeptUntil: d.CreatedAt.Add(h.retention)}
-	}, h.reader.ListDeletedAccounts, rest.ConfigReader.DeletedAccountsBefore)
+	}, h.reader.ListDeletedAccounts, h.reader.DeletedAccountsBefore)
 }
 
 // listDeletedAudit shows the records of the deleted accounts that had an id.

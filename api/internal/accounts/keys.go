@@ -21,7 +21,7 @@ type keyHandler struct {
 func (h *keyHandler) kind() credentialKind[model.Key, client.Key] {
 	return credentialKind[model.Key, client.Key]{
 		path: "keys", param: "keyId", missing: "there is no such key", account: func(k model.Key) string { return k.Account },
-		lists: h.lists, read: h.reader.Key, page: h.reader.ListKeys, older: rest.ConfigReader.KeysBefore, sorted: rest.ConfigReader.SortedKeys, remove: h.writer.DeleteKey, wire: keyWire,
+		lists: h.lists, read: h.reader.Key, page: h.reader.ListKeys, older: h.reader.KeysBefore, sorted: h.reader.SortedKeys, remove: h.writer.DeleteKey, wire: keyWire,
 	}
 }
 

@@ -22,7 +22,7 @@ type userHandler struct {
 func (h *userHandler) kind() credentialKind[model.User, client.User] {
 	return credentialKind[model.User, client.User]{
 		path: "users", param: "username", missing: "there is no such user", account: func(u model.User) string { return u.Account },
-		lists: h.lists, read: h.reader.User, page: h.reader.ListUsers, older: rest.ConfigReader.UsersBefore, sorted: rest.ConfigReader.SortedUsers, remove: h.writer.DeleteUser, removed: h.warnOfDeleted, wire: userWire,
+		lists: h.lists, read: h.reader.User, page: h.reader.ListUsers, older: h.reader.UsersBefore, sorted: h.reader.SortedUsers, remove: h.writer.DeleteUser, removed: h.warnOfDeleted, wire: userWire,
 	}
 }
 

@@ -216,7 +216,7 @@ func (h *erasureHandler) listErasures(r *rest.Request) error {
 	account := r.Caller.Account
 	return rest.RespondList(r, l, func(x model.Erasure) client.Erasure { return erasureWire(x, members) },
 		func(page, size int) (model.Page[model.Erasure], error) { return h.erasures.List(account, page, size) },
-		func(_ rest.ConfigReader, before uint64, size int) (model.Part[model.Erasure], error) {
+		func(before uint64, size int) (model.Part[model.Erasure], error) {
 			return h.erasures.ListBefore(account, before, size)
 		})
 }

@@ -22,7 +22,7 @@ type eventHealthHandler struct {
 	reader rest.ConfigReader
 	health rest.EventHealth
 	now    func() time.Time
-	drill  func() bool // nil: never
+	drill  func() bool
 }
 
 func (h *eventHealthHandler) routes() []rest.Route {

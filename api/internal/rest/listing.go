@@ -18,7 +18,6 @@ import (
 
 // Lister pages and sorts the lists of stored objects.
 type Lister struct {
-	reader       ConfigReader
 	health       EventHealth
 	destinations Destinations
 	tokens       *credential.Signer
@@ -68,7 +67,7 @@ func RespondPage[T, W any](r *Request, p model.Page[T], toWire func(T) W) error 
 }
 
 // RespondList answers with the part of a list that was asked for.
-func RespondList[T, W any](r *Request, l Listing, toWire func(T) W, page func(page, size int) (model.Page[T], error), older func(o ConfigReader, before uint64, size int) (model.Part[T], error)) error {
+func RespondList[T, W any](r *Request, l Listing, toWire func(T) W, page func(page, size int) (model.Page[T], error), older func(before uint64, size int) (model.Part[T], error)) error {
 	if !l.Cursor {
 		p, err := page(l.page, l.size)
 		if err != nil {
@@ -76,7 +75,7 @@ func RespondList[T, W any](r *Request, l Listing, toWire func(T) W, page func(pa
 		}
 		return RespondPage(r, p, toWire)
 	}
-	part, err := older(l.lists.reader, l.at.before, l.size)
+	part, err := older(l.at.before, l.size)
 	if err != nil {
 		return err
 	}

@@ -58,7 +58,7 @@ func NewRouter(o Options) (*Router, error) {
 	}
 	s.Rates = newRateLimits(o.Limits, o.Now)
 	s.metrics = newMetrics(o.Registerer)
-	s.Lists = &Lister{reader: o.Reader, health: o.EventHealth, destinations: o.Destinations, tokens: s.Tokens, turns: model.NewTurns(maxSorting)}
+	s.Lists = &Lister{health: o.EventHealth, destinations: o.Destinations, tokens: s.Tokens, turns: model.NewTurns(maxSorting)}
 	s.Exports = &Exporter{
 		slots: fairshare.NewSlots("export", exportRemedy, o.Limits.Exports, exportAccounts*o.Limits.Exports),
 		turns: model.NewTurns(o.Limits.Exports), MaxRows: o.Limits.ExportRows, now: o.Now, log: s.log,

@@ -40,7 +40,7 @@ type signOut struct {
 type SignOuts struct {
 	writer ConfigWriter
 	now    func() time.Time
-	store  SignOutStore // nil: memory alone
+	store  SignOutStore
 	log    hclog.Logger
 	saving sync.Mutex // held while they are written
 

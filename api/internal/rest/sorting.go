@@ -13,12 +13,12 @@ func (r *Request) Sorts() bool { return r.Query.Has("sortBy") }
 
 // RespondSorted answers with a page of a sorted list. keys are those that the list
 // has besides name and creation.
-func RespondSorted[T, W any](r *Request, l Listing, toWire func(T) W, page func(ConfigReader, model.Order) (model.Page[T], error), keys ...model.SortKey) error {
+func RespondSorted[T, W any](r *Request, l Listing, toWire func(T) W, page func(model.Order) (model.Page[T], error), keys ...model.SortKey) error {
 	o, err := l.lists.order(r, l, append(keys, model.SortName, model.SortCreated))
 	if err != nil {
 		return err
 	}
-	p, err := inTurn(r, l.lists.turns, func() (model.Page[T], error) { return page(l.lists.reader, o) })
+	p, err := inTurn(r, l.lists.turns, func() (model.Page[T], error) { return page(o) })
 	if err != nil {
 		return err
 	}

@@ -114,8 +114,8 @@ func listCertificates[W any](h *certificateHandler, r *rest.Request, toWire func
 	}
 	return rest.RespondList(r, l, toWire, func(page, size int) (model.Page[model.Certificate], error) {
 		return h.reader.ListCertificates(r.Caller.Account, f, page, size)
-	}, func(o rest.ConfigReader, before uint64, size int) (model.Part[model.Certificate], error) {
-		return o.CertificatesBefore(r.Caller.Account, f, before, size)
+	}, func(before uint64, size int) (model.Part[model.Certificate], error) {
+		return h.reader.CertificatesBefore(r.Caller.Account, f, before, size)
 	})
 }
 

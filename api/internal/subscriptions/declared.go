@@ -354,9 +354,6 @@ func (d *declared) routing(to model.Routing) {
 // prune deletes what the configuration does not have of a kind.
 func (d *declared) prune(kind, at string) error {
 	account, o := d.r.Caller.Account, d.h.reader
-	if o == nil {
-		return model.Errorf(model.CodeUnavailable, "prune is not available on this node")
-	}
 	switch kind {
 	case kindSubscriptions:
 		return others(d, kindSubscriptions, func(x model.Subscription) model.ObjectChange {

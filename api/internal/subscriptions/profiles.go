@@ -55,14 +55,14 @@ func (h *profileHandler) listProfiles(r *rest.Request) error {
 	reveal := r.MayReveal()
 	shown := func(p model.Profile) profileOut { return h.profileWire(p, reveal) }
 	if r.Sorts() {
-		return rest.RespondSorted(r, l, shown, func(lists rest.ConfigReader, o model.Order) (model.Page[model.Profile], error) {
-			return lists.SortedProfiles(r.Caller.Account, f, o)
+		return rest.RespondSorted(r, l, shown, func(o model.Order) (model.Page[model.Profile], error) {
+			return h.reader.SortedProfiles(r.Caller.Account, f, o)
 		}, model.SortURL, model.SortHealth, model.SortLastDelivery)
 	}
 	return rest.RespondList(r, l, shown, func(page, size int) (model.Page[model.Profile], error) {
 		return h.reader.ListProfiles(r.Caller.Account, f, page, size)
-	}, func(o rest.ConfigReader, before uint64, size int) (model.Part[model.Profile], error) {
-		return o.ProfilesBefore(r.Caller.Account, f, before, size)
+	}, func(before uint64, size int) (model.Part[model.Profile], error) {
+		return h.reader.ProfilesBefore(r.Caller.Account, f, before, size)
 	})
 }
 

@@ -50,14 +50,14 @@ func (h *securityHandler) listSecurity(r *rest.Request) error {
 		return err
 	}
 	if r.Sorts() {
-		return rest.RespondSorted(r, l, maskedSecurity, func(lists rest.ConfigReader, o model.Order) (model.Page[model.Security], error) {
-			return lists.SortedSecurity(r.Caller.Account, f, o)
+		return rest.RespondSorted(r, l, maskedSecurity, func(o model.Order) (model.Page[model.Security], error) {
+			return h.reader.SortedSecurity(r.Caller.Account, f, o)
 		}, model.SortType)
 	}
 	return rest.RespondList(r, l, maskedSecurity, func(page, size int) (model.Page[model.Security], error) {
 		return h.reader.ListSecurity(r.Caller.Account, f, page, size)
-	}, func(o rest.ConfigReader, before uint64, size int) (model.Part[model.Security], error) {
-		return o.SecurityBefore(r.Caller.Account, f, before, size)
+	}, func(before uint64, size int) (model.Part[model.Security], error) {
+		return h.reader.SecurityBefore(r.Caller.Account, f, before, size)
 	})
 }
 

@@ -103,14 +103,14 @@ func (h *subscriptionHandler) listAllSubscriptions(r *rest.Request) error {
 
 func listedSubscriptions[W any](h *subscriptionHandler, r *rest.Request, l rest.Listing, channel string, f model.SubscriptionFilter, toWire func(model.Subscription) W) error {
 	if r.Sorts() {
-		return rest.RespondSorted(r, l, toWire, func(lists rest.ConfigReader, o model.Order) (model.Page[model.Subscription], error) {
-			return lists.SortedSubscriptions(r.Caller.Account, channel, f, o)
+		return rest.RespondSorted(r, l, toWire, func(o model.Order) (model.Page[model.Subscription], error) {
+			return h.reader.SortedSubscriptions(r.Caller.Account, channel, f, o)
 		}, model.SortChannel, model.SortURL, model.SortHealth, model.SortLastDelivery)
 	}
 	return rest.RespondList(r, l, toWire, func(page, size int) (model.Page[model.Subscription], error) {
 		return h.reader.ListSubscriptions(r.Caller.Account, channel, f, page, size)
-	}, func(o rest.ConfigReader, before uint64, size int) (model.Part[model.Subscription], error) {
-		return o.SubscriptionsBefore(r.Caller.Account, channel, f, before, size)
+	}, func(before uint64, size int) (model.Part[model.Subscription], error) {
+		return h.reader.SubscriptionsBefore(r.Caller.Account, channel, f, before, size)
 	})
 }
 
