@@ -72,14 +72,13 @@ func (h *sessionHandler) issueBearer(r *rest.Request) error {
 			return h.oauthFail(r, oauthInvalidScope, "the key does not have all requested scopes")
 		}
 	}
-	ttl := h.bearerLifetime
 	acct, err := h.auth.EnabledAccount(k.Account)
 	if err != nil {
 		return err
 	}
 	h.auth.SignIns.Token(r, k)
-	token := h.tokens.IssueKey(acct, k, ttl)
-	return r.JSON(http.StatusOK, tokenOut{AccessToken: token, TokenType: "Bearer", ExpiresIn: int(ttl.Seconds()), Scope: strings.Join(have, " ")})
+	token := h.tokens.IssueKey(acct, k, tokenLifetime)
+	return r.JSON(http.StatusOK, tokenOut{AccessToken: token, TokenType: "Bearer", ExpiresIn: int(tokenLifetime.Seconds()), Scope: strings.Join(have, " ")})
 }
 
 // clientCredentials takes the credentials from exactly one place. In Basic

@@ -20,7 +20,7 @@ import (
 // until its time is over.
 func TestToken_answerAndExpiry(t *testing.T) {
 	t.Parallel()
-	h := apitest.New(t, func(o *api.Options) { o.Limits.BearerLifetime = 10 * time.Minute })
+	h := apitest.New(t)
 	id, _ := api.HashKey(apitest.KeyManage)
 	form := apitest.TokenForm("client_id", "", "client_secret", "", "scope", "subscriptions:manage")
 	for name, send := range map[string]func() string{
@@ -36,7 +36,7 @@ func TestToken_answerAndExpiry(t *testing.T) {
 		if err := json.Unmarshal([]byte(send()), &out); err != nil {
 			t.Fatal(err)
 		}
-		if out.TokenType != "Bearer" || out.ExpiresIn != 600 || out.Scope != "subscriptions:manage" || strings.Contains(out.AccessToken, apitest.KeyManage) {
+		if out.TokenType != "Bearer" || out.ExpiresIn != 3600 || out.Scope != "subscriptions:manage" || strings.Contains(out.AccessToken, apitest.KeyManage) {
 			t.Errorf("%s: %+v", name, out)
 		}
 		h.With(t, "Bearer "+out.AccessToken, 200)
@@ -45,7 +45,7 @@ func TestToken_answerAndExpiry(t *testing.T) {
 		h.With(t, "App "+out.AccessToken, 401)
 	}
 	token := h.Bearer(t, apitest.TokenForm())
-	h.Advance(10*time.Minute - time.Second)
+	h.Advance(time.Hour - time.Second)
 	h.With(t, "Bearer "+token, 200)
 	h.Advance(time.Second)
 	h.With(t, "Bearer "+token, 401)

@@ -53,15 +53,14 @@ type (
 
 // portalHandler serves portal links and opens their sessions.
 type portalHandler struct {
-	reader       rest.ConfigReader
-	writer       rest.ConfigWriter
-	links        rest.PortalLinks
-	origin       string
-	proxies      forwarded.Proxies
-	now          func() time.Time
-	auth         *rest.Authenticator
-	tokens       *credential.Signer
-	sessionLimit time.Duration
+	reader  rest.ConfigReader
+	writer  rest.ConfigWriter
+	links   rest.PortalLinks
+	origin  string
+	proxies forwarded.Proxies
+	now     func() time.Time
+	auth    *rest.Authenticator
+	tokens  *credential.Signer
 }
 
 func (h *portalHandler) routes() []rest.Route {
@@ -220,6 +219,6 @@ func (h *portalHandler) openPortalSession(r *rest.Request) error {
 	if err := h.links.UsePortalLink(ctx, by, l.Account, id); err != nil {
 		return rest.NotFoundAs(err, rest.Unauthorized())
 	}
-	end := min(l.ExpiresAt.Unix(), h.now().Add(h.sessionLimit).Unix())
+	end := min(l.ExpiresAt.Unix(), h.now().Add(sessionLimit).Unix())
 	return r.JSON(http.StatusOK, sessionOut{Token: h.tokens.Sign(credential.Claims{ID: id, Kind: credential.Session, Subject: by.Name, Expires: end})})
 }

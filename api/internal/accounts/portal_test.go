@@ -86,7 +86,7 @@ func TestPortal_defaultScopes(t *testing.T) {
 func TestPortal_session(t *testing.T) {
 	t.Parallel()
 	h := apitest.New(t, apitest.WithPortal, func(o *api.Options) { o.PortalOrigin = "https://hooks.example" })
-	for seconds, lasts := range map[string]time.Duration{"600": 10 * time.Minute, "604800": rest.DefaultSessionLimit} {
+	for seconds, lasts := range map[string]time.Duration{"600": 10 * time.Minute, "604800": 12 * time.Hour} {
 		var l accounts.PortalLinkOut
 		if err := json.Unmarshal([]byte(h.Must(t, http.MethodPost, apitest.AcmeLinks, apitest.KeyAdmin, `{"profileId":"p","expiresInSeconds":`+seconds+`}`, 201)), &l); err != nil {
 			t.Fatal(err)

@@ -12,11 +12,11 @@ import (
 func Routes(o rest.Options, s *rest.Router) []rest.Route {
 	sessions := &sessionHandler{
 		reader: o.Reader, writer: o.Writer, auth: s.Auth, tokens: s.Tokens, signOuts: s.SignOuts,
-		sessionLifetime: o.Limits.SessionLifetime, bearerLifetime: o.Limits.BearerLifetime, sessionLimit: o.Limits.SessionLimit, providerLimit: o.SingleSignOn.SessionLimit,
+		providerLimit: o.SingleSignOn.SessionLimit,
 	}
 	provider := &oidcHandler{
 		provider: o.SingleSignOn.Provider, reader: o.Reader, writer: o.Writer, auth: s.Auth, tokens: s.Tokens,
-		lifetime: min(o.Limits.SessionLifetime, o.SingleSignOn.SessionLimit),
+		lifetime: min(tokenLifetime, o.SingleSignOn.SessionLimit),
 	}
 	userKeys := &userKeysHandler{reader: o.Reader}
 	audit := &auditHandler{
@@ -32,7 +32,7 @@ func Routes(o rest.Options, s *rest.Router) []rest.Route {
 			userKeys.routes(),
 			(&portalHandler{
 				reader: o.Reader, writer: o.Writer, links: o.PortalLinks, origin: o.PortalOrigin, proxies: o.TrustedProxies,
-				now: o.Now, auth: s.Auth, tokens: s.Tokens, sessionLimit: o.Limits.SessionLimit,
+				now: o.Now, auth: s.Auth, tokens: s.Tokens,
 			}).routes(),
 			audit.routes(),
 		),

@@ -12,19 +12,23 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-const sessionPath = "/auth/1/session"
+const (
+	sessionPath = "/auth/1/session"
+	// tokenLifetime is how long a session or bearer token lasts.
+	tokenLifetime = time.Hour
+	// sessionLimit is how long after the sign-in the tokens of a session can be renewed to last: about
+	// a working day.
+	sessionLimit = 12 * time.Hour
+)
 
 // sessionHandler serves sign-ins, sessions, password changes and OAuth2 tokens.
 type sessionHandler struct {
-	reader          rest.ConfigReader
-	writer          rest.ConfigWriter
-	auth            *rest.Authenticator
-	tokens          *credential.Signer
-	signOuts        *rest.SignOuts
-	sessionLifetime time.Duration
-	bearerLifetime  time.Duration
-	sessionLimit    time.Duration
-	providerLimit   time.Duration // sessionLimit of the identity provider's users
+	reader        rest.ConfigReader
+	writer        rest.ConfigWriter
+	auth          *rest.Authenticator
+	tokens        *credential.Signer
+	signOuts      *rest.SignOuts
+	providerLimit time.Duration // sessionLimit of the identity provider's users
 }
 
 func (h *sessionHandler) routes() []rest.Route {
@@ -65,13 +69,13 @@ func (h *sessionHandler) beginSession(r *rest.Request, u model.User) error {
 	if err != nil {
 		return err
 	}
-	return r.JSON(http.StatusOK, sessionOut{Token: h.tokens.IssueUser(a, u, h.sessionLifetime)})
+	return r.JSON(http.StatusOK, sessionOut{Token: h.tokens.IssueUser(a, u, tokenLifetime)})
 }
 
 // sessionEnd is when the session of a token ends, however often it is renewed;
 // of one that cannot be, the end of the token.
 func (h *sessionHandler) sessionEnd(c *credential.Claims) time.Time {
-	end, limit := time.Unix(c.Expires, 0).UTC(), h.sessionLimit
+	end, limit := time.Unix(c.Expires, 0).UTC(), sessionLimit
 	if strings.HasPrefix(c.Subject, "user:"+model.ProviderUserPrefix) {
 		limit = h.providerLimit
 	}
@@ -82,11 +86,11 @@ func (h *sessionHandler) sessionEnd(c *credential.Claims) time.Time {
 }
 
 // renewSession gives a token that lasts from now on for the one that the
-// request came with, until the session has lasted for Limits.SessionLimit. It
+// request came with, until the session has lasted for sessionLimit. It
 // needs no quorum.
 //
 // INV api-session-renewal: a token is renewed only while it works, and no token of a session
-// outlives SessionLimit or the end of any of them by endSession.
+// outlives sessionLimit or the end of any of them by endSession.
 func (h *sessionHandler) renewSession(r *rest.Request) error {
 	cl := r.Caller.Claims
 	switch {
@@ -97,12 +101,8 @@ func (h *sessionHandler) renewSession(r *rest.Request) error {
 	case cl.SignedIn == 0:
 		return model.Errorf(model.CodeInvalid, "this token was issued by an earlier version and cannot be renewed: sign in again when it expires")
 	}
-	ttl := h.sessionLifetime
-	if cl.Kind == credential.Bearer {
-		ttl = h.bearerLifetime
-	}
 	end := h.sessionEnd(cl)
-	token, expires := h.tokens.Renew(*cl, ttl, end)
+	token, expires := h.tokens.Renew(*cl, tokenLifetime, end)
 	return r.JSON(http.StatusOK, renewedOut{Token: token, TokenExpiresAt: expires, SessionEndsAt: end})
 }
 

@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"example.com/belfry/api"
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/accounts"
 	"example.com/belfry/api/internal/apitest"
@@ -20,14 +19,14 @@ import (
 // A session opens what its user may do, on every node, until its time is over.
 func TestSession_useAndExpiry(t *testing.T) {
 	t.Parallel()
-	h := apitest.UserHarness(t, func(o *api.Options) { o.Limits.SessionLifetime = 10 * time.Minute })
+	h := apitest.UserHarness(t)
 	token := apitest.SignIn(t, h, "ana")
 	for _, n := range []*apitest.Harness{h, h.Node(t)} {
 		n.With(t, token, 200)
 		apitest.Scenario{Method: "POST", URL: apitest.Profiles, Body: `{"profileId":"p",` + apitest.Hook + `}`, Header: map[string]string{"Authorization": token}, Status: 403}.On(t, n)
 	}
 	h.With(t, "Bearer "+strings.TrimPrefix(token, "IBSSO "), 401)
-	h.Advance(10*time.Minute - time.Second)
+	h.Advance(time.Hour - time.Second)
 	h.With(t, token, 200)
 	h.Advance(time.Second)
 	h.With(t, token, 401)
@@ -151,9 +150,7 @@ func TestSession_longestName(t *testing.T) {
 // node; the one before goes on until its own end. INV api-session-renewal.
 func TestSession_renewal(t *testing.T) {
 	t.Parallel()
-	h := apitest.UserHarness(t, func(o *api.Options) {
-		o.Limits.SessionLifetime, o.Limits.BearerLifetime, o.Limits.SessionLimit = 10*time.Minute, 10*time.Minute, 25*time.Minute
-	})
+	h := apitest.UserHarness(t)
 	other := h.Node(t)
 	renew := func(n *apitest.Harness, authorization string, status int) (accounts.RenewedOut, string) {
 		t.Helper()
@@ -169,22 +166,25 @@ func TestSession_renewal(t *testing.T) {
 	begun := h.Options.Now()
 	for scheme, first := range map[string]string{"IBSSO": strings.TrimPrefix(apitest.SignIn(t, h, "ana"), "IBSSO "), "Bearer": h.Bearer(t, apitest.TokenForm())} {
 		h.Now.Store(begun.UnixNano())
-		end := begun.Add(25 * time.Minute)
-		h.Advance(9 * time.Minute)
+		end := begun.Add(12 * time.Hour)
+		h.Advance(59 * time.Minute)
 		second, _ := renew(other, scheme+" "+first, 200)
-		if !second.TokenExpiresAt.Equal(begun.Add(19*time.Minute).Truncate(time.Second)) || !second.SessionEndsAt.Equal(end.Truncate(time.Second)) {
+		if !second.TokenExpiresAt.Equal(begun.Add(119*time.Minute).Truncate(time.Second)) || !second.SessionEndsAt.Equal(end.Truncate(time.Second)) {
 			t.Errorf("%s: %+v, begun %v", scheme, second, begun)
 		}
 		h.With(t, scheme+" "+first, 200)
 		h.Advance(time.Minute)
 		h.With(t, scheme+" "+first, 401)
 		renew(h, scheme+" "+first, 401)
-		h.Advance(8 * time.Minute)
-		third, _ := renew(h, scheme+" "+second.Token, 200)
+		third := second
+		for range 21 { // until half an hour before the end
+			h.Advance(30 * time.Minute)
+			third, _ = renew(h, scheme+" "+third.Token, 200)
+		}
 		if !third.TokenExpiresAt.Equal(third.SessionEndsAt) || !third.SessionEndsAt.Equal(second.SessionEndsAt) {
 			t.Errorf("%s: beyond the limit: %+v", scheme, third)
 		}
-		h.Advance(7*time.Minute - time.Second)
+		h.Advance(30*time.Minute - time.Second)
 		last, _ := renew(h, scheme+" "+third.Token, 200)
 		if !last.TokenExpiresAt.Equal(third.SessionEndsAt) {
 			t.Errorf("%s: a second before its end: %+v", scheme, last)

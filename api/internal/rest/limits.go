@@ -40,22 +40,13 @@ type Limits struct {
 	BatchEvents int
 	// CatalogueBytes bounds the responses of the catalogue that are in flight. One account gets half at most. Default 512 MiB.
 	CatalogueBytes int64
-	// SessionLifetime and BearerLifetime are those of tokens. Default 1 h.
-	SessionLifetime, BearerLifetime time.Duration
-	// SessionLimit is how long after the sign-in the tokens of a session can be
-	// renewed to last. Default 12 h.
-	SessionLimit time.Duration
 	// BackupBytes is how large a backup may be, in bytes. Default 16 GiB.
 	BackupBytes int64
 }
 
-const (
-	// DefaultKeyRequests is more than a node answers: a service that posts events
-	// with one key does not meet it.
-	DefaultKeyRequests = 100_000
-	// DefaultSessionLimit is about a working day.
-	DefaultSessionLimit = 12 * time.Hour
-)
+// DefaultKeyRequests is more than a node answers: a service that posts events
+// with one key does not meet it.
+const DefaultKeyRequests = 100_000
 
 // Limits that cannot be configured.
 const (
@@ -95,9 +86,6 @@ func (l *Limits) fill() {
 	def(&l.BatchEvents, event.MaxBatchEvents)
 	l.BatchEvents = min(l.BatchEvents, event.MaxBatchEvents)
 	def(&l.CatalogueBytes, 512<<20)
-	def(&l.SessionLifetime, time.Hour)
-	def(&l.BearerLifetime, time.Hour)
-	def(&l.SessionLimit, DefaultSessionLimit)
 	def(&l.BackupBytes, 16<<30)
 }
 

@@ -16,9 +16,6 @@ func TestLimits_defaults(t *testing.T) {
 	if l.AccountTails != 16 || l.Tails != 256 || l.TestEvents != 60 {
 		t.Errorf("defaults %+v", l)
 	}
-	if l.SessionLimit != DefaultSessionLimit {
-		t.Errorf("a session lasts %v", l.SessionLimit)
-	}
 }
 
 func TestLimits_mostBatchEvents(t *testing.T) {
