@@ -96,12 +96,7 @@ func (p Proxies) Client(r *http.Request) Client {
 }
 
 func (p Proxies) trusts(a netip.Addr) bool {
-	for _, n := range p {
-		if n.Contains(a) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(p, func(n netip.Prefix) bool { return n.Contains(a) })
 }
 
 // first walks from the nearest proxy towards the client, as long as those that

@@ -142,12 +142,8 @@ func auditLines(a client.AuditRecord, marked, named bool) (lines [][]string) {
 		lines = [][]string{append(begin, "", "", "")}
 	}
 	if marked {
-		deleted := ""
-		if !a.AccountDeletedAt.IsZero() {
-			deleted = rest.TimeCell(a.AccountDeletedAt)
-		}
 		for i := range lines {
-			lines[i] = append(lines[i], deleted)
+			lines[i] = append(lines[i], rest.TimeCell(a.AccountDeletedAt))
 		}
 	}
 	if named {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -171,7 +172,7 @@ func (ex *Exporter) Send(r *Request, x Export) error {
 	if r.HTTP.Method == http.MethodHead {
 		return nil
 	}
-	out := exportWriter{Stream: NewStream(r), Export: x, away: map[string]bool{}}
+	out := exportWriter{Stream: NewStream(r), Export: x}
 	defer out.End()
 	out.head()
 	for {
@@ -219,8 +220,7 @@ func (ex *Exporter) brokeOff(ctx context.Context, r *Request, err error) string 
 type exportWriter struct {
 	Stream
 	Export
-	away map[string]bool // nodes that did not answer
-	list []string        // the same, in the order in which it was seen
+	away []string // nodes that did not answer, in the order in which it was seen
 	lack event.Coverage
 	also string // see ExportPart.Lacks
 }
@@ -235,9 +235,8 @@ func (w *exportWriter) part(p ExportPart) error {
 	w.lack.Add(p.Gaps...)
 	w.also = cmp.Or(w.also, p.Lacks)
 	for _, node := range p.Unreachable {
-		if !w.away[node] {
-			w.away[node] = true
-			w.list = append(w.list, node)
+		if !slices.Contains(w.away, node) {
+			w.away = append(w.away, node)
 		}
 	}
 	for _, row := range p.Rows {
@@ -255,11 +254,11 @@ func (w *exportWriter) part(p ExportPart) error {
 // finish says what is missing, if something is: reason is why rows are, and
 // cursor where they begin.
 func (w *exportWriter) finish(reason, cursor string) error {
-	if reason = cmp.Or(reason, w.also); reason == "" && len(w.list) == 0 && !w.lack.Incomplete {
+	if reason = cmp.Or(reason, w.also); reason == "" && len(w.away) == 0 && !w.lack.Incomplete {
 		return nil
 	}
 	if w.Form == FormNDJSON {
-		w.object(map[string]incomplete{"incomplete": {reason, cursor, w.list, w.lack.Gaps}})
+		w.object(map[string]incomplete{"incomplete": {reason, cursor, w.away, w.lack.Gaps}})
 	} else {
 		text := "# incomplete:"
 		if reason != "" {
@@ -271,8 +270,8 @@ func (w *exportWriter) finish(reason, cursor string) error {
 		if w.lack.Incomplete {
 			text += " " + w.lack.Why() + ";"
 		}
-		if len(w.list) > 0 {
-			text += " no answer from " + strings.Join(w.list, ", ")
+		if len(w.away) > 0 {
+			text += " no answer from " + strings.Join(w.away, ", ")
 		}
 		cells := make([]string, len(w.Columns))
 		cells[0] = strings.TrimSuffix(text, ";")

@@ -86,10 +86,8 @@ func SameAsPath(v *model.Violations, field, id, inPath string) {
 
 // OneOf records a violation unless s is one of the allowed names.
 func OneOf[T ~string](v *model.Violations, at, s string, allowed ...T) T {
-	for _, a := range allowed {
-		if string(a) == s {
-			return a
-		}
+	if slices.Contains(allowed, T(s)) {
+		return T(s)
 	}
 	names := make([]string, len(allowed))
 	for i, a := range allowed {

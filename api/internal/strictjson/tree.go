@@ -82,7 +82,7 @@ func (t *treeReader) value(path string, depth int) (any, error) {
 	case '{':
 		return t.object(path, depth)
 	case '[':
-		var list []any
+		list := []any{}
 		for t.dec.More() {
 			v, err := t.value(path+"["+strconv.Itoa(len(list))+"]", depth+1)
 			if err != nil {
@@ -92,9 +92,6 @@ func (t *treeReader) value(path string, depth int) (any, error) {
 		}
 		if _, err := t.dec.Token(); err != nil {
 			return nil, t.syntax()
-		}
-		if list == nil {
-			list = []any{}
 		}
 		return list, nil
 	default:

@@ -12,7 +12,6 @@ import (
 	"example.com/belfry/api/internal/fairshare"
 	"example.com/belfry/api/internal/payloadschema"
 	"example.com/belfry/api/internal/rest"
-	"example.com/belfry/api/internal/strictjson"
 	"example.com/belfry/fsm/model"
 )
 
@@ -136,18 +135,6 @@ func (h *catalogueHandler) changed(r *rest.Request, summary bool) error {
 	return r.Object(c, channelWire(c, summary, nil))
 }
 
-func (h *catalogueHandler) decode(r *rest.Request, dst any) error {
-	b, err := r.Body()
-	if err != nil {
-		return err
-	}
-	tree, err := strictjson.ParseDeep(b, maxChannelValues)
-	if err == nil {
-		_, err = strictjson.Decode(tree, dst, true)
-	}
-	return err
-}
-
 func (h *catalogueHandler) putChannel(r *rest.Request) error {
 	var in struct {
 		Name        string             `json:"name"`
@@ -157,7 +144,7 @@ func (h *catalogueHandler) putChannel(r *rest.Request) error {
 		Events      []client.EventType `json:"events"`
 		BuiltIn     model.Opt[bool]    `json:"builtIn"`
 	}
-	if err := h.decode(r, &in); err != nil {
+	if err := decodeLarge(r, maxChannelValues, &in); err != nil {
 		return err
 	}
 	c := model.ChannelSpec{Name: cmp.Or(in.Name, r.Param("channel")), Description: in.Description, Hidden: in.Hidden, Archived: in.Archived}.Change()
@@ -174,7 +161,7 @@ func (h *catalogueHandler) updateChannel(r *rest.Request) error {
 		Name string `json:"name"`
 		client.ChannelUpdate
 	}
-	if err := h.decode(r, &in); err != nil {
+	if err := decodeLarge(r, maxChannelValues, &in); err != nil {
 		return err
 	}
 	c := model.ChannelChange{Name: cmp.Or(in.Name, r.Param("channel")), Description: in.Description, Hidden: in.Hidden, Archived: in.Archived, Remove: in.Remove, BuiltIn: in.BuiltIn}

@@ -110,7 +110,7 @@ func (h *configurationHandler) applyConfiguration(r *rest.Request) error {
 		return err
 	}
 	var in configurationIn
-	if err := decodeLarge(r, &in); err != nil {
+	if err := decodeLarge(r, maxConfigurationValues, &in); err != nil {
 		return err
 	}
 	seen, err := r.IfMatch()
@@ -195,12 +195,12 @@ func errOtherChanges() error {
 }
 
 // decodeLarge decodes a body of many objects. It rejects unknown fields on every surface.
-func decodeLarge(r *rest.Request, dst any) error {
+func decodeLarge(r *rest.Request, maxValues int, dst any) error {
 	b, err := r.Body()
 	if err != nil {
 		return err
 	}
-	tree, err := strictjson.ParseDeep(b, maxConfigurationValues)
+	tree, err := strictjson.ParseDeep(b, maxValues)
 	if err == nil {
 		_, err = strictjson.Decode(tree, dst, true)
 	}

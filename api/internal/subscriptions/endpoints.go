@@ -79,7 +79,7 @@ func (h *endpointHandler) getEndpoint(r *rest.Request) error {
 
 func (h *endpointHandler) updateEndpoint(r *rest.Request) error {
 	var in endpointIn
-	if err := decodeLarge(r, &in); err != nil {
+	if err := decodeLarge(r, maxConfigurationValues, &in); err != nil {
 		return err
 	}
 	return h.change(r, func(d *declared, e endpoint) { d.endpoint(e, in) })

@@ -13,7 +13,7 @@ import (
 // Routes gives each handler its dependencies and joins their tables.
 func Routes(o rest.Options, s *rest.Router) []rest.Route {
 	drafts := &drafter{urls: o.StoredURLs, processors: o.Processors, now: o.Now}
-	warnings := &warner{Reviewer: s.Reviewer, reader: o.Reader, drops: o.Drops, now: o.Now}
+	warnings := &warner{Reviewer: s.Reviewer, drops: o.Drops}
 	profiles := &profileHandler{
 		reader: o.Reader, writer: o.Writer, opener: o.Opener, lists: s.Lists,
 		drafts: drafts, warnings: warnings, missedEvents: o.Resender,

@@ -15,9 +15,7 @@ const maxDropCountTime = 250 * time.Millisecond
 // warner adds the warnings about dropped deliveries and client certificates to those of a review.
 type warner struct {
 	*rest.Reviewer
-	reader rest.ConfigReader
-	drops  rest.Drops
-	now    func() time.Time
+	drops rest.Drops
 }
 
 // warnOfDrops counts the pending deliveries of a subscription or profile that is about to be deleted.
@@ -33,25 +31,20 @@ func (w *warner) warnOfDrops(r *rest.Request, subject string, object any) {
 }
 
 func (w *warner) warnOfUse(r *rest.Request, p model.Profile, c model.Certificate) {
-	if problem := p.CertificateProblem(c, w.now()); problem != "" {
+	if problem := p.CertificateProblem(c, w.Now()); problem != "" {
 		r.WarnOfProfile(p.ID, problem.Text(c.ID))
 	}
 }
 
-// certificateProblem says why a stored profile cannot deliver with its client certificate.
+// certificateProblem says why a stored profile cannot deliver with its client certificate. One that
+// cannot be read was deleted after the profile was read, and is no reason for a warning.
 func (w *warner) certificateProblem(p model.Profile) model.CertificateProblem {
-	if c, ok := w.certificateOf(p); ok {
-		return p.CertificateProblem(c, w.now())
-	}
-	return ""
-}
-
-// certificateOf reads the client certificate of a profile. One that cannot be read was deleted
-// after the profile was read, and is no reason for a warning.
-func (w *warner) certificateOf(p model.Profile) (model.Certificate, bool) {
 	if p.CertificateID == "" {
-		return model.Certificate{}, false
+		return ""
 	}
-	c, err := w.reader.Certificate(p.Account, p.CertificateID)
-	return c, err == nil
+	c, err := w.Config.Certificate(p.Account, p.CertificateID)
+	if err != nil {
+		return ""
+	}
+	return p.CertificateProblem(c, w.Now())
 }
