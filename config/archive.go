@@ -5,21 +5,23 @@ import (
 	"path/filepath"
 )
 
-func (c Config) archiveSecrets() error { return bucketSecrets(c.HistoryArchive) }
-
 func (v *validator) archive() {
-	const name = "--history-archive"
-	switch c := v.c; {
-	case c.HistoryArchive == "":
-		if c.HistoryArchivePayloads {
-			v.add(name+"-payloads", "needs --history-archive")
-		}
-	case schemePattern.MatchString(c.HistoryArchive):
-		if _, err := ParseBucketURL(c.HistoryArchive); err != nil {
+	if v.c.HistoryArchive == "" && v.c.HistoryArchivePayloads {
+		v.add("--history-archive-payloads", "needs --history-archive")
+	}
+	v.place("--history-archive", v.c.HistoryArchive, "the archive has no size limit and must outlive the node")
+}
+
+// place checks a directory or bucket, if one is given. why says why it cannot be in the data directory.
+func (v *validator) place(name, place, why string) {
+	switch {
+	case place == "":
+	case schemePattern.MatchString(place):
+		if _, err := ParseBucketURL(place); err != nil {
 			v.add(name, "%v", err)
 		}
-	case c.DataDir != "" && inside(c.HistoryArchive, c.DataDir):
-		v.add(name, "must be outside --data-dir, because the archive has no size limit and must outlive the node")
+	case v.c.DataDir != "" && inside(place, v.c.DataDir):
+		v.add(name, "must be outside --data-dir, because %s", why)
 	}
 }
 

@@ -162,7 +162,7 @@ func (l *Loader) Load(environ []string) (Loaded, error) {
 	if err := bucketSecrets(out.Config.BackupTo); err != nil {
 		return Loaded{}, fmt.Errorf("--backup-to %w", err)
 	}
-	if err := out.Config.archiveSecrets(); err != nil {
+	if err := bucketSecrets(out.Config.HistoryArchive); err != nil {
 		return Loaded{}, fmt.Errorf("--history-archive %w", err)
 	}
 	if err := out.checkTexts(); err != nil {

@@ -47,7 +47,7 @@ func (c Config) Validate() error {
 	v.portal()
 	v.oidc()
 	v.logAudit()
-	v.backup()
+	v.place("--backup-to", c.BackupTo, "backups must outlive the node")
 	v.archive()
 	v.proxies()
 	v.origins()
