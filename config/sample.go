@@ -11,16 +11,16 @@ import (
 const sampleWidth = 110
 
 // WriteSample writes a configuration file to begin with: every setting with its
-// meaning, commented out with its default. Settings in set, by the name of
-// their flag, are in force with the value given there.
-func WriteSample(w io.Writer, set map[string]string) error {
+// meaning, commented out with its default. Only dataDir is in force.
+func WriteSample(w io.Writer, dataDir string) error {
 	b := bufio.NewWriter(w)
 	fmt.Fprint(b, `# Configuration of "belfry serve". Settings that are commented out show their defaults.
 # Flags and environment variables (BELFRY_NODE_ID for nodeId, and so on) take precedence.
 # Check this file with "belfry config check --config FILE".
 `)
 	section := ""
-	defaults := Default()
+	c := Default()
+	c.DataDir = dataDir
 	for _, f := range table {
 		if f.section != section {
 			section = f.section
@@ -30,14 +30,8 @@ func WriteSample(w io.Writer, set map[string]string) error {
 		for _, line := range wrap(docsMeaning(f), sampleWidth) {
 			fmt.Fprintln(b, "# "+line)
 		}
-		value, inForce := set[f.flag]
-		if !inForce {
-			fmt.Fprintf(b, "#%s: %s\n", f.key, yamlValue(f, &defaults))
-			continue
-		}
-		c := Default()
-		if err := f.set(&c, value); err != nil {
-			return fmt.Errorf("sample value of --%s: %w", f.flag, err)
+		if f.flag != "data-dir" {
+			fmt.Fprint(b, "#")
 		}
 		fmt.Fprintf(b, "%s: %s\n", f.key, yamlValue(f, &c))
 	}

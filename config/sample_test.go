@@ -36,11 +36,11 @@ func loadText(t *testing.T, text []byte) Config {
 func TestWriteSample(t *testing.T) {
 	t.Parallel()
 	var b bytes.Buffer
-	if err := WriteSample(&b, map[string]string{"data-dir": "/var/lib/belfry", "egress-ports": "443,8443"}); err != nil {
+	if err := WriteSample(&b, "/var/lib/belfry"); err != nil {
 		t.Fatal(err)
 	}
 	want := Default()
-	want.DataDir, want.EgressPorts = "/var/lib/belfry", []uint16{443, 8443}
+	want.DataDir = "/var/lib/belfry"
 	secrets := cmp.Options{cmpopts.EquateEmpty(), cmp.Comparer(func(a, b model.Secret) bool { return a.Reveal() == b.Reveal() })}
 	if diff := cmp.Diff(want, loadText(t, b.Bytes()), secrets); diff != "" {
 		t.Errorf("the sample as it is (-want +got):\n%s", diff)
@@ -51,8 +51,5 @@ func TestWriteSample(t *testing.T) {
 	all = regexp.MustCompile(`(?m)^adminKey: .*$`).ReplaceAll(all, nil)
 	if diff := cmp.Diff(want, loadText(t, all), secrets); diff != "" {
 		t.Errorf("with every setting in force (-want +got):\n%s", diff)
-	}
-	if err := WriteSample(&b, map[string]string{"egress-ports": "https"}); err == nil {
-		t.Error("a value that is none was written")
 	}
 }

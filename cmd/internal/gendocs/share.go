@@ -38,12 +38,10 @@ func writeShare(ctx context.Context, dir string) error {
 		return err
 	}
 	for name, write := range map[string]func(*bytes.Buffer) error{
-		"belfry.bash": func(b *bytes.Buffer) error { return root.GenBashCompletionV2(b, true) },
-		"_belfry":     func(b *bytes.Buffer) error { return root.GenZshCompletion(b) },
-		"belfry.fish": func(b *bytes.Buffer) error { return root.GenFishCompletion(b, true) },
-		"belfry.yaml": func(b *bytes.Buffer) error {
-			return config.WriteSample(b, map[string]string{"data-dir": "/var/lib/belfry"})
-		},
+		"belfry.bash":  func(b *bytes.Buffer) error { return root.GenBashCompletionV2(b, true) },
+		"_belfry":      func(b *bytes.Buffer) error { return root.GenZshCompletion(b) },
+		"belfry.fish":  func(b *bytes.Buffer) error { return root.GenFishCompletion(b, true) },
+		"belfry.yaml":  func(b *bytes.Buffer) error { return config.WriteSample(b, "/var/lib/belfry") },
 		"LICENSES.txt": func(b *bytes.Buffer) error { return writeLicences(ctx, b) },
 	} {
 		var b bytes.Buffer
