@@ -128,12 +128,15 @@ func (p *pipeTail) until(t *testing.T, text string) {
 	}
 }
 
-// heartbeats is a watcher that sends an empty batch each TailHeartbeat; ended
+// tailHeartbeat is the longest that a watcher lets a tail be silent.
+const tailHeartbeat = 15 * time.Second
+
+// heartbeats is a watcher that sends an empty batch each tailHeartbeat; ended
 // takes what came of it.
 func heartbeats(ended chan<- error) func(context.Context, func(event.TailBatch) error) error {
 	return func(ctx context.Context, send func(event.TailBatch) error) (err error) {
 		defer func() { ended <- err }()
-		tick := time.NewTicker(rest.TailHeartbeat)
+		tick := time.NewTicker(tailHeartbeat)
 		defer tick.Stop()
 		for {
 			select {
@@ -195,8 +198,8 @@ func TestTail_slowReader(t *testing.T) {
 		t.Helper()
 		start := time.Now()
 		err := <-ended
-		if took := time.Since(start); err == nil || took != rest.TailHeartbeat+rest.StreamPatience {
-			t.Errorf("cut off with %v after %v, want %v", err, took, rest.TailHeartbeat+rest.StreamPatience)
+		if took := time.Since(start); err == nil || took != tailHeartbeat+rest.StreamPatience {
+			t.Errorf("cut off with %v after %v, want %v", err, took, tailHeartbeat+rest.StreamPatience)
 		}
 	})
 }

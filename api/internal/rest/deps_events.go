@@ -67,7 +67,7 @@ type Archive interface {
 // Watcher shows what happens and what would happen.
 type Watcher interface {
 	// Tail calls send with what happened since the call before, at least every
-	// TailHeartbeat (then with no entries), until ctx ends or send fails. It
+	// 15 seconds (then with no entries), until ctx ends or send fails. It
 	// returns send's error, or nil.
 	Tail(ctx context.Context, account string, f event.TailFilter, send func(event.TailBatch) error) error
 	// Match says which deliveries e would have. Nothing is published.
@@ -166,6 +166,3 @@ type Finder interface {
 	// FindEvents asks all nodes about one account, or about event.AnyAccount.
 	FindEvents(ctx context.Context, account, text string, limit int) (event.Found, error)
 }
-
-// TailHeartbeat is the longest that a Watcher lets a tail be silent.
-const TailHeartbeat = 15 * time.Second

@@ -29,13 +29,9 @@ const DefaultHeader = "X-Ib-Hmac-Signature"
 // HubHeader repeats DefaultHeader, unless a profile or its scheme has a header of this name.
 const HubHeader = "X-Hub-Signature"
 
-// Tolerance is how far a signed timestamp may be from the receiver's clock.
-const Tolerance = scheme.Tolerance
-
 // The headers of Standard Webhooks 1.0.0.
 const (
 	HeaderID        = "Webhook-Id"
-	HeaderTimestamp = "Webhook-Timestamp"
 	HeaderSignature = "Webhook-Signature"
 )
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.com/belfry/fsm/model"
+	"example.com/belfry/fsm/model/scheme"
 )
 
 func headers(pairs ...string) http.Header {
@@ -74,7 +75,7 @@ func TestStandard(t *testing.T) {
 	body := []byte(`{"test": 2432232314}`)
 	at := time.Unix(1614265330, 0)
 	with := func(sig string) http.Header {
-		return headers(HeaderID, "msg_p5jXN8AQM9LWM0D4loKWxJek", HeaderTimestamp, "1614265330", HeaderSignature, sig)
+		return headers(HeaderID, "msg_p5jXN8AQM9LWM0D4loKWxJek", "Webhook-Timestamp", "1614265330", HeaderSignature, sig)
 	}
 	tests := []struct {
 		name string
@@ -85,14 +86,14 @@ func TestStandard(t *testing.T) {
 	}{
 		{"vector", with(vector), at, body, ""},
 		{"second of two", with("v1,AAAA v1a,xyz " + vector), at, body, ""},
-		{"clock at the limit", with(vector), at.Add(Tolerance), body, ""},
-		{"clock behind at the limit", with(vector), at.Add(-Tolerance), body, ""},
-		{"clock above the limit", with(vector), at.Add(Tolerance + time.Second), body, "by more than 5m0s"},
-		{"clock behind above the limit", with(vector), at.Add(-Tolerance - time.Second), body, "by more than 5m0s"},
+		{"clock at the limit", with(vector), at.Add(scheme.Tolerance), body, ""},
+		{"clock behind at the limit", with(vector), at.Add(-scheme.Tolerance), body, ""},
+		{"clock above the limit", with(vector), at.Add(scheme.Tolerance + time.Second), body, "by more than 5m0s"},
+		{"clock behind above the limit", with(vector), at.Add(-scheme.Tolerance - time.Second), body, "by more than 5m0s"},
 		{"another body", with(vector), at, []byte("{}"), "does not match"},
 		{"another version only", with("v2," + vector[3:]), at, body, "does not match"},
-		{"no signature", headers(HeaderID, "a", HeaderTimestamp, "1"), at, body, "the webhook-signature header is missing"},
-		{"bad timestamp", headers(HeaderID, "a", HeaderTimestamp, "now", HeaderSignature, vector), at, body, "must be a number"},
+		{"no signature", headers(HeaderID, "a", "Webhook-Timestamp", "1"), at, body, "the webhook-signature header is missing"},
+		{"bad timestamp", headers(HeaderID, "a", "Webhook-Timestamp", "now", HeaderSignature, vector), at, body, "must be a number"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
