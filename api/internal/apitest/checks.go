@@ -57,19 +57,6 @@ func (f *FakeConfig) AuditOf(account string) (log []model.AuditRecord) {
 
 // OwnedByAcme sums up what acme owns.
 func (f *FakeConfig) OwnedByAcme() string {
-	const account = Acme
-	f.Mu.Lock()
-	defer f.Mu.Unlock()
-	n := map[string]int{}
-	for _, a := range f.Audit {
-		if a.Account == account {
-			n[account]++
-		}
-	}
-	for _, k := range f.Keys {
-		if k.Account == account {
-			n["keys"]++
-		}
-	}
-	return fmt.Sprintf("%v", n)
+	keys, _ := f.ListKeys(Acme, 0, 0)
+	return fmt.Sprintf("%d audit records, %d keys", len(f.AuditOf(Acme)), keys.Total)
 }

@@ -95,7 +95,7 @@ func routerOf(load func() (*openapi3.T, error)) func() (routers.Router, error) {
 func (h *Harness) checkAgainstDocument(t *testing.T, req *http.Request, body []byte, res *httptest.ResponseRecorder, offSpec bool) {
 	t.Helper()
 	served := documentRouter
-	if h.Options.Catalogue != nil && h.Options.Catalogue() != nil {
+	if h.Options.Catalogue() != nil {
 		served = openedRouter
 	}
 	router, err := served()

@@ -70,8 +70,12 @@ func list[T any](f *FakeConfig, m map[string]T, keep func(T) bool, created func(
 		}
 	}
 	slices.SortFunc(all, func(a, b T) int { return cmp.Compare(created(b), created(a)) })
+	return pageOf(all, page, size), nil
+}
+
+func pageOf[T any](all []T, page, size int) model.Page[T] {
 	from := min(page*size, len(all))
-	return model.Page[T]{Items: all[from:min(from+size, len(all))], Page: page, Size: size, Total: len(all)}, nil
+	return model.Page[T]{Items: all[from:min(from+size, len(all))], Page: page, Size: size, Total: len(all)}
 }
 
 // hasFold reports whether one of the texts has the part; case does not count.
@@ -96,12 +100,7 @@ func (f *FakeConfig) ListSubscriptions(account, channel string, fl model.Subscri
 			return true
 		}
 		all := func(want, got []string) bool {
-			for _, w := range want {
-				if !slices.Contains(got, w) {
-					return false
-				}
-			}
-			return true
+			return !slices.ContainsFunc(want, func(w string) bool { return !slices.Contains(got, w) })
 		}
 		texts := []string{s.ID, s.Name, s.ProfileID}
 		if channel == "" {
@@ -163,16 +162,14 @@ func (f *FakeConfig) ListCertificates(account string, fl model.CertificateFilter
 			used = used || p.Account == account && p.CertificateID == c.ID
 		}
 		return used && c.Account == account && hasFold(fl.Search, c.ID) && (fl.ExpiresBefore.IsZero() || c.ValidUntil.Before(fl.ExpiresBefore))
-	}, func(c model.Certificate) uint64 { return c.CreatedIndex }, 0, 1<<20)
+	}, func(c model.Certificate) uint64 { return c.CreatedIndex }, 0, wholeList)
 	if fl.SortByID {
 		slices.SortFunc(p.Items, func(a, b model.Certificate) int { return strings.Compare(a.ID, b.ID) })
 		if fl.Descending {
 			slices.Reverse(p.Items)
 		}
 	}
-	from := min(page*size, len(p.Items))
-	p.Items, p.Page, p.Size = p.Items[from:min(from+size, len(p.Items))], page, size
-	return p, err
+	return pageOf(p.Items, page, size), err
 }
 
 // Account implements rest.ConfigReader.
@@ -210,16 +207,9 @@ func (f *FakeConfig) TokenRevoked(id string) bool {
 
 // ListAudit lists the records of an account, newest first.
 func (f *FakeConfig) ListAudit(account string, page, size int) (model.Page[model.AuditRecord], error) {
-	f.Mu.Lock()
-	defer f.Mu.Unlock()
-	var all []model.AuditRecord
-	for _, a := range slices.Backward(f.Audit) {
-		if a.Account == account {
-			all = append(all, a)
-		}
-	}
-	from := min(page*size, len(all))
-	return model.Page[model.AuditRecord]{Items: all[from:min(from+size, len(all))], Page: page, Size: size, Total: len(all)}, nil
+	all := f.AuditOf(account)
+	slices.Reverse(all)
+	return pageOf(all, page, size), nil
 }
 
 // change runs one write under the lock and stamps an index and an audit row.

@@ -18,7 +18,7 @@ type kept struct {
 	audit    int
 }
 
-// Together implements Changes, one by one and in the order given, which must be one that
+// Together implements rest.ConfigWriter, one by one and in the order given, which must be one that
 // works.
 func (f *FakeConfig) Together(ctx context.Context, by model.Actor, changes []model.ObjectChange, agree func([]model.ObjectOutcome) error, dry bool) ([]model.ObjectOutcome, error) {
 	was := kept{maps.Clone(f.Subs), maps.Clone(f.Profiles), maps.Clone(f.StoredSecurity), maps.Clone(f.Certs), len(f.Audit)}

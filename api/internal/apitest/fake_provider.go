@@ -6,7 +6,6 @@ import (
 	"context"
 	"encoding/json"
 	"net/url"
-	"slices"
 	"time"
 
 	"example.com/belfry/api"
@@ -73,15 +72,7 @@ func (f *FakeConfig) SyncUser(_ context.Context, by model.Actor, p model.Person)
 
 // KeysCreatedBy implements rest.ConfigReader.
 func (f *FakeConfig) KeysCreatedBy(username, account string, page, size int) (model.Page[model.Key], error) {
-	f.Mu.Lock()
-	defer f.Mu.Unlock()
-	var all []model.Key
-	for _, k := range f.Keys {
-		if k.CreatedBy == "user:"+username && (account == "" || k.Account == account) {
-			all = append(all, k)
-		}
-	}
-	slices.SortFunc(all, func(a, b model.Key) int { return cmp.Compare(b.CreatedIndex, a.CreatedIndex) })
-	from := min(page*size, len(all))
-	return model.Page[model.Key]{Items: all[from:min(from+size, len(all))], Page: page, Size: size, Total: len(all)}, nil
+	return list(f, f.Keys, func(k model.Key) bool {
+		return k.CreatedBy == "user:"+username && (account == "" || k.Account == account)
+	}, func(k model.Key) uint64 { return k.CreatedIndex }, page, size)
 }

@@ -35,7 +35,7 @@ func (f *FakeConfig) Quotas(account string) ([]model.QuotaUse, error) {
 	return out, nil
 }
 
-// SetQuotas implements rest.ConfigReader.
+// SetQuotas implements rest.ConfigWriter.
 func (f *FakeConfig) SetQuotas(_ context.Context, by model.Actor, account string, p model.QuotaPatch) ([]model.QuotaUse, error) {
 	err := f.change(by, model.DefaultAccount, "account.quotas", account, func(model.Meta) error {
 		if f.StoredQuotas[account] == nil {

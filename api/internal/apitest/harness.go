@@ -39,7 +39,6 @@ const (
 	KeyElse    = "elsewhere-key-of-acme-tests" // only from 203.0.113.0/24
 	Acme       = "acme"
 	Other      = "other"
-	remoteTest = "192.0.2.1:1234" // httptest's
 )
 
 // Limits of a server with default options.
@@ -151,8 +150,6 @@ type Scenario struct {
 	Key    string // App key; empty: no Authorization
 	Body   string
 	Header map[string]string
-	// before prepares the state; nothing it does is checked.
-	before func(t *testing.T, h *Harness)
 	Status int
 	// Has and HasNot are looked for in the body of the answer.
 	Has, HasNot []string
@@ -168,11 +165,7 @@ func (sc Scenario) Run(t *testing.T, change ...func(*api.Options)) {
 	t.Helper()
 	t.Run(sc.Name, func(t *testing.T) {
 		t.Parallel()
-		h := New(t, change...)
-		if sc.before != nil {
-			sc.before(t, h)
-		}
-		sc.On(t, h)
+		sc.On(t, New(t, change...))
 	})
 }
 

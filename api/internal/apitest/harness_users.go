@@ -62,11 +62,8 @@ func SignIn(t *testing.T, h *Harness, username string) string {
 // Node makes another node of the same cluster: the same state and token key.
 func (h *Harness) Node(t *testing.T) *Harness {
 	t.Helper()
-	o := h.Options
-	o.Registerer = nil
 	other := *h
-	other.start(t, o)
-	return &other
+	return other.Rebuilt(t, func(*api.Options) {})
 }
 
 // AcmeUsers is the path of the users of the account Acme.

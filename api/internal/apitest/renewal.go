@@ -17,7 +17,7 @@ const (
 	ToFree       = `{"newCertificateId":"cert-free"}`
 )
 
-// Renewal implements Renewals.
+// Renewal implements rest.ConfigWriter.
 func (f *FakeConfig) Renewal(account, oldID, newID string) (out model.Renewal, err error) {
 	if out.Old, err = f.Certificate(account, oldID); err != nil {
 		return out, err
@@ -32,7 +32,7 @@ func (f *FakeConfig) Renewal(account, oldID, newID string) (out model.Renewal, e
 	return out, err
 }
 
-// Renew implements Renewals.
+// Renew implements rest.ConfigWriter.
 func (f *FakeConfig) Renew(ctx context.Context, by model.Actor, r model.Renewal) error {
 	if now, err := f.Renewal(r.Old.Account, r.Old.ID, r.New.ID); err != nil || !slices.Equal(now.Profiles, r.Profiles) {
 		return model.Errorf(model.CodeChanged, "overtaken")
