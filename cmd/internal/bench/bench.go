@@ -13,7 +13,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strconv"
 	"time"
 
 	"example.com/belfry/api/client"
@@ -96,27 +95,7 @@ type Options struct {
 	// step, so the rate has held for Duration.
 	Confirm time.Duration
 
-	// Reference starts the reference, which only the tests have. nil: no comparison.
-	Reference func(context.Context, Webhooks) (*Processes, error)
-	// Rival is a cluster on this machine that takes the place of the reference. Only its Admin,
-	// Key, URL and Pids are read.
-	Rival    *Options
 	Progress func(format string, args ...any)
-}
-
-// Webhooks tells a reference where events go.
-type Webhooks struct {
-	All []string // get every post as it is
-	// ByAccount get the payloads of their account. Their certificates come from Roots, in PEM form.
-	ByAccount map[string]string
-	Roots     []byte
-}
-
-// Processes are those of a running reference. The first takes the posts.
-type Processes struct {
-	URLs []string
-	Pids []int
-	Stop func()
 }
 
 // Validate names the flag that is wrong.
@@ -159,8 +138,8 @@ func (o *Options) Validate() error {
 		return errors.New("--pull cannot be combined with --hosts or --highest")
 	case o.Fleet.Hosts == 0:
 		return nil
-	case o.Fleet.Outage > 0 && (o.Highest || o.Reference != nil):
-		return errors.New("--outage cannot be combined with --highest, or with a reference, which does not retry")
+	case o.Fleet.Outage > 0 && o.Highest:
+		return errors.New("--outage cannot be combined with --highest")
 	case o.Accounts != o.Fleet.Hosts || o.Destinations != 1:
 		return errors.New("--hosts creates an account with one endpoint for each host: omit --accounts and --destinations")
 	}
@@ -193,8 +172,7 @@ func (o *Options) warmUp() plan {
 	return plan{rate: rate, length: max(min(2*o.Duration, fleetWarmUp), time.Duration(o.Fleet.Hosts)*time.Second/time.Duration(rate))}
 }
 
-// bench is the part of a run that belongs to one cluster or reference. Each has its own
-// receiver, so that its retries do not count for another.
+// bench is the part of a run that belongs to one cluster, with the receiver of its webhooks.
 type bench struct {
 	Options
 	http     *http.Client
@@ -222,19 +200,17 @@ func Run(ctx context.Context, o Options) (_ *Report, err error) {
 	if err := r.open(ctx, o); err != nil {
 		return nil, err
 	}
+	if err := r.warmUp(ctx); err != nil {
+		return nil, err
+	}
 	if o.Highest {
-		if err := search(ctx, r.subjects); err != nil {
+		if err := search(ctx, r.subjects[0]); err != nil {
 			return nil, err
 		}
-		return newSearchReport(o.Load, r.subjects), nil
+		return newSearchReport(o.Load, r.subjects[0]), nil
 	}
-	for n := range o.Rounds {
-		for _, s := range r.subjects {
-			o.Progress("round %d of %d: %s", n+1, o.Rounds, s.name)
-			if err := s.measure(ctx, o.plan()); err != nil {
-				return nil, err
-			}
-		}
+	if err := r.measure(ctx, o.Rounds); err != nil {
+		return nil, err
 	}
 	return newReport(o.Load, r.subjects), nil
 }
@@ -252,7 +228,7 @@ func (r *run) close() (err error) {
 	return err
 }
 
-// open sets the subjects up and warms them up. The run must be closed after an error too.
+// open sets the subjects up. The run must be closed after an error too.
 func (r *run) open(ctx context.Context, o Options) (err error) {
 	if err := o.Validate(); err != nil {
 		return err
@@ -272,21 +248,30 @@ func (r *run) open(ctx context.Context, o Options) (err error) {
 		pull.name, pull.pulls = "pull", true
 		r.subjects = append(r.subjects, &pull)
 	}
-	local := o
-	local.Listen, local.Advertise = loopback+":0", ""
-	if v := o.Rival; v != nil {
-		local.Admin, local.Key, local.URL, local.Pids = v.Admin, v.Key, v.URL, v.Pids
-		err = r.addCluster(ctx, "rival", local, roots)
-	} else if o.Reference != nil {
-		err = r.addReference(ctx, local)
-	}
+	return nil
+}
+
+func (r *run) warmUp(ctx context.Context) error {
 	for _, s := range r.subjects {
-		if err == nil {
-			o.Progress("warm-up: %s", s.name)
-			err = s.measure(ctx, o.warmUp())
+		s.Progress("warm-up: %s", s.name)
+		if err := s.measure(ctx, s.warmUp()); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
+}
+
+// measure has the subjects take turns by round.
+func (r *run) measure(ctx context.Context, rounds int) error {
+	for n := range rounds {
+		for _, s := range r.subjects {
+			s.Progress("round %d of %d: %s", n+1, rounds, s.name)
+			if err := s.measure(ctx, s.plan()); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 func (r *run) newBench(ctx context.Context, o Options) (b *bench, err error) {
@@ -326,33 +311,4 @@ func (r *run) addCluster(ctx context.Context, name string, o Options, roots stri
 	s, err := b.cluster(ctx, name)
 	r.subjects = append(r.subjects, s)
 	return err
-}
-
-func (r *run) addReference(ctx context.Context, o Options) error {
-	o.Key = model.Secret{}
-	b, err := r.newBench(ctx, o)
-	if err != nil {
-		return fmt.Errorf("the reference: %w", err)
-	}
-	var w Webhooks
-	if o.Fleet.Hosts > 0 {
-		w.ByAccount, w.Roots = map[string]string{}, o.Authority.roots
-		for i, url := range b.receiver.hosts {
-			b.accounts[i].id = "reference-" + strconv.Itoa(i)
-			w.ByAccount[b.accounts[i].id] = url
-		}
-		b.Patience = min(b.Patience, stepPatience) // it does not retry
-	} else {
-		for i := range o.FanOut {
-			w.All = append(w.All, b.receiver.webhook(i))
-		}
-	}
-	p, err := o.Reference(ctx, w)
-	if err != nil {
-		return fmt.Errorf("the reference: %w", err)
-	}
-	r.undo = append(r.undo, func() error { p.Stop(); return nil })
-	b.Pids = p.Pids
-	r.subjects = append(r.subjects, &subject{bench: b, name: "reference", urls: p.URLs[:1], metrics: b.watch(ctx, p.URLs, o.Key)})
-	return nil
 }

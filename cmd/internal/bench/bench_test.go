@@ -87,7 +87,7 @@ func TestReport(t *testing.T) {
 		}
 		return s
 	}
-	r := newReport(Load{}, []*subject{rounds(10, 40, 30), rounds(20, 80, 30)})
+	r := compareRounds(Load{}, []*subject{rounds(10, 40, 30), rounds(20, 80, 30)})
 	if b := r.Belfry; r.Ratio != 0.5 || b.DeliveredPerSecond != 30 || b.Arrival.Max != 40 || b.Lost != 1 {
 		t.Errorf("ratio %v of %+v", r.Ratio, b.Round)
 	}

@@ -33,7 +33,7 @@ func mixedFleet(skew float64) Fleet {
 
 // openFleet starts nodes that trust the hosts by --webhook-ca, so that the profiles have
 // default settings, and the reference or the rival if the nodes are compared.
-func openFleet(t *testing.T, nodes int, f Fleet, compared bool) Options {
+func openFleet(t *testing.T, nodes int, f Fleet, compared bool) trial {
 	t.Helper()
 	authority, file := must(NewAuthority(f.TLS, nil)), filepath.Join(t.TempDir(), "ca.pem")
 	must(0, os.WriteFile(file, authority.roots, 0o600))
@@ -45,7 +45,7 @@ func openFleet(t *testing.T, nodes int, f Fleet, compared bool) Options {
 	return o
 }
 
-func searching(o Options) Options {
+func searching(o trial) trial {
 	o.Highest, o.Rate, o.Duration = true, *firstRate, 5*time.Second
 	return o
 }
@@ -111,11 +111,12 @@ func TestFigures_overload(t *testing.T) {
 			o.Connections = *overloadPosts
 			var all run
 			defer all.close()
-			must(0, all.open(t.Context(), o))
+			must(0, all.open(t.Context(), o.Options))
+			must(0, all.warmUp(t.Context()))
 			s, highest := all.subjects[0], *knownHighest
 			if highest == 0 {
-				must(0, search(t.Context(), all.subjects))
-				found := newSearchReport(o.Load, all.subjects).Belfry
+				must(0, search(t.Context(), s))
+				found := newSearchReport(o.Load, s).Belfry
 				writeSteps(os.Stdout, "belfry", found)
 				if highest = found.Rate; highest == 0 {
 					t.FailNow()
@@ -225,10 +226,10 @@ func lastingRound(t *testing.T, build string, nodes, rate int) Round {
 		return measure(t, o).Belfry.Round
 	}
 	o := optionsOf(f.Load())
-	o.Rate, o.Duration, o.Authority, o.Reference = rate, *lastingFor, must(NewAuthority(f.TLS, nil)), referenceOn(t, 0)
+	o.Rate, o.Duration, o.Authority = rate, *lastingFor, must(NewAuthority(f.TLS, nil))
 	var alone run
 	defer alone.close()
-	must(0, alone.addReference(t.Context(), o))
+	must(0, alone.addReference(t.Context(), o, referenceOn(t, 0)))
 	s := alone.subjects[0]
 	must(0, s.measure(t.Context(), o.warmUp()))
 	return must(s.round(t.Context(), s, o.plan()))

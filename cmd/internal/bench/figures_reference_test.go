@@ -6,11 +6,13 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net"
 	"os"
 	"os/exec"
+	"strconv"
 	"testing"
 	"time"
 
@@ -21,7 +23,95 @@ import (
 	"example.com/belfry/chaos/process"
 	"example.com/belfry/cluster"
 	"example.com/belfry/dispatch/dispatchtest"
+	"example.com/belfry/fsm/model"
 )
+
+// trial is how to measure a cluster, and what takes turns with it, if anything does. Each subject
+// has its own receiver, so that its retries do not count for another.
+type trial struct {
+	Options
+	// Reference starts the reference.
+	Reference func(context.Context, Webhooks) (*Processes, error)
+	// Rival is a cluster on this machine that takes the place of the reference. Only its Admin,
+	// Key, URL and Pids are read.
+	Rival *Options
+}
+
+// Webhooks tells a reference where events go.
+type Webhooks struct {
+	All []string // get every post as it is
+	// ByAccount get the payloads of their account. Their certificates come from Roots, in PEM form.
+	ByAccount map[string]string
+	Roots     []byte
+}
+
+// Processes are those of a running reference. The first takes the posts.
+type Processes struct {
+	URLs []string
+	Pids []int
+	Stop func()
+}
+
+// run is Run with the second subject.
+func (o trial) run(ctx context.Context) (_ comparison, err error) {
+	var r run
+	defer func() { err = errors.Join(err, r.close()) }()
+	if err := r.open(ctx, o.Options); err != nil {
+		return comparison{}, err
+	}
+	second := r.subjects[0].Options // with the authority that open may have made
+	if v := o.Rival; v != nil {
+		second.Admin, second.Key, second.URL, second.Pids = v.Admin, v.Key, v.URL, v.Pids
+		err = r.addCluster(ctx, "rival", second, r.subjects[0].roots)
+	} else if o.Reference != nil {
+		err = r.addReference(ctx, second, o.Reference)
+	}
+	if err == nil {
+		err = r.warmUp(ctx)
+	}
+	if err != nil {
+		return comparison{}, err
+	}
+	if o.Highest {
+		if err := searchInTurns(ctx, r.subjects); err != nil {
+			return comparison{}, err
+		}
+		return compareSearches(o.Load, r.subjects), nil
+	}
+	if err := r.measure(ctx, o.Rounds); err != nil {
+		return comparison{}, err
+	}
+	return compareRounds(o.Load, r.subjects), nil
+}
+
+func (r *run) addReference(ctx context.Context, o Options, start func(context.Context, Webhooks) (*Processes, error)) error {
+	o.Key = model.Secret{}
+	b, err := r.newBench(ctx, o)
+	if err != nil {
+		return fmt.Errorf("the reference: %w", err)
+	}
+	var w Webhooks
+	if o.Fleet.Hosts > 0 {
+		w.ByAccount, w.Roots = map[string]string{}, o.Authority.roots
+		for i, url := range b.receiver.hosts {
+			b.accounts[i].id = "reference-" + strconv.Itoa(i)
+			w.ByAccount[b.accounts[i].id] = url
+		}
+		b.Patience = min(b.Patience, stepPatience) // it does not retry
+	} else {
+		for i := range o.FanOut {
+			w.All = append(w.All, b.receiver.webhook(i))
+		}
+	}
+	p, err := start(ctx, w)
+	if err != nil {
+		return fmt.Errorf("the reference: %w", err)
+	}
+	r.undo = append(r.undo, func() error { p.Stop(); return nil })
+	b.Pids = p.Pids
+	r.subjects = append(r.subjects, &subject{bench: b, name: "reference", urls: p.URLs[:1], metrics: b.watch(ctx, p.URLs, o.Key)})
+	return nil
+}
 
 // roleEnv makes the test binary a process of a reference.
 const roleEnv = "BENCH_REFERENCE"
@@ -89,7 +179,7 @@ func (noState) Apply(*raft.Log) any                 { return nil }
 func (noState) Snapshot() (raft.FSMSnapshot, error) { return nil, raft.ErrNothingNewToSnapshot }
 func (noState) Restore(io.ReadCloser) error         { return nil }
 
-// referenceOn is Options.Reference for the plain reference (0), or for one that replicates its
+// referenceOn is trial.Reference for the plain reference (0), or for one that replicates its
 // file with bare raft to so many processes, beside an idle group as that of the configuration.
 func referenceOn(t *testing.T, rafts int) func(context.Context, Webhooks) (*Processes, error) {
 	t.Helper()

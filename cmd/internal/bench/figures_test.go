@@ -50,7 +50,7 @@ var (
 )
 
 // open starts nodes, and returns how to measure them. What l leaves out is as usual.
-func open(t *testing.T, nodes int, l Load, flags ...string) (*process.Cluster, Options) {
+func open(t *testing.T, nodes int, l Load, flags ...string) (*process.Cluster, trial) {
 	t.Helper()
 	return openBinary(t, builtBinary(t), nodes, l, flags...)
 }
@@ -64,14 +64,14 @@ func builtBinary(t *testing.T) string {
 	return *binary
 }
 
-func openBinary(t *testing.T, binary string, nodes int, l Load, flags ...string) (*process.Cluster, Options) {
+func openBinary(t *testing.T, binary string, nodes int, l Load, flags ...string) (*process.Cluster, trial) {
 	t.Helper()
 	c := must(process.Open(t.Context(), process.Options{Binary: binary, Dir: t.TempDir(), Nodes: nodes, AdminKey: adminKey, Direct: true, Flags: flags}))
 	t.Cleanup(func() { c.Close() })
 	for v, usual := range map[*int]int{&l.Connections: 64, &l.Batch: 1, &l.Payload: 1024, &l.Accounts: 1, &l.Destinations: 1, &l.FanOut: 1, &l.Bucket: 1, &l.Window: 200} {
 		*v = cmp.Or(*v, usual)
 	}
-	o := optionsOf(l)
+	o := trial{Options: optionsOf(l)}
 	for _, n := range c.Nodes() {
 		o.Pids = append(o.Pids, n.Pid())
 	}
@@ -86,27 +86,29 @@ func optionsOf(l Load) Options {
 }
 
 // compare has the reference take turns with the nodes of o, or as many nodes of -rival.
-func compare(t *testing.T, o *Options, nodes int, flags ...string) {
+func compare(t *testing.T, o *trial, nodes int, flags ...string) {
 	t.Helper()
 	if *rival == "" {
 		o.Reference = referenceOn(t, 0)
 		return
 	}
 	_, second := openBinary(t, *rival, nodes, o.Load, flags...)
-	o.Rival = &second
+	o.Rival = &second.Options
 }
 
 // other names what compare has chosen.
 func other() string { return filepath.Base(cmp.Or(*rival, "reference")) }
 
-func measure(t *testing.T, o Options) *Report {
+func measure(t *testing.T, o trial) comparison {
 	t.Helper()
-	r, err := Run(t.Context(), o)
+	r, err := o.run(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	writeSteps(os.Stdout, "belfry", r.Belfry)
-	writeSteps(os.Stdout, other(), r.Reference)
+	if r.Reference != nil {
+		writeSteps(os.Stdout, other(), r.Reference)
+	}
 	show := func(r *Result) string {
 		if r.Unaccepted > 0 {
 			fmt.Printf("%s: WARNING: the receiver was %d times out of descriptors\n", t.Name(), r.Unaccepted)
@@ -176,7 +178,7 @@ func TestFigures_check(t *testing.T) {
 		t.Fatal("the kept figures are ratios to release 0.4 and to the reference: omit -rival")
 	}
 	hundredths := func(ratio float64) float64 { return math.Round(100*ratio) / 100 }
-	figuresOf := func(r *Report) figures {
+	figuresOf := func(r comparison) figures {
 		return figures{Ratio: hundredths(r.Ratio), Allocations: math.Round(r.Belfry.AllocationsPerEvent), Bytes: math.Round(r.Belfry.AllocatedBytesPerEvent)}
 	}
 	t.Run("one fast host", func(t *testing.T) {
@@ -185,7 +187,7 @@ func TestFigures_check(t *testing.T) {
 			t.Run(c.name, func(t *testing.T) {
 				_, o := open(t, c.nodes, c.load)
 				_, second := openBinary(t, released, c.nodes, o.Load)
-				o.Rival = &second
+				o.Rival = &second.Options
 				check(t, c.name, figuresOf(measure(t, o)), tolerance)
 			})
 		}
@@ -213,7 +215,7 @@ func TestFigures_check(t *testing.T) {
 // two responses to a full window. The busiest hosts of a skewed fleet fill their windows, so their
 // response time sets belfry's p99. The reference has no windows, so the machine's speed sets its p99,
 // and the ratio of the two would grow on a faster machine.
-func addedWait(r *Report) float64 {
+func addedWait(r comparison) float64 {
 	return (r.Belfry.Arrival.P99 - r.Reference.Arrival.P99) / milliseconds(r.Load.Fleet.Answer/model.DefaultWindowSize)
 }
 

@@ -69,14 +69,6 @@ func (r *receiver) serve(server int, l net.Listener) {
 	r.serving.Go(func() { _ = s.Serve(l) }) // until close
 }
 
-// closeIdle frees the file descriptors of idle HTTP/1.1 connections. HTTP/2 has only one per host.
-func (r *receiver) closeIdle() {
-	for _, s := range r.servers {
-		s.SetKeepAlivesEnabled(false)
-		s.SetKeepAlivesEnabled(true)
-	}
-}
-
 func (r *receiver) close() {
 	for _, s := range r.servers {
 		_ = s.Close()

@@ -177,12 +177,8 @@ func median(n int, value func(i int) float64) float64 {
 
 // Report is the outcome of Run.
 type Report struct {
-	Load      Load    `json:"load"`
-	Belfry    *Result `json:"belfry"`
-	Reference *Result `json:"reference,omitempty"`
-	// Ratio is the median of belfry's deliveries a second over those of the reference
-	// in the round that followed; after a search, the ratio of the highest rates.
-	Ratio float64 `json:"ratio,omitempty"`
+	Load   Load    `json:"load"`
+	Belfry *Result `json:"belfry"`
 	// Pull are the rounds with polls, and PullRatio the median of their deliveries a second
 	// over those of the webhooks in the round before.
 	Pull      *Result `json:"pull,omitempty"`
@@ -191,31 +187,18 @@ type Report struct {
 
 func newReport(l Load, subjects []*subject) *Report {
 	r := &Report{Load: l, Belfry: resultOf(subjects[0].rounds, subjects[0].rounds[1:])}
-	for _, s := range subjects[1:] {
-		res := resultOf(s.rounds, s.rounds[1:])
-		if s.pulls {
-			r.Pull, r.PullRatio = res, res.over(r.Belfry)
-		} else {
-			r.Reference, r.Ratio = res, r.Belfry.over(res)
-		}
+	if pull := subjects[len(subjects)-1]; pull.pulls {
+		r.Pull = resultOf(pull.rounds, pull.rounds[1:])
+		r.PullRatio = r.Pull.over(r.Belfry)
 	}
 	return r
 }
 
-func newSearchReport(l Load, subjects []*subject) *Report {
-	found := func(s *subject) *Result {
-		best := highest(s.rounds[1:])
-		res := resultOf(s.rounds, []Round{best})
-		res.Rate, res.Confirmation = best.Rate, best.Confirmation
-		return res
-	}
-	r := &Report{Load: l, Belfry: found(subjects[0])}
-	if len(subjects) > 1 {
-		if r.Reference = found(subjects[1]); r.Reference.Rate > 0 {
-			r.Ratio = float64(r.Belfry.Rate) / float64(r.Reference.Rate)
-		}
-	}
-	return r
+func newSearchReport(l Load, s *subject) *Report {
+	best := highest(s.rounds[1:])
+	res := resultOf(s.rounds, []Round{best})
+	res.Rate, res.Confirmation = best.Rate, best.Confirmation
+	return &Report{Load: l, Belfry: res}
 }
 
 // over is the median ratio of the deliveries a second in neighbouring rounds.
@@ -234,9 +217,8 @@ func (r *Report) Lost() int {
 // Table writes the report for people, with tabs between columns.
 func (r *Report) Table(w io.Writer) {
 	writeSteps(w, "belfry", r.Belfry)
-	writeSteps(w, "the reference", r.Reference)
 	writeOutages(w, r.Belfry)
-	writeTable(w, "BELFRY", r.Belfry, "REFERENCE", r.Reference, r.Ratio)
+	writeTable(w, "BELFRY", r.Belfry, "", nil, 0)
 	if r.Pull != nil {
 		fmt.Fprint(w, "\nwith polls: ")
 		writeTable(w, "PULL", r.Pull, "WEBHOOKS", r.Belfry, r.PullRatio)
@@ -245,7 +227,7 @@ func (r *Report) Table(w io.Writer) {
 
 // writeSteps writes a search, if res is the result of one.
 func writeSteps(w io.Writer, name string, res *Result) {
-	if res == nil || res.Rounds[0].Rate == 0 {
+	if res.Rounds[0].Rate == 0 {
 		return
 	}
 	_, failed := bounds(res.Rounds)

@@ -1,7 +1,6 @@
 package bench
 
 import (
-	"cmp"
 	"context"
 	"math"
 	"slices"
@@ -94,7 +93,6 @@ func highest(steps []Round) (best Round) {
 type searcher struct {
 	*subject
 	trackers []*tracker // of its steps
-	cold     bool       // its connections were closed
 }
 
 // nextStep returns the plan of the subject's next step. The plan's rate is 0 when the search is over.
@@ -123,69 +121,24 @@ func (s *searcher) step(ctx context.Context, p plan) (*Round, error) {
 	return &s.rounds[len(s.rounds)-1], err
 }
 
-// turn makes one step. If the file descriptors do not suffice for the connections of all
-// subjects, it closes those of the others and makes all its remaining steps.
-func (s *searcher) turn(ctx context.Context, all []*searcher) error {
-	alone := s.cold
-	if s.cold {
-		s.closeOthers(all)
-		p := s.plan()
-		p.rate = cmp.Or(highest(s.rounds[1:]).Rate, s.nextStep().rate)
-		r, err := s.step(ctx, p)
-		if err != nil {
-			return err
-		}
-		s.cold, r.Ignored, r.Failure = false, true, "warm-up"
+// awaitLate counts the deliveries that were late in their step, and so are not lost.
+func (s *searcher) awaitLate(ctx context.Context) {
+	for n, tr := range s.trackers {
+		tr.await(ctx, s.Patience)
+		late, step := tr.round(), &s.rounds[1+n]
+		step.Delivered, step.Lost, step.Repeated = late.Delivered, late.Lost, late.Repeated
 	}
+}
+
+// search finds the highest rate of a subject, after its warm-up.
+func search(ctx context.Context, of *subject) error {
+	s := &searcher{subject: of}
 	for p := s.nextStep(); p.rate != 0; p = s.nextStep() {
-		r, err := s.step(ctx, p)
-		if err != nil {
+		if _, err := s.step(ctx, p); err != nil {
 			return err
 		}
-		if r.Unaccepted > 0 && s.closeOthers(all) {
-			alone, r.Unaccepted, r.Ignored, r.Failure = true, 0, true, "ignored: too few file descriptors to keep both connected"
-		}
-		if !alone {
-			break
-		}
 	}
-	return nil
-}
-
-// closeOthers reports whether another subject had connections.
-func (s *searcher) closeOthers(all []*searcher) (closed bool) {
-	for _, other := range all {
-		if other != s && !other.cold {
-			other.receiver.closeIdle()
-			other.cold, closed = true, true
-		}
-	}
-	return closed
-}
-
-// search finds the highest rate of each subject. They take turns by step, after the warm-up.
-func search(ctx context.Context, subjects []*subject) error {
-	var all []*searcher
-	for _, s := range subjects {
-		all = append(all, &searcher{subject: s})
-	}
-	for slices.ContainsFunc(all, func(s *searcher) bool { return s.nextStep().rate != 0 }) {
-		for _, s := range all {
-			if s.nextStep().rate == 0 {
-				continue
-			}
-			if err := s.turn(ctx, all); err != nil {
-				return err
-			}
-		}
-	}
-	for _, s := range all { // what was late in its step is not lost
-		for n, tr := range s.trackers {
-			tr.await(ctx, s.Patience)
-			late, step := tr.round(), &s.rounds[1+n]
-			step.Delivered, step.Lost, step.Repeated = late.Delivered, late.Lost, late.Repeated
-		}
-	}
+	s.awaitLate(ctx)
 	return ctx.Err()
 }
 

@@ -78,12 +78,13 @@ func TestSearch(t *testing.T) {
 					Highest: true, Duration: 5 * time.Second, Patience: time.Minute, Progress: func(string, ...any) {},
 				}
 				subjects, began := []*subject{tt.cluster.subject(o), (&queue{rate: 200}).subject(o)}, time.Now()
-				if err := search(t.Context(), subjects); err != nil {
+				if err := searchInTurns(t.Context(), subjects); err != nil {
 					t.Fatal(err)
 				}
-				r := newSearchReport(o.Load, subjects)
+				r := compareSearches(o.Load, subjects)
 				var table strings.Builder
 				r.Table(&table)
+				writeSteps(&table, "the reference", r.Reference)
 				_, err := json.Marshal(r)
 				b := r.Belfry
 				if err != nil || b.Rate < tt.lo || b.Rate > tt.hi || r.Reference.Rate < 190 || r.Reference.Rate > 210 || r.Ratio != float64(b.Rate)/float64(r.Reference.Rate) ||
@@ -112,12 +113,12 @@ func TestSearch_confirms(t *testing.T) {
 				Load:    Load{Connections: 4, Rate: 100, Batch: 1, Payload: MinPayload, Accounts: 1, Destinations: 1, FanOut: 1},
 				Highest: true, Confirm: UsualConfirmation, Duration: 5 * time.Second, Patience: time.Minute, Progress: func(string, ...any) {},
 			}
-			subjects := []*subject{(&queue{rate: 100, tires: tt.tires}).subject(o)}
-			if err := search(t.Context(), subjects); err != nil {
+			s := (&queue{rate: 100, tires: tt.tires}).subject(o)
+			if err := search(t.Context(), s); err != nil {
 				t.Fatal(err)
 			}
 			var table strings.Builder
-			r := newSearchReport(o.Load, subjects)
+			r := newSearchReport(o.Load, s)
 			r.Table(&table)
 			b, long := r.Belfry, confirmations(r.Belfry.Rounds)
 			if b.Rate < tt.lo || b.Rate > tt.hi || len(long) != tt.confirmations || long[len(long)-1].Accepted < 60*b.Rate || b.Lost != 0 || !strings.Contains(table.String(), tt.text) {

@@ -64,7 +64,8 @@ func TestSoak(t *testing.T) {
 	o.Load, o.Duration = load, maxLeadIn
 	var all run
 	defer all.close()
-	must(0, all.open(t.Context(), o))
+	must(0, all.open(t.Context(), o.Options))
+	must(0, all.warmUp(t.Context()))
 	s := &soak{subject: all.subjects[0], t: t, nodes: c.Nodes(), began: time.Now(), first: all.subjects[0].next, erasures: map[string]*client.Client{}}
 
 	ctx, cancel := context.WithTimeout(t.Context(), *soakFor)
