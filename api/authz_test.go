@@ -36,7 +36,11 @@ func addMatrixKeys(t *testing.T, h *apitest.Harness, scope model.Scope, grants .
 	h.AddKey(t, k.exact, model.Key{Account: apitest.Acme, Scopes: exact})
 	h.AddKey(t, k.other, model.Key{Account: apitest.Other, Scopes: exact})
 	h.AddKey(t, k.under, model.Key{Account: apitest.Acme, Scopes: under})
-	h.AddKey(t, keyBack, model.Key{Account: apitest.Acme, Scopes: model.AllScopes(), TokensEnded: 1})
+	h.AddKey(t, keyBack, model.Key{Account: apitest.Acme, Scopes: model.AllScopes()})
+	id, _ := api.HashKey(keyBack)
+	for _, disabled := range []bool{true, false} {
+		apitest.Must(h.Config.UpdateKey(t.Context(), model.Actor{Name: "system"}, apitest.Acme, id, model.KeyPatch{Disabled: model.Some(disabled)}))
+	}
 	return k
 }
 

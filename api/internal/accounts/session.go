@@ -98,8 +98,6 @@ func (h *sessionHandler) renewSession(r *rest.Request) error {
 		return model.Errorf(model.CodeInvalid, "only tokens can be renewed: send one as Authorization: IBSSO <token> or Bearer <token>")
 	case r.Caller.Portal.LinkID != "":
 		return model.Errorf(model.CodeInvalid, "a portal session cannot be renewed: open a new portal link")
-	case cl.SignedIn == 0:
-		return model.Errorf(model.CodeInvalid, "this token was issued by an earlier version and cannot be renewed: sign in again when it expires")
 	}
 	end := h.sessionEnd(cl)
 	token, expires := h.tokens.Renew(*cl, tokenLifetime, end)

@@ -11,7 +11,6 @@ import (
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/accounts"
 	"example.com/belfry/api/internal/apitest"
-	"example.com/belfry/api/internal/credential"
 	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/fsm/model"
 )
@@ -226,14 +225,6 @@ func TestSession_renewalAndEnd(t *testing.T) {
 	cl, ok := h.Router.Tokens.Parse(second.Token)
 	if until := h.Config.Revoked[cl.ID]; !ok || !until.Equal(second.SessionEndsAt) {
 		t.Errorf("it is remembered until %v, the session could last until %v", until, second.SessionEndsAt)
-	}
-
-	// A token of a build that did not know when its holder signed in.
-	old := h.Router.Tokens.Sign(credential.Claims{ID: "old", Kind: credential.Session, Subject: "user:ana", Generation: cl.Generation, Expires: cl.Expires})
-	h.With(t, "IBSSO "+old, 200)
-	apitest.Scenario{Method: "POST", URL: apitest.SessionPath + "/renewal", Header: map[string]string{"Authorization": "IBSSO " + old}, Status: 400, Has: []string{"earlier version"}}.On(t, h)
-	if who := withBody(t, h, "IBSSO "+old); !who.SessionEndsAt.Equal(who.TokenExpiresAt) {
-		t.Errorf("it could be renewed: %+v", who)
 	}
 }
 

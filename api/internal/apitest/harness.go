@@ -252,9 +252,9 @@ func MustPrefixes(list ...string) []netip.Prefix {
 	return out
 }
 
-// Issue makes a token of subject ("key:<id>" or "user:<name>") whose row was created at generation.
+// Issue makes a token of subject ("key:<id>" or "user:<name>") whose row was created at generation, and not changed since.
 func Issue(s *credential.Signer, kind, subject string, generation uint64, ttl time.Duration) string {
-	return s.Issue(credential.Claims{Kind: kind, Subject: subject, Generation: generation}, ttl)
+	return s.Issue(credential.Claims{Kind: kind, Subject: subject, Generation: generation, Version: generation}, ttl)
 }
 
 // Signer signs with a key that the server does not have.

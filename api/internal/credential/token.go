@@ -38,12 +38,12 @@ type Claims struct {
 	// user does not work for a new one of the same name.
 	Generation uint64 `json:"gen,omitempty"`
 	// Version is the UpdatedIndex of the key, or of the user who signed in, whom a later
-	// change signs out. Earlier builds give the TokensEnded of the key, or 0.
+	// change signs out.
 	Version uint64 `json:"ver,omitempty"`
 	// AccountVersion is the TokensEnded of the account.
 	AccountVersion uint64 `json:"acc,omitempty"`
-	// SignedIn is when a password or a key was proven, in Unix seconds; 0, of an
-	// earlier build or a portal link: it cannot be renewed.
+	// SignedIn is when a password or a key was proven, in Unix seconds; 0, of a
+	// portal link: it cannot be renewed.
 	SignedIn int64 `json:"auth_time,omitempty"`
 	Expires  int64 `json:"exp"` // Unix seconds
 }
@@ -55,12 +55,7 @@ func (c Claims) IssuedFor(createdIndex uint64) bool { return c.Generation == cre
 // password, other scopes, or disabled, which lasts when they are enabled again.
 //
 // INV api-token-end-final: what has ended a token ends it for good.
-func (c Claims) EndedBy(m model.Meta) bool {
-	if c.Version == 0 { // only times are known, in whole seconds
-		return c.SignedIn != 0 && m.UpdatedAt.Unix() > c.SignedIn
-	}
-	return m.UpdatedIndex > c.Version
-}
+func (c Claims) EndedBy(m model.Meta) bool { return m.UpdatedIndex > c.Version }
 
 // Signer issues and verifies tokens. Any node with the same key can verify them.
 type Signer struct {

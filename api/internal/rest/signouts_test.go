@@ -10,13 +10,12 @@ import (
 
 	"example.com/belfry/api"
 	"example.com/belfry/api/internal/apitest"
-	"example.com/belfry/api/internal/credential"
 	"example.com/belfry/api/internal/rest"
 	"example.com/belfry/fsm/model"
 )
 
 // What ends the sessions of a user ends them for good, on every node, with all
-// that they were renewed by, also those of nodes of the release.
+// that they were renewed by.
 func TestSession_endsForGood(t *testing.T) {
 	t.Parallel()
 	const ana = apitest.AccountsPath + "/acme/users/ana"
@@ -24,15 +23,13 @@ func TestSession_endsForGood(t *testing.T) {
 	other := h.Node(t)
 	first := apitest.SignIn(t, h, "ana")
 	renewed := "IBSSO " + h.Renewed(t, first)
-	u := apitest.Must(h.Config.User("ana"))
-	released := "IBSSO " + apitest.Issue(h.Router.Tokens, credential.Session, "user:ana", u.CreatedIndex, time.Hour)
-	for _, token := range []string{first, renewed, released} {
+	for _, token := range []string{first, renewed} {
 		other.With(t, token, 200)
 	}
 	h.Advance(time.Second)
 	h.Must(t, "PUT", ana, apitest.KeyAdmin, `{"disabled":true}`, 200)
 	h.Must(t, "PUT", ana, apitest.KeyAdmin, `{"disabled":false}`, 200)
-	for i, token := range []string{first, renewed, released} {
+	for i, token := range []string{first, renewed} {
 		for _, n := range []*apitest.Harness{h, other} {
 			if n.Do(t, apitest.Scenario{Method: "GET", URL: apitest.SessionPath, Header: map[string]string{"Authorization": token}}).Code != 401 {
 				t.Errorf("token %d works after the user was disabled", i)
