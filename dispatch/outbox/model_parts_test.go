@@ -17,19 +17,19 @@ func (m *reference) raise(c *Raise) {
 	settled := m.settled
 	m.settled = nil
 	for _, r := range settled {
-		m.enter(r)
+		m.enter(r, m.now)
 	}
 }
 
 // enter puts an id that was settled into the youngest part, unless its time is
 // over already.
-func (m *reference) enter(r *refReceipt) {
-	if !r.forgetAt.After(m.now) {
+func (m *reference) enter(r *refReceipt, at time.Time) {
+	if !r.forgetAt.After(at) {
 		m.forget(r)
 		return
 	}
-	if n := len(m.parts); n == 0 || n < maxParts && m.full(m.parts[n-1]) {
-		m.parts = append(m.parts, &refPart{began: m.now})
+	if n := len(m.parts); n == 0 || n < maxParts && m.full(m.parts[n-1], at) {
+		m.parts = append(m.parts, &refPart{began: at})
 	}
 	p := m.parts[len(m.parts)-1]
 	p.ids = append(p.ids, r)
@@ -38,8 +38,8 @@ func (m *reference) enter(r *refReceipt) {
 	}
 }
 
-func (m *reference) full(p *refPart) bool {
-	return len(p.ids) >= max(1, m.idMax/16) || m.now.Sub(p.began) >= p.end.Sub(p.began)/12
+func (m *reference) full(p *refPart, at time.Time) bool {
+	return len(p.ids) >= max(1, m.idMax/16) || at.Sub(p.began) >= p.end.Sub(p.began)/12
 }
 
 func (m *reference) forget(r *refReceipt) {

@@ -11,7 +11,9 @@ import (
 
 // reference is the outbox as plainly as it can be written.
 type reference struct {
-	now        time.Time
+	now        time.Time // log time; from level 3 on it also moves within a command
+	began      time.Time // log time when the command began
+	stamp      time.Time // the clock of the command's proposer
 	claims     map[int]model.Assignment
 	deliveries map[string]*Delivery // pending or dead
 	receipts   map[string]*refReceipt
@@ -35,6 +37,8 @@ type refDead struct {
 	at      time.Time
 	failure event.Failure
 }
+
+func (d refDead) kept() bool { return d.failure.Outcome == OutcomeDisabled }
 
 type refReplay struct {
 	job    event.ReplayJob
@@ -64,9 +68,31 @@ func (m *reference) tick(at time.Time) {
 	if at.After(m.now) {
 		m.now = at
 	}
+	m.began, m.stamp = m.now, at
 	m.retain()
 	m.dropParts()
 }
+
+// wentBack reports whether t is so far ahead of the proposer's clock that the clocks must have been set back.
+//
+// INV outbox-dates-follow-clocks.
+func (m *reference) wentBack(t time.Time) bool {
+	return m.level >= model.LevelFive && t.Sub(m.stamp) > model.MaxClockLead
+}
+
+// nextDue moves on to the due time of the next request that is replayed: now, but after the one before.
+func (m *reference) nextDue() {
+	switch {
+	case !m.wentBack(m.now):
+		m.due = latest(m.now, m.due.Add(1))
+	case m.wentBack(m.due):
+		m.due = m.stamp
+	default:
+		m.due = latest(m.stamp, m.due.Add(1))
+	}
+}
+
+func latest(times ...time.Time) time.Time { return slices.MaxFunc(times, time.Time.Compare) }
 
 func (m *reference) retain() {
 	for len(m.dead) > 0 {
@@ -86,6 +112,10 @@ func (m *reference) retain() {
 					goes = i
 				}
 			}
+			loser := m.deliveries[m.dead[goes].id].Event.Account
+			if i := slices.IndexFunc(m.dead, func(d refDead) bool { return d.kept() && m.deliveries[d.id].Event.Account == loser }); i >= 0 {
+				goes = i
+			}
 		}
 		switch {
 		case !m.dead[0].at.Add(m.keep.Age).After(m.now):
@@ -97,9 +127,46 @@ func (m *reference) retain() {
 		default:
 			return
 		}
-		delete(m.deliveries, m.dead[goes].id)
-		m.dead = slices.Delete(m.dead, goes, goes+1)
+		d := m.deliveries[m.dead[goes].id]
+		if r := m.receiptOf[d.ID]; r != nil && m.dead[goes].kept() {
+			m.note(lostNote(&d.Event, d.Target), r.forgetAt)
+		}
+		m.unlist(goes)
+		delete(m.deliveries, d.ID)
 	}
+}
+
+// unlist ends the i-th dead letter. One that was kept has held the id of its event until now.
+func (m *reference) unlist(i int) {
+	if m.dead[i].kept() {
+		m.release(m.dead[i].id, m.now)
+	}
+	m.dead = slices.Delete(m.dead, i, i+1)
+}
+
+// holds reports whether the deliveries of an event still count for the life of its id.
+func (m *reference) holds(r *refReceipt) bool {
+	return r != nil && !r.gone && (m.level < 2 || r.pending > 0)
+}
+
+// release notes that a delivery no longer holds the id of its event.
+func (m *reference) release(deliveryID string, at time.Time) {
+	if r := m.receiptOf[deliveryID]; m.holds(r) {
+		if r.pending--; r.pending == 0 {
+			m.retire(r, at)
+		}
+	}
+}
+
+// die makes a dead letter of d. joined: it was in one request with the one before.
+func (m *reference) die(d *Delivery, f event.Failure, joined bool) {
+	at := latest(m.began, m.lastDead.Add(2))
+	if joined {
+		at = m.lastDead.Add(1)
+	}
+	d.Status, d.Failure, m.lastDead = event.StatusDead, f, at
+	m.dead = append(m.dead, refDead{d.ID, at, f})
+	m.retain()
 }
 
 func (m *reference) setRetention(c *Retain) bool {
@@ -121,6 +188,9 @@ func (m *reference) replay(account, id string) *refReplay {
 }
 
 func (m *reference) startReplay(c *StartReplay) (event.ReplayJob, model.Code) {
+	if f := c.Job.Filter; f.CatchesUp() && m.level < model.LevelThree || f.Recover && m.level < model.LevelFour {
+		return event.ReplayJob{}, model.CodeConflict
+	}
 	m.tick(c.At)
 	if j := m.replay(c.Job.Account, c.Job.ID); j != nil {
 		return j.job, ""
@@ -133,6 +203,9 @@ func (m *reference) startReplay(c *StartReplay) (event.ReplayJob, model.Code) {
 		all++
 		if j.job.State == event.ReplayRunning {
 			running++
+			if c.Job.Filter.Recover && j.job.Filter == c.Job.Filter && m.now.Sub(j.job.CreatedAt) <= 2*time.Second {
+				return j.job, "" // a double click
+			}
 		} else if oldest < 0 {
 			oldest = i
 		}
@@ -159,9 +232,13 @@ func (m *reference) cancelReplay(c *CancelReplay) (event.ReplayJob, model.Code) 
 		return event.ReplayJob{}, model.CodeNotFound
 	}
 	if j.job.State == event.ReplayRunning {
-		j.job.State, j.job.FinishedAt = event.ReplayCancelled, m.now
+		m.end(j, event.ReplayCancelled)
 	}
 	return j.job, ""
+}
+
+func (m *reference) end(j *refReplay, state event.ReplayState) {
+	j.job.State, j.job.FinishedAt, j.job.WaitReason = state, m.now, ""
 }
 
 func (m *reference) revive(c *Revive) ([]Verdict, model.Code) {
@@ -183,19 +260,16 @@ func (m *reference) revive(c *Revive) ([]Verdict, model.Code) {
 		vs = append(vs, Settled)
 		at := m.dead[i].at
 		if last.IsZero() || !at.Equal(last.Add(1)) {
-			m.due = m.due.Add(1)
-			if m.due.Before(m.now) {
-				m.due = m.now
-			}
+			m.nextDue()
 		}
 		last = at
-		m.dead = slices.Delete(m.dead, i, i+1)
+		m.unlist(i)
 		d := m.deliveries[id]
 		d.Status, d.Base, d.SeriesAt, d.NextAt, d.Mark = event.StatusRetrying, d.Attempt, m.now, m.due, markOf(m.due)
 		d.Failure = event.Failure{}
 		m.pos[id] = m.seq
 		m.seq++
-		if r := m.receiptOf[id]; r != nil && !r.gone && (m.level < 2 || r.pending > 0) {
+		if r := m.receiptOf[id]; m.holds(r) {
 			if r.pending == 0 {
 				m.settled = slices.DeleteFunc(m.settled, func(x *refReceipt) bool { return x == r })
 			}
@@ -210,7 +284,7 @@ func (m *reference) revive(c *Revive) ([]Verdict, model.Code) {
 			j.cursor = c.Upto
 		}
 		if c.Done {
-			j.job.State, j.job.FinishedAt = event.ReplayDone, m.now
+			m.end(j, event.ReplayDone)
 		}
 	}
 	return vs, ""
@@ -218,7 +292,7 @@ func (m *reference) revive(c *Revive) ([]Verdict, model.Code) {
 
 func (m *reference) known(e *AcceptedEvent) *refReceipt {
 	r := m.receipts[e.Event.Account+"/"+e.Event.ID]
-	if !e.Event.GivenID || r == nil || r.pending == 0 && !r.forgetAt.After(m.now) {
+	if !e.Event.GivenID || r == nil || r.pending == 0 && !r.forgetAt.After(m.began) {
 		return nil
 	}
 	return r
@@ -226,6 +300,9 @@ func (m *reference) known(e *AcceptedEvent) *refReceipt {
 
 func (m *reference) accept(c *Accept) []Result {
 	m.tick(c.At)
+	if c.MakeUp {
+		return m.makeUp(c)
+	}
 	out := make([]Result, len(c.Events))
 	for from := 0; from < len(c.Events); {
 		to := from
@@ -234,10 +311,11 @@ func (m *reference) accept(c *Accept) []Result {
 		}
 		request := c.Events[from:to]
 		conflict := false
+		before := make([]*refReceipt, len(request))
 		for i := range request {
 			digest, ok := request[i].Digest, request[i].Event.GivenID
-			if r := m.known(&request[i]); r != nil {
-				digest = r.digest
+			if before[i] = m.known(&request[i]); before[i] != nil {
+				digest = before[i].digest
 			} else if ok {
 				for j := range i {
 					if request[j].Event.GivenID && request[j].Event.ID == request[i].Event.ID && request[j].Event.Account == request[i].Event.Account {
@@ -252,14 +330,19 @@ func (m *reference) accept(c *Accept) []Result {
 		}
 		for i := range request {
 			res := &out[from+i]
-			switch r := m.known(&request[i]); {
+			r := m.known(&request[i])
+			if m.level >= 2 { // what was known when the request began stays known until its end
+				r = cmp.Or(before[i], r)
+			}
+			switch {
 			case conflict:
 				res.Refused = !res.Conflict
 			case r != nil:
 				*res = Result{Status: event.Duplicate, Deliveries: r.count}
 			default:
 				*res = Result{Status: event.Accepted, Deliveries: len(request[i].Targets)}
-				m.take(c, &request[i])
+				res.At = m.date(request, i)
+				m.take(c, &request[i], res.At)
 			}
 		}
 		from = to
@@ -267,7 +350,36 @@ func (m *reference) accept(c *Accept) []Result {
 	return out
 }
 
-func (m *reference) take(c *Accept, e *AcceptedEvent) {
+// date returns the date of the i-th event of a request, which is new. It is zero below level 3, and without targets.
+//
+// INV outbox-accepted-at-rises and outbox-dates-follow-clocks.
+func (m *reference) date(request []AcceptedEvent, i int) time.Time {
+	received := request[i].Event.ReceivedAt
+	if m.level < model.LevelThree || len(request[i].Targets) == 0 {
+		return time.Time{}
+	}
+	if i > 0 && received.After(request[i-1].Event.ReceivedAt) { // room for the events that the proposer left out
+		m.now = m.now.Add(min(received.Sub(request[i-1].Event.ReceivedAt), event.MaxBatchEvents))
+	}
+	if m.wentBack(m.now) && m.now.Sub(received) > model.MaxClockLead {
+		return received.Add(time.Duration(i))
+	}
+	return m.now
+}
+
+// windowEnd is when the id of an event may be forgotten.
+func (m *reference) windowEnd(c *Accept, e *AcceptedEvent) time.Time {
+	if m.level < 2 {
+		return e.ForgetAt
+	}
+	return m.began.Add(max(0, e.ForgetAt.Sub(c.At)))
+}
+
+// take stores an event at a date; zero: at log time.
+func (m *reference) take(c *Accept, e *AcceptedEvent, date time.Time) {
+	date = cmp.Or(date, m.now)
+	stored := e.Event
+	stored.Counted = m.level >= model.LevelThree && !stored.Declared && event.HasCounts(stored.Channel, stored.Name)
 	var rec *refReceipt
 	if e.Event.GivenID {
 		if old := m.receipts[e.Event.Account+"/"+e.Event.ID]; old != nil {
@@ -275,14 +387,11 @@ func (m *reference) take(c *Accept, e *AcceptedEvent) {
 			m.settled = slices.DeleteFunc(m.settled, func(x *refReceipt) bool { return x == old })
 		}
 		m.seq++ // so has its receipt
-		rec = &refReceipt{id: e.Event.Account + "/" + e.Event.ID, digest: e.Digest, forgetAt: e.ForgetAt, count: len(e.Targets)}
-		if m.level >= 2 {
-			rec.forgetAt = m.now.Add(max(0, e.ForgetAt.Sub(c.At)))
-		}
+		rec = &refReceipt{id: e.Event.Account + "/" + e.Event.ID, digest: e.Digest, forgetAt: m.windowEnd(c, e), count: len(e.Targets)}
 		m.receipts[rec.id] = rec
 	}
 	first := true
-	var over []*Delivery
+	var kept, over []*Delivery
 	for i, t := range e.Targets {
 		if m.deliveries[t.DeliveryID] != nil {
 			continue
@@ -290,15 +399,21 @@ func (m *reference) take(c *Accept, e *AcceptedEvent) {
 		if first {
 			m.seq++ // the event has a number too
 			first = false
+			if m.level >= model.LevelThree { // and an instant of its own
+				m.now = m.now.Add(1)
+			}
 		}
 		m.deliveries[t.DeliveryID] = &Delivery{
 			ID: t.DeliveryID, Seq: m.seq, Partition: t.Partition, Destination: t.Destination(), Target: t,
-			Event: e.Event, AcceptedAt: m.now, ConfigIndex: c.ConfigIndex, Status: event.StatusPending,
-			SeriesAt: m.now,
+			Event: stored, AcceptedAt: cmp.Or(e.FirstAt, date), ConfigIndex: c.ConfigIndex, Status: event.StatusPending,
+			SeriesAt: date,
 		}
 		m.pos[t.DeliveryID] = m.seq
 		m.receiptOf[t.DeliveryID] = rec
 		d := m.deliveries[t.DeliveryID]
+		if slices.Contains(e.Kept, i) {
+			kept = append(kept, d)
+		}
 		if slices.Contains(e.Overflow, i) {
 			d.Failure, over = event.Failure{Outcome: OutcomeOverflow, Error: c.OverflowError}, append(over, d)
 		}
@@ -313,27 +428,20 @@ func (m *reference) take(c *Accept, e *AcceptedEvent) {
 		}
 	}
 	if rec != nil && rec.pending == 0 {
-		m.retire(rec)
+		m.retire(rec, m.began)
+	}
+	for _, d := range kept { // they go on holding the id
+		m.die(d, event.Failure{Outcome: OutcomeDisabled, Error: keptReason}, false)
 	}
 	for _, d := range over {
-		if rec != nil {
-			if rec.pending--; rec.pending == 0 {
-				m.retire(rec)
-			}
-		}
-		at := m.lastDead.Add(2)
-		if at.Before(m.now) {
-			at = m.now
-		}
-		d.Status, m.lastDead = event.StatusDead, at
-		m.dead = append(m.dead, refDead{d.ID, at, d.Failure})
-		m.retain()
+		m.release(d.ID, m.began)
+		m.die(d, d.Failure, false)
 	}
 }
 
-func (m *reference) retire(r *refReceipt) {
+func (m *reference) retire(r *refReceipt, at time.Time) {
 	if m.level >= 2 {
-		m.enter(r)
+		m.enter(r, at)
 		return
 	}
 	m.settled = append(m.settled, r)
@@ -365,9 +473,9 @@ func (m *reference) settle(c *Settle) []Verdict {
 			vs = append(vs, Superseded)
 		default:
 			vs = append(vs, Settled)
-			d.Attempt, d.Status, d.NextAt, d.Mark = s.Attempt, s.Status, time.Time{}, 0
+			d.Attempt, d.Status, d.NextAt, d.Mark, d.Throttled = s.Attempt, s.Status, time.Time{}, 0, Throttling{}
 			if !s.Status.Final() {
-				d.Status, d.NextAt, d.Mark = event.StatusRetrying, s.NextAt, markOf(s.NextAt)
+				d.Status, d.NextAt, d.Mark, d.Throttled = event.StatusRetrying, s.NextAt, markOf(s.NextAt), s.Throttled
 			}
 			if s.Status == event.StatusDead || !s.Status.Final() {
 				d.WebhookID = s.WebhookID
@@ -375,27 +483,16 @@ func (m *reference) settle(c *Settle) []Verdict {
 			if !s.Status.Final() {
 				continue
 			}
-			if r := m.receiptOf[d.ID]; r != nil && !r.gone && (m.level < 2 || r.pending > 0) {
-				if r.pending--; r.pending == 0 {
-					m.retire(r)
-				}
-			}
-			if s.Status != event.StatusDead {
-				delete(m.deliveries, d.ID)
+			m.release(d.ID, m.began)
+			if s.Status == event.StatusDead {
+				m.die(d, s.Failure, died != "" && died == s.WebhookID)
+				died = s.WebhookID
 				continue
 			}
-			at := m.lastDead.Add(2)
-			if at.Before(m.now) {
-				at = m.now
+			delete(m.deliveries, d.ID)
+			if m.level >= model.LevelFour { // INV outbox-ends-in-order: it takes an instant after every death
+				m.now = latest(m.now, m.lastDead.Add(1)).Add(1)
 			}
-			if died != "" && died == s.WebhookID {
-				at = m.lastDead.Add(1)
-			}
-			died = s.WebhookID
-			m.lastDead = at
-			d.Failure = s.Failure
-			m.dead = append(m.dead, refDead{d.ID, at, s.Failure})
-			m.retain()
 		}
 	}
 	for _, b := range c.Bundles {

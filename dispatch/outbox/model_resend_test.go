@@ -54,7 +54,23 @@ func (g *stream) resend() *Resend {
 	if g.r.IntN(10) == 0 {
 		c.Step.JobID = fmt.Sprint("r", g.r.IntN(300))
 	}
+	if g.tries(model.LevelThree) && g.r.IntN(3) == 0 {
+		g.catchUp(c)
+	}
 	return c
+}
+
+// catchUp makes a catch-up of c, which often brings what was kept, or what another has brought.
+func (g *stream) catchUp(c *Resend) {
+	c.CatchUp = time.Duration(1+g.r.IntN(60)) * time.Second
+	if len(g.kept) == 0 {
+		return
+	}
+	k := g.kept[g.r.IntN(len(g.kept))]
+	x := Copy{Target: k.Targets[k.Kept[0]]}
+	x.Target.DeliveryID = fmt.Sprint("c", g.r.IntN(8))
+	g.ids = append(g.ids, x.Target.DeliveryID)
+	c.Events = append(c.Events, ResentEvent{Event: k.Event, AcceptedAt: k.Event.ReceivedAt, Copies: []Copy{x}})
 }
 
 // step moves a job that walks; some steps are out of date.
@@ -69,6 +85,28 @@ func (g *stream) step(j *event.ReplayJob) *Resend {
 		c.Step.From.EventID = "other"
 	case 1:
 		c.Step.From.AcceptedAt = testEpoch
+	}
+	if j.Filter.Matching() && c.CatchUp == 0 {
+		g.catchUp(c)
+	}
+	if g.tries(model.LevelThree) && g.r.IntN(8) == 0 {
+		c.Step.Stop = "stopped"
+	}
+	if g.tries(model.LevelFour) {
+		c.Step.Skipped.Retention, c.Step.MayRepeat = g.r.IntN(3), g.r.IntN(8) == 0
+		if g.r.IntN(8) == 0 {
+			c.Step.Wait, c.Events = "waits", nil
+			return c
+		}
+	}
+	if g.tries(model.LevelFive) {
+		c.Step.Skipped.Deleted = g.r.IntN(3)
+	}
+	if g.tries(model.LevelSix) {
+		c.Step.Skipped.Filtered = g.r.IntN(3)
+	}
+	if j.Filter.Recover {
+		c.Step.Recovery = Recovering{Dead: g.someIDs(), Failed: g.someIDs(), Elsewhere: event.Recovery{Waiting: g.r.IntN(2)}}
 	}
 	return c
 }
@@ -118,20 +156,44 @@ func (m *reference) selects(c *Hasten, d *Delivery, asked []*Delivery) bool {
 	})
 }
 
+// levelOfResend is the feature level that c needs.
+func levelOfResend(c *Resend) uint64 {
+	switch s := &c.Step; {
+	case s.Skipped.Filtered > 0:
+		return model.LevelSix
+	case s.Skipped.Deleted > 0:
+		return model.LevelFive
+	case s.Skipped.Retention > 0, s.MayRepeat, s.Wait != "", len(s.Recovery.Dead)+len(s.Recovery.Failed)+s.Recovery.Elsewhere.Total() > 0:
+		return model.LevelFour
+	case c.CatchUp > 0, s.Stop != "":
+		return model.LevelThree
+	}
+	return model.LevelTwo
+}
+
+// INV outbox-step-once and outbox-caught-up-once.
 func (m *reference) resend(c *Resend) (vs []Verdict, _ model.Code) {
-	if m.level < model.LevelTwo {
+	if m.level < levelOfResend(c) {
 		return nil, model.CodeConflict
 	}
 	m.tick(c.At)
-	if c.Step.JobID != "" && !m.step(c.Account, &c.Step) {
+	j := m.replay(c.Account, c.Step.JobID)
+	if c.Step.JobID != "" && (j == nil || j.job.State != event.ReplayRunning || !j.job.Filter.Walks() || j.at != c.Step.From) {
 		return nil, model.CodeConflict
+	}
+	made := c.Step.Recovery.Elsewhere
+	revived, _ := m.revive(&Revive{At: c.At, Account: c.Account, IDs: c.Step.Recovery.Dead})
+	for _, v := range revived {
+		if v == Settled {
+			made.Failed++
+		}
 	}
 	for _, e := range c.Events {
 		e.Event.Account, e.Event.GivenID = c.Account, false
 		first := true
 		for _, x := range e.Copies {
 			switch {
-			case m.deliveries[x.Target.DeliveryID] != nil:
+			case m.deliveries[x.Target.DeliveryID] != nil, c.CatchUp > 0 && m.noted(caughtUpNote(x.Target)) != nil:
 				vs = append(vs, Superseded)
 			case x.Attempts > MaxReplayAttempt:
 				vs = append(vs, Exhausted)
@@ -140,42 +202,66 @@ func (m *reference) resend(c *Resend) (vs []Verdict, _ model.Code) {
 					m.seq++ // the event has a number too
 					first = false
 				}
-				m.addCopy(&e, &x)
+				m.addCopy(&e, &x, c.CatchUp)
 				vs = append(vs, Settled)
+				if slices.Contains(c.Step.Recovery.Failed, x.Target.DeliveryID) {
+					made.Failed++
+				} else {
+					made.NeverSent++
+				}
 			}
 		}
+	}
+	if j != nil {
+		m.step(j, c, made)
 	}
 	return vs, ""
 }
 
-// INV outbox-step-once.
-func (m *reference) step(account string, s *Step) bool {
-	j := m.replay(account, s.JobID)
-	if j == nil || j.job.State != event.ReplayRunning || !j.job.Filter.Walks() || j.at != s.From {
-		return false
+// step moves a job by c, which has made some deliveries pending.
+func (m *reference) step(j *refReplay, c *Resend, made event.Recovery) {
+	s := &c.Step
+	if j.job.WaitReason = s.Wait; s.Wait != "" {
+		return
 	}
-	j.job.Replayed += s.Replayed
+	switch {
+	case j.job.Filter.Recover:
+		j.job.Recovered.Add(made)
+		j.job.Replayed = j.job.Recovered.Total()
+	case c.CatchUp > 0:
+		j.job.Replayed += made.Total()
+	default:
+		j.job.Replayed += s.Replayed
+	}
 	j.at, j.job.Total, j.job.Incomplete = s.To, j.job.Replayed+s.Left, j.job.Incomplete || s.Incomplete
-	if s.Done {
-		j.job.State, j.job.FinishedAt = event.ReplayDone, m.now
+	j.job.Skipped.Add(s.Skipped)
+	j.job.MayRepeat = j.job.MayRepeat || s.MayRepeat
+	if s.Stop != "" && j.job.Filter.Matching() {
+		j.job.Reason = s.Stop
+		m.end(j, event.ReplayCancelled)
+	} else if s.Done {
+		m.end(j, event.ReplayDone)
 	}
-	return true
 }
 
-func (m *reference) addCopy(e *ResentEvent, x *Copy) {
-	if m.due = m.due.Add(1); m.due.Before(m.now) {
-		m.due = m.now
-	}
+// addCopy adds a delivery that is replayed or, in a catch-up, new.
+func (m *reference) addCopy(e *ResentEvent, x *Copy, catchUp time.Duration) {
 	d := &Delivery{
 		ID: x.Target.DeliveryID, Seq: m.seq, Partition: x.Target.Partition, Destination: x.Target.Destination(), Target: x.Target,
-		Event: e.Event, AcceptedAt: e.AcceptedAt, ConfigIndex: e.ConfigIndex,
-		Status: event.StatusRetrying, Attempt: x.Attempts, Base: x.Attempts, SeriesAt: m.now, NextAt: m.due, Mark: markOf(m.due),
-	}
-	if x.Alone {
-		d.WebhookID = d.ID
+		Event: e.Event, AcceptedAt: e.AcceptedAt, ConfigIndex: e.ConfigIndex, Status: event.StatusPending, SeriesAt: m.now,
 	}
 	m.deliveries[d.ID], m.pos[d.ID], m.receiptOf[d.ID] = d, m.seq, nil
 	m.seq++
+	if catchUp > 0 {
+		m.note(caughtUpNote(x.Target), m.now.Add(catchUp))
+		m.payLost(&e.Event, x.Target)
+		return
+	}
+	m.nextDue()
+	d.Status, d.Attempt, d.Base, d.NextAt, d.Mark = event.StatusRetrying, x.Attempts, x.Attempts, m.due, markOf(m.due)
+	if x.Alone {
+		d.WebhookID = d.ID
+	}
 }
 
 // refCounts is the reference of a job with the members of feature level 4.

@@ -238,6 +238,7 @@ func (m *reference) checkQueries(t *testing.T, s *Store, r *rand.Rand) {
 		l := event.DeadLetter{
 			DeliveryID: d.id, ProfileID: x.Target.ProfileID, URL: x.Target.URL, SubscriptionIDs: x.Target.SubscriptionIDs,
 			Event: x.Event, AcceptedAt: x.AcceptedAt, DeadAt: d.at, Attempts: x.Attempt, Failure: d.failure, ConfigIndex: x.ConfigIndex,
+			Outranked: x.Target.Outranked,
 		}
 		if x.Event.Account == account && f.Matches(&l) {
 			want = append(want, l)

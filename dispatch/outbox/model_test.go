@@ -52,23 +52,51 @@ type stream struct {
 	ids  []string
 	s    *Store // whose replay jobs are driven
 	ref  *reference
-	// raise is how many commands are left until the one that raises the level.
-	raise int
+	// stay is how many commands a stream of old data stays at each feature level; 0: it starts at the current one.
+	stay int
+	made int             // commands so far
+	back time.Duration   // how far the clocks are set back
+	kept []AcceptedEvent // the latest with a kept delivery
 }
 
 func (g *stream) at() time.Time {
 	g.now = g.now.Add(time.Duration(g.r.IntN(900)) * time.Millisecond)
-	return g.now.Add(-time.Duration(g.r.IntN(3)) * time.Second) // clocks of proposers differ
+	switch {
+	case g.back == 0 && g.r.IntN(200) == 0: // by about as much as log time may lead, mostly more
+		g.back = model.MaxClockLead + time.Duration(g.r.IntN(30)-2)*time.Second
+	case g.back > 0 && g.r.IntN(40) == 0:
+		g.back = 0
+	}
+	return g.now.Add(-g.back - time.Duration(g.r.IntN(3))*time.Second) // clocks of proposers differ
+}
+
+// tries reports whether to use a field that Apply refuses below a level. Now and then it is too early.
+func (g *stream) tries(level uint64) bool { return g.ref.level >= level || g.r.IntN(8) == 0 }
+
+// someIDs picks a few deliveries, which may be pending, dead or gone.
+func (g *stream) someIDs() (ids []string) {
+	for range g.r.IntN(6) {
+		if len(g.ref.dead) > 0 && g.r.IntN(8) == 0 {
+			ids = append(ids, g.ref.dead[g.r.IntN(len(g.ref.dead))].id)
+		} else if len(g.ids) > 0 {
+			ids = append(ids, g.ids[g.r.IntN(len(g.ids))])
+		}
+	}
+	return ids
 }
 
 func (g *stream) command() Command {
-	switch g.raise--; {
-	case g.raise == 0:
-		return &Raise{Level: model.LevelTwo}
+	switch g.made++; {
+	case g.stay == 0 && g.made == 1:
+		return &Raise{Level: model.FeatureLevel}
+	case g.stay > 0 && g.made%g.stay == 0 && g.ref.level < model.FeatureLevel:
+		return &Raise{Level: max(g.ref.level+1, model.LevelTwo)}
 	case g.r.IntN(3000) == 0:
-		return &Raise{Level: model.LevelTwo - 1}
+		return &Raise{Level: max(g.ref.level, model.LevelTwo) - 1}
 	}
 	switch n := g.r.IntN(45); {
+	case n < 2 && len(g.kept) > 0:
+		return g.makeUp()
 	case n < 14 && len(g.ref.deliveries) < 80:
 		return g.accept()
 	case n < 29:
@@ -98,8 +126,13 @@ func (g *stream) replay() Command {
 		if g.r.IntN(2) == 0 {
 			j.Filter.ProfileID = fmt.Sprint("p0", g.r.IntN(2))
 		}
-		if g.ref.level >= model.LevelTwo && g.r.IntN(3) == 0 {
+		switch n := g.r.IntN(6); {
+		case n < 2 && g.ref.level >= model.LevelTwo:
 			j.Filter.Status = event.StatusAny
+		case n == 2 && g.tries(model.LevelThree):
+			j.Filter = event.DeadFilter{SubscriptionID: "s"}
+		case n == 3 && g.tries(model.LevelFour):
+			j.Filter = event.DeadFilter{Recover: true, ProfileID: "p00"}
 		}
 		return &StartReplay{At: g.at(), Job: j}
 	case 3:
@@ -123,12 +156,7 @@ func (g *stream) replay() Command {
 		}
 		return &Revive{At: g.at(), Account: j.Account, JobID: j.ID, IDs: ids, Upto: upto, Done: done}
 	}
-	c := &Revive{At: g.at(), Account: account}
-	for range g.r.IntN(6) {
-		if len(g.ids) > 0 {
-			c.IDs = append(c.IDs, g.ids[g.r.IntN(len(g.ids))])
-		}
-	}
+	c := &Revive{At: g.at(), Account: account, IDs: g.someIDs()}
 	if g.r.IntN(10) == 0 {
 		c.JobID = fmt.Sprint("r", g.r.IntN(300))
 	}
@@ -142,6 +170,10 @@ func (g *stream) accept() *Accept {
 		e.Event = event.Event{
 			Account: fmt.Sprint("a", g.r.IntN(2)), Channel: "SMS", Name: "DELIVERY",
 			ReceivedAt: c.At, Payload: []byte(fmt.Sprintf(`{"n":%d}`, g.next)),
+		}
+		if g.ref.level >= model.LevelThree {
+			e.Event.ReceivedAt = c.At.Add(time.Duration(g.r.IntN(4)))
+			e.Event.Declared = g.r.IntN(4) == 0
 		}
 		if g.r.IntN(2) == 0 {
 			e.Event.GivenID = true
@@ -163,15 +195,24 @@ func (g *stream) accept() *Accept {
 			t := Target{DeliveryID: id, Partition: p, ProfileID: fmt.Sprint("p", p, g.r.IntN(2)), SubscriptionIDs: []string{"s"}}
 			if g.r.IntN(5) == 0 {
 				t.ProfileID, t.URL, t.SubscriptionIDs = "", "https://example.org/"+t.ProfileID, nil
+			} else if g.ref.level >= model.LevelFive && g.r.IntN(4) == 0 {
+				t.Outranked, t.Groups = [][]string{nil, {"other"}}[g.r.IntN(2)], [][]string{nil, {"group"}}[g.r.IntN(2)]
 			}
 			g.ids = append(g.ids, t.DeliveryID)
+			// Like a publisher, it keeps at most one delivery of an event for a profile.
+			keeps := g.ref.level >= model.LevelThree && t.ProfileID != "" && !slices.ContainsFunc(e.Targets, func(x Target) bool { return x.ProfileID == t.ProfileID })
 			if g.r.IntN(6) == 0 {
 				e.Overflow = append(e.Overflow, len(e.Targets))
 				c.OverflowError = "too much waits"
 			} else if len(g.ids)%7 == 0 {
 				e.Undecided = append(e.Undecided, Undecided{Target: len(e.Targets), Error: event.FilterFailed + id})
+			} else if keeps && g.r.IntN(4) == 0 {
+				e.Kept = append(e.Kept, len(e.Targets))
 			}
 			e.Targets = append(e.Targets, t)
+		}
+		if len(e.Kept) > 0 && e.Event.GivenID {
+			g.kept = append(g.kept[max(0, len(g.kept)-3):], e)
 		}
 		c.Events = append(c.Events, e)
 	}
@@ -198,6 +239,9 @@ func (g *stream) settle() *Settle {
 			s.NextAt = g.now.Add(time.Duration(g.r.IntN(1000)) * time.Millisecond)
 			if g.r.IntN(2) == 0 { // far enough to be hastened, and often shared
 				s.NextAt = g.now.Add(time.Hour).Truncate(time.Minute)
+			}
+			if g.ref.level >= model.LevelThree && g.r.IntN(3) == 0 {
+				s.Throttled = Throttling{Attempts: 1 + g.r.IntN(3), Start: c.At}
 			}
 		}
 		if s.Status == event.StatusDead {
@@ -283,26 +327,37 @@ func openTest(t *testing.T, o Options) *Store {
 // TestStore_model runs random commands against the reference, over stores that
 // flush, restart, snapshot and restore at random. It checks the invariants of
 // DESIGN.md by equality with the reference and between replicas.
+// Most streams start at the current feature level. Those of old data start at
+// level 0 and are raised step by step.
 //
-//test:long seed[0-4]
+//test:long seed[0-4](_old)?
 func TestStore_model(t *testing.T) {
 	t.Parallel()
-	t.Run("short", func(t *testing.T) {
-		t.Parallel()
-		runModel(t, 0, 3000)
-	})
-	for seed := range uint64(5) {
-		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
+	for _, tc := range []struct {
+		name    string
+		seed    uint64
+		n, stay int // see stream.stay
+	}{
+		{"short", 4, 800, 0},
+		{"short few ids", 0, 400, 0},
+		{"short old", 3, 420, 70},
+		{"seed0", 0, modelCommands, 0},
+		{"seed1 old", 1, modelCommands, modelCommands / 12},
+		{"seed2", 2, modelCommands, 0},
+		{"seed3 old", 3, modelCommands, modelCommands / 6},
+		{"seed4", 4, modelCommands, 0},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
-			runModel(t, seed, modelCommands)
+			runModel(t, tc.seed, tc.n, tc.stay)
 		})
 	}
 }
 
-func runModel(t *testing.T, seed uint64, n int) {
+func runModel(t *testing.T, seed uint64, n, stay int) {
 	t.Helper()
 	limits := Limits{Receipts: 12, EventIDs: []int{3, 6, 12, 40, 70}[seed%5], DeadLetters: 7}
-	g := &stream{r: rand.New(rand.NewPCG(seed, 1)), now: testEpoch, raise: []int{300, 2000, 12_000, 900, 0}[seed%5]}
+	g := &stream{r: rand.New(rand.NewPCG(seed, 1)), now: testEpoch, stay: stay}
 	chaos := rand.New(rand.NewPCG(seed, 2))
 	ref := newReference(limits)
 	path := filepath.Join(t.TempDir(), "a.db")
@@ -373,6 +428,9 @@ func runModel(t *testing.T, seed uint64, n int) {
 		}
 	}
 	sameDigest(t, a, b)
+	if a.Level() != model.FeatureLevel {
+		t.Errorf("the stream ends at feature level %d, not at the current one", a.Level())
+	}
 	pending := 0
 	for _, d := range ref.deliveries {
 		if !d.Status.Final() {
@@ -434,7 +492,7 @@ func checkAnswer(t *testing.T, ref *reference, cmd Command, answer any) {
 	case *Raise:
 		ref.raise(c)
 	case *Remember: // the model has limits below its bounds, see TestRemember_bounds
-	case *Purge, *Erase, *Tally: // the model stays below feature level 3, see TestPurge, TestErase and TestUsage_model
+	case *Purge, *Erase, *Tally: // not in the model, see TestPurge, TestErase and TestUsage_model
 	case *Hasten:
 		want, got = answered(ref.hasten(c)), decodeAnswer(t, answer, decodeHastened)
 	case *Resend:
