@@ -94,14 +94,7 @@ type Erasure struct {
 	EventID string    // an event's ID, or the id that a CloudEvent was posted with
 	Search  string    // a complete phone number or address, or ErasureTerms.Search; as secret as a payload
 
-	terms *parsedTerms
-}
-
-// parsedTerms holds the terms of one erasure's Search, and an index of only those terms for Covers and
-// Mentions.
-type parsedTerms struct {
-	all   []mention.Term
-	index func() *mention.Index
+	terms []mention.Term // of Search
 }
 
 // NewErasure returns the erasure of an account's events that were accepted before a time. Its
@@ -111,11 +104,11 @@ func NewErasure(account string, before time.Time, eventID, search string) (*Eras
 	if search == "" {
 		return x, nil
 	}
-	all, err := parseTerms(search)
+	terms, err := parseTerms(search)
 	if err != nil {
 		return nil, err
 	}
-	x.terms = &parsedTerms{all, lazyIndex([]*Erasure{x}, []int{0})}
+	x.terms = terms
 	return x, nil
 }
 
@@ -126,10 +119,10 @@ func (x *Erasure) ByTerm() []*Erasure {
 	if x.terms == nil {
 		return []*Erasure{x}
 	}
-	xs := make([]*Erasure, len(x.terms.all))
+	xs := make([]*Erasure, len(x.terms))
 	for i := range xs {
 		one := *x
-		one.terms = &parsedTerms{x.terms.all[i : i+1], lazyIndex([]*Erasure{&one}, []int{0})}
+		one.terms = x.terms[i : i+1]
 		xs[i] = &one
 	}
 	return xs
@@ -141,27 +134,15 @@ func lazyIndex(xs []*Erasure, some []int) func() *mention.Index {
 	return sync.OnceValue(func() *mention.Index {
 		var ix mention.Index
 		for _, i := range some {
-			ix.Add(i, xs[i].terms.all)
+			ix.Add(i, xs[i].terms)
 		}
 		return &ix
 	})
 }
 
-// Covers reports whether the erasure applies to an event. Unlike a search, it looks at the whole
-// payload, longer texts included.
-func (x *Erasure) Covers(e *Event, acceptedAt time.Time) bool {
-	return e.Account == x.Account && x.reaches(e, acceptedAt) && (x.Search == "" || x.terms != nil && e.mentioned(x.terms.index()) != nil)
-}
-
 // reaches reports whether an event meets the erasure's conditions on time and EventID.
 func (x *Erasure) reaches(e *Event, acceptedAt time.Time) bool {
 	return acceptedAt.Before(x.Before) && (x.EventID == "" || x.EventID == e.ID || x.EventID == e.postedID())
-}
-
-// Mentions reports whether a text, such as a response, an error or a header, has one of the
-// terms. It is false without a Search.
-func (x *Erasure) Mentions(text string) bool {
-	return x.terms != nil && x.terms.index().Find(nil, text) != nil
 }
 
 // postedID returns the id that a CloudEvent was posted with; see cloudID.
@@ -226,6 +207,7 @@ func NewErasureSet(xs []*Erasure) *ErasureSet {
 func (s *ErasureSet) Has(account string) bool { return s != nil && s.accounts[account] != nil }
 
 // Covering returns the indexes of the erasures that cover an event, in rising order; nil if none does.
+// Unlike a search, it looks at the whole payload, longer texts included.
 func (s *ErasureSet) Covering(e *Event, acceptedAt time.Time) []int {
 	if !s.Has(e.Account) {
 		return nil

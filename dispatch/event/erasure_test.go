@@ -24,8 +24,18 @@ func erasureOf(tb testing.TB, search string) *event.Erasure {
 	return x
 }
 
+// covers reports whether x, alone in a set, applies to an event.
+func covers(x *event.Erasure, e *event.Event, acceptedAt time.Time) bool {
+	return event.NewErasureSet([]*event.Erasure{x}).Covering(e, acceptedAt) != nil
+}
+
+// mentions reports whether a text has one of the terms of x.
+func mentions(x *event.Erasure, text string) bool {
+	return event.NewErasureSet([]*event.Erasure{x}).Mentioning(x.Account, text, x.Before.Add(-1)) != nil
+}
+
 func coversPayload(x *event.Erasure, payload string) bool {
-	return x.Covers(&event.Event{Account: "acme", ID: "e", Payload: []byte(payload)}, erasedBefore.Add(-1))
+	return covers(x, &event.Event{Account: "acme", ID: "e", Payload: []byte(payload)}, erasedBefore.Add(-1))
 }
 
 func textPayload(tb testing.TB, text string) string {
@@ -102,7 +112,7 @@ func TestErasure_matchesCompleteNumbersAndAddresses(t *testing.T) {
 			x := erasureOf(t, typed)
 			for want, texts := range map[bool][]string{true: c.found, false: c.left} {
 				for _, text := range texts {
-					if x.Mentions(text) != want || coversPayload(x, textPayload(t, text)) != want {
+					if mentions(x, text) != want || coversPayload(x, textPayload(t, text)) != want {
 						t.Errorf("%q in %q: want %t", typed, text, want)
 					}
 				}
@@ -154,7 +164,7 @@ func TestErasure_coversOneAccountBeforeItsTime(t *testing.T) {
 		{"URL", "", number, event.Event{Account: "acme", Webhook: &event.Webhook{URL: "https://a.example/?to=%2B" + number}}, early, true},
 	} {
 		x, err := event.NewErasure("acme", erasedBefore, c.id, c.search)
-		if err != nil || x.Covers(&c.e, c.at) != c.want || x.Mentions(number) != (c.search != "") {
+		if err != nil || covers(x, &c.e, c.at) != c.want || mentions(x, number) != (c.search != "") {
 			t.Errorf("%s: want %t; error %v", c.name, c.want, err)
 		}
 	}
@@ -181,12 +191,12 @@ func FuzzErasure(f *testing.F) {
 	f.Add("&#", "\xff", "00 00 1234567")
 	f.Fuzz(func(t *testing.T, before, after, search string) {
 		if x, err := event.NewErasure("acme", erasedBefore, "", search); err == nil {
-			x.Mentions(before + search + after)
+			mentions(x, before+search+after)
 			coversPayload(x, before+after)
 		}
 		for _, term := range []string{"+385 91 1234567", "ann@example.com"} {
 			x, text := erasureOf(t, term), before+" ,"+term+", "+after
-			if !x.Mentions(text) || !coversPayload(x, textPayload(t, text)) || !coversPayload(x, textPayload(t, url.QueryEscape(text))) {
+			if !mentions(x, text) || !coversPayload(x, textPayload(t, text)) || !coversPayload(x, textPayload(t, url.QueryEscape(text))) {
 				t.Errorf("%q is not found in %q", term, text)
 			}
 		}
@@ -214,7 +224,7 @@ func TestErasure_matchesWholeValues(t *testing.T) {
 				"payload": {Payload: []byte(textPayload(t, text))}, "ordering key": {OrderingKey: text}, "user": {User: text}, "URL": {Webhook: &event.Webhook{URL: text}},
 			} {
 				e.Account = "acme"
-				if x.Covers(&e, time.Time{}) != want || x.Mentions(text) != want {
+				if covers(x, &e, time.Time{}) != want || mentions(x, text) != want {
 					t.Errorf("%q as %s: want %t", text, where, want)
 				}
 			}
@@ -348,7 +358,7 @@ func TestErasureSet_findsEveryErasureOfAnEvent(t *testing.T) {
 			t.Errorf("%+v: covered by %v, want %v", c.e, got, c.want)
 		}
 		for i, x := range xs {
-			if x.Covers(&c.e, c.at) != slices.Contains(c.want, i) {
+			if covers(x, &c.e, c.at) != slices.Contains(c.want, i) {
 				t.Errorf("%+v: erasure %d alone disagrees with the set", c.e, i)
 			}
 		}

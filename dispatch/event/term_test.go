@@ -93,7 +93,7 @@ func TestErasure_whiteSpace(t *testing.T) {
 		`AnnSmith`: false, `Ann Smith 2`: false, `Ann\u200bSmith`: false,
 	} {
 		e := &Event{Account: "acme", Payload: []byte(`{"name":"` + value + `"}`)}
-		if erased, found := x.Covers(e, time.Unix(0, 0)), NewTerm(typed).InEvent(e); erased != want || found != want {
+		if erased, found := NewErasureSet([]*Erasure{x}).Covering(e, time.Unix(0, 0)) != nil, NewTerm(typed).InEvent(e); erased != want || found != want {
 			t.Errorf("%s: erased %t, found %t", value, erased, found)
 		}
 	}

@@ -70,8 +70,9 @@ func (r *modelRun) erase() {
 	for _, l := range r.logs {
 		must(r, l.Erase(r.Context(), r.clock.now, []*event.Erasure{x}, nil))
 	}
+	set := event.NewErasureSet([]*event.Erasure{x})
 	for _, rec := range r.events {
-		if x.Covers(&rec.Event, rec.AcceptedAt) {
+		if set.Covering(&rec.Event, rec.AcceptedAt) != nil {
 			rec.Erase()
 			for i := range rec.Deliveries[0].Attempts {
 				rec.Deliveries[0].Attempts[i].Erase()
