@@ -17,7 +17,6 @@ import (
 const (
 	DefaultMaxEventBytes = 256 << 10 // one event with its payload
 	MaxEventBytes        = 1 << 20   // hard bound of the setting
-	DefaultMaxBodyBytes  = 4 << 20   // one request
 	MaxBatchEvents       = 1000      // events in one request
 	MaxIDLength          = 255       // eventId
 	MaxFieldLength       = 255       // every other string member

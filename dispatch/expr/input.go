@@ -45,9 +45,6 @@ const (
 // earlier release, or 0 if none has.
 func (in *Input) Revision() int { return in.revision }
 
-// Revised reports whether Revision is not 0.
-func (in *Input) Revised() bool { return in.revision > 0 }
-
 func (in *Input) revise(revision int) { in.revision = max(in.revision, revision) }
 
 // reach notes how far the evaluation under way has come, and reports whether it may go on.

@@ -138,8 +138,8 @@ func TestTransform_results(t *testing.T) {
 		wantError(t, c.source, x.Check(), "")
 		for range 10 {
 			in := posted(payload)
-			if got, err := x.Run(in); string(got) != c.want || in.Revised() != c.revised {
-				t.Errorf("%s: %s, %v; revised %t", c.source, got, err, in.Revised())
+			if got, err := x.Run(in); string(got) != c.want || (in.Revision() > 0) != c.revised {
+				t.Errorf("%s: %s, %v; revised %t", c.source, got, err, in.Revision() > 0)
 				break
 			}
 		}

@@ -79,6 +79,3 @@ func (t *Transform) RevisionID(id string, revision int) string {
 	}
 	return t.WebhookID(id)
 }
-
-// RevisedID is RevisionID for the revision of release 0.3.
-func (t *Transform) RevisedID(id string) string { return t.RevisionID(id, keptDigits) }

@@ -91,9 +91,6 @@ func (m *manifest) missed(upto time.Time, ahead map[string]time.Time) (last time
 	return last
 }
 
-// DropUnerased calls DropMissed with no accounts that are ahead.
-func (l *Log) DropUnerased(erased time.Time) error { return l.DropMissed(erased, nil) }
-
 // DropMissed removes history that may have missed an erasure whose search term is already deleted. erased and
 // ahead describe, as for Erased, the erasures that all members have finished; Hide must have been given the
 // others. If this log has not finished them, DropMissed removes every segment with an earlier event, unless the
@@ -119,13 +116,8 @@ func (l *Log) DropMissed(erased time.Time, ahead map[string]time.Time) (err erro
 	return l.Erased(erased, ahead)
 }
 
-// Covered calls found for the events that an erasure would erase, for some more than once.
-func (l *Log) Covered(ctx context.Context, x *event.Erasure, found func(event.Ref)) error {
-	return l.CoveredBy(ctx, []*event.Erasure{x}, func(_ int, ref event.Ref) { found(ref) })
-}
-
-// CoveredBy is Covered for several erasures in one pass. It calls found with the index of each erasure that covers
-// an event.
+// CoveredBy calls found, in one pass, for the events that xs would erase, with the index of each erasure that
+// covers one. It may do so more than once.
 func (l *Log) CoveredBy(ctx context.Context, xs []*event.Erasure, found func(x int, ref event.Ref)) error {
 	if err := l.write(); err != nil {
 		return err

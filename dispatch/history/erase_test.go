@@ -47,7 +47,7 @@ func TestLog_Erase(t *testing.T) {
 	must(t, os.WriteFile(l.opts.Path+asideSuffix+"1", []byte(number), 0o600))
 	xs := erasure(t, "", "+49 155 00000007")
 	var covered, erased []string
-	must(t, l.Covered(t.Context(), xs[0], func(ref event.Ref) { covered = append(covered, ref.EventID) }))
+	must(t, l.CoveredBy(t.Context(), xs, func(_ int, ref event.Ref) { covered = append(covered, ref.EventID) }))
 
 	l.Hide(epoch, xs)
 	wantErased(t, l, "e7", true)
@@ -74,7 +74,7 @@ func TestLog_Erase(t *testing.T) {
 	}
 	wantErased(t, l, "echo", false)
 
-	must(t, peer.DropUnerased(epoch.Add(time.Hour)), l.DropUnerased(epoch))
+	must(t, peer.DropMissed(epoch.Add(time.Hour), nil), l.DropMissed(epoch, nil))
 	if inFiles(t, peer, number) {
 		t.Error("a node that missed the erasure still has it")
 	}
