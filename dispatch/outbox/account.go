@@ -87,7 +87,6 @@ func (st *state) dropLane(l *lane) {
 // count adds n deliveries like r to the pending totals.
 func (st *state) count(r *row, n int) {
 	st.pending += n
-	st.pendingBytes += n * r.ev.size.int()
 	a := st.account(r.lane.key.Account)
 	st.spread.move(a.pending, a.pending+n)
 	a.pending += n

@@ -78,7 +78,7 @@ func TestRetain(t *testing.T) {
 			t.Errorf("%s (-want +got):\n%s", tc.name, diff)
 		}
 		got := d.s.Stats()
-		if got.DeadLetters != len(tc.want) || got.DeadBytes != int64(size*len(tc.want)) || got.DeadForgotten != uint64(3-len(tc.want)) {
+		if got.DeadLetters != len(tc.want) || got.DeadBytes != int64(size*len(tc.want)) || d.forgotten() != uint64(3-len(tc.want)) {
 			t.Errorf("%s: %+v", tc.name, got)
 		}
 		if d.s.Retention() != r {
@@ -209,4 +209,12 @@ func TestStore_DeadWindow(t *testing.T) {
 	if w := d.s.DeadWindow(at); w.Short() {
 		t.Errorf("when what went would be too old: %+v", w)
 	}
+}
+
+// forgotten is how many dead letters the metrics count as removed, for any reason.
+func (d *driver) forgotten() (n uint64) {
+	for why := range d.s.st.dead.forgot {
+		n += d.s.forgotten(forgetReason(why))
+	}
+	return n
 }

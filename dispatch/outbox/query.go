@@ -226,17 +226,14 @@ func (s *Store) Claimed(partition int) model.Assignment {
 
 // Stats are the figures of a Store at one instant.
 type Stats struct {
-	AppliedIndex  uint64
-	FlushedIndex  uint64 // the file is complete up to here
-	Pending       int    // pending deliveries, taken ones included
-	PendingBytes  int    // their payloads, counted once per destination
-	DeadLetters   int
-	DeadBytes     int64  // as Retention counts them
-	DeadForgotten uint64 // since the start of this process
-	Receipts      int
-	Lanes         int
-	MemoryBytes   int // heavy parts held in memory
-	DirtyBytes    int // the part that is not on disk yet
+	AppliedIndex uint64
+	FlushedIndex uint64 // the file is complete up to here
+	Pending      int    // pending deliveries, taken ones included
+	DeadLetters  int
+	DeadBytes    int64 // as Retention counts them
+	Receipts     int
+	Lanes        int
+	MemoryBytes  int // heavy parts held in memory
 }
 
 // Stats returns the current figures.
@@ -244,12 +241,9 @@ func (s *Store) Stats() Stats {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	t := Stats{
-		AppliedIndex: s.st.applied, FlushedIndex: s.flushed, Pending: s.st.pending, PendingBytes: s.st.pendingBytes,
+		AppliedIndex: s.st.applied, FlushedIndex: s.flushed, Pending: s.st.pending,
 		DeadLetters: s.st.dead.count, DeadBytes: s.st.dead.bytes, Receipts: s.st.remembered(),
-		MemoryBytes: s.st.hotBytes, DirtyBytes: s.st.dirtyBytes,
-	}
-	for _, n := range s.st.dead.forgot {
-		t.DeadForgotten += n
+		MemoryBytes: s.st.hotBytes,
 	}
 	for p := range s.st.lanes {
 		t.Lanes += len(s.st.lanes[p])

@@ -173,10 +173,9 @@ type state struct {
 	journal journal
 	outages *outage.Tracker
 
-	pending      int
-	pendingBytes int // payload
-	spread       spread
-	hotBytes     int
+	pending  int
+	spread   spread
+	hotBytes int
 
 	// What the next flush looks at.
 	dirtyRows     []*row

@@ -490,7 +490,7 @@ func TestStore_deadLettersAreBounded(t *testing.T) {
 	if !ok || err != nil || dl.Status != event.StatusDead || dl.Attempt != 21 || string(dl.Event.Payload) != "{}" {
 		t.Errorf("the youngest: %+v, %v, %v", dl, ok, err)
 	}
-	if got := d.s.Stats().DeadForgotten; got != 1 {
+	if got := d.forgotten(); got != 1 {
 		t.Errorf("forgotten: got %d, want 1", got)
 	}
 }
