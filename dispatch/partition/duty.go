@@ -1,7 +1,6 @@
 package partition
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -12,10 +11,9 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// Defaults of DutyOptions.
 const (
-	DefaultInterval       = 200 * time.Millisecond
-	DefaultProposeTimeout = 5 * time.Second
+	checkInterval  = 200 * time.Millisecond // between two checks of the table
+	proposeTimeout = 5 * time.Second
 )
 
 // Members lists the nodes as the leader sees them: every node that may still
@@ -50,21 +48,17 @@ type DutyOptions struct {
 	// time.
 	Holders Holders
 
-	Interval       time.Duration         // between two checks; 0: DefaultInterval
-	ProposeTimeout time.Duration         // 0: DefaultProposeTimeout
-	Logger         hclog.Logger          // nil: none
-	Registerer     prometheus.Registerer // nil: none
+	Logger     hclog.Logger          // nil: none
+	Registerer prometheus.Registerer // nil: none
 }
 
 func (o *DutyOptions) validate() error {
 	switch {
 	case o.Members == nil, o.Tables == nil, o.Proposer == nil:
 		return errors.New("partition: DutyOptions lacks a collaborator")
-	case o.Interval < 0, o.ProposeTimeout < 0, o.LeaseTTL < 0:
-		return errors.New("partition: DutyOptions must not be negative")
+	case o.LeaseTTL < 0:
+		return errors.New("partition: DutyOptions.LeaseTTL must not be negative")
 	}
-	o.Interval = cmp.Or(o.Interval, DefaultInterval)
-	o.ProposeTimeout = cmp.Or(o.ProposeTimeout, DefaultProposeTimeout)
 	if o.Logger == nil {
 		o.Logger = hclog.NewNullLogger()
 	}
@@ -96,7 +90,7 @@ func (d *Duty) Name() string { return "partitions" }
 // starts from the table as it is then.
 func (d *Duty) Run(ctx context.Context, term uint64) error {
 	log := d.log.With("term", term)
-	tick := time.NewTicker(d.opts.Interval)
+	tick := time.NewTicker(checkInterval)
 	defer tick.Stop()
 	h := newHandovers(d.opts.Holders, d.opts.LeaseTTL)
 	defer h.askers.Wait()
@@ -136,7 +130,7 @@ func (d *Duty) propose(ctx context.Context, log hclog.Logger, prev, next model.P
 	if next == prev {
 		return nil // INV partition-idle-writes-nothing: a cluster in which nothing changes writes nothing
 	}
-	ctx, cancel := context.WithTimeout(ctx, d.opts.ProposeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, proposeTimeout)
 	defer cancel()
 	if err := d.opts.Proposer.SetPartitions(ctx, prev.Version, next); err != nil {
 		return err

@@ -98,7 +98,7 @@ func TestDutyWritesOnlyChanges(t *testing.T) {
 			t.Errorf("%d proposals in %d looks, version %d; want one proposal", proposals, looks, version)
 		}
 		g.set(func() { g.members = live("n1", "n2") })
-		time.Sleep(DefaultInterval)
+		time.Sleep(checkInterval)
 		synctest.Wait()
 		if proposals, _, version := g.seen(); proposals != 2 || version != 2 {
 			t.Errorf("%d proposals, version %d after a node left, want 2 and 2", proposals, version)
@@ -115,7 +115,7 @@ func TestDutyLooksWhenTold(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		changed := make(chan struct{}, 1)
 		g := &group{}
-		stop := start(t, g, DutyOptions{Interval: time.Hour, Changed: changed})
+		stop := start(t, g, DutyOptions{Changed: changed})
 		synctest.Wait()
 		g.set(func() { g.members = live("n1") })
 		changed <- struct{}{}
@@ -151,7 +151,7 @@ func TestDutyReadsAgainAfterFailures(t *testing.T) {
 					return c.lose, model.Errorf(c.code, "as the test wants it")
 				}
 				stop := start(t, g, DutyOptions{})
-				time.Sleep(10 * DefaultInterval)
+				time.Sleep(10 * checkInterval)
 				if proposals, _, version := g.seen(); proposals != c.proposals || version != 1 {
 					t.Errorf("%d proposals, version %d; want %d and 1", proposals, version, c.proposals)
 				}
@@ -172,7 +172,7 @@ func TestDutyMeetsAnotherLeader(t *testing.T) {
 			return false, nil
 		}
 		stop := start(t, g, DutyOptions{})
-		time.Sleep(5 * DefaultInterval)
+		time.Sleep(5 * checkInterval)
 		if proposals, _, version := g.seen(); proposals != 2 || version != 2 || counts(g.Table())["n2"] != 32 {
 			t.Errorf("%d proposals, version %d, owners %v", proposals, version, counts(g.Table()))
 		}
@@ -190,7 +190,7 @@ func TestDutyBoundsAProposal(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		ctx, cancel := context.WithTimeout(t.Context(), 3*DefaultProposeTimeout-time.Second)
+		ctx, cancel := context.WithTimeout(t.Context(), 3*proposeTimeout-time.Second)
 		defer cancel()
 		if err := d.Run(ctx, 1); err != nil {
 			t.Error(err)
@@ -217,12 +217,10 @@ func TestDutyOptions(t *testing.T) {
 	g := &group{}
 	ok := DutyOptions{Members: g, Tables: g, Proposer: g}
 	for name, change := range map[string]func(*DutyOptions){
-		"no members":       func(o *DutyOptions) { o.Members = nil },
-		"no tables":        func(o *DutyOptions) { o.Tables = nil },
-		"no proposer":      func(o *DutyOptions) { o.Proposer = nil },
-		"negative lease":   func(o *DutyOptions) { o.LeaseTTL = -1 },
-		"negative wait":    func(o *DutyOptions) { o.Interval = -1 },
-		"negative timeout": func(o *DutyOptions) { o.ProposeTimeout = -1 },
+		"no members":     func(o *DutyOptions) { o.Members = nil },
+		"no tables":      func(o *DutyOptions) { o.Tables = nil },
+		"no proposer":    func(o *DutyOptions) { o.Proposer = nil },
+		"negative lease": func(o *DutyOptions) { o.LeaseTTL = -1 },
 	} {
 		o := ok
 		change(&o)

@@ -281,7 +281,6 @@ func TestNewSender_refuses(t *testing.T) {
 		"encoding":        {Guard: g, Renewals: r, HMACEncoding: "base32"},
 		"user agent":      {Guard: g, Renewals: r, UserAgent: "a\nb"},
 		"tokens":          {Guard: g, Renewals: r, MaxTokens: -1},
-		"duration":        {Guard: g, Renewals: r, MaxAttemptDuration: -1},
 	} {
 		if _, err := NewSender(o); err == nil {
 			t.Errorf("%s: no error", name)

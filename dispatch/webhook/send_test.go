@@ -38,10 +38,10 @@ func TestSend_badReceivers(t *testing.T) {
 		{name: "speaks no HTTP", answer: answerOf{Raw: "220 mail.example ESMTP\r\n"}, class: ClassTemporary, text: "the response is not valid HTTP, or its headers exceed 32 KiB"},
 		{name: "headers within the limit", answer: answerOf{Header: http.Header{"X-Big": {strings.Repeat("x", maxHeaderBytes-200)}}}, class: ClassOK, status: 200},
 		{name: "headers too large", answer: answerOf{Header: http.Header{"X-Big": {strings.Repeat("x", maxHeaderBytes)}}}, class: ClassTemporary, text: "the response is not valid HTTP, or its headers exceed 32 KiB"},
-		{name: "drips a header", answer: answerOf{DripHeader: true, Drip: time.Second}, class: ClassTemporary, text: "the attempt took too long", after: DefaultMaxAttemptDuration},
+		{name: "drips a header", answer: answerOf{DripHeader: true, Drip: time.Second}, class: ClassTemporary, text: "the attempt took too long", after: maxAttemptDuration},
 		{name: "drips a header too slowly", answer: answerOf{DripHeader: true, Drip: gap + time.Second}, class: ClassTemporary, text: "timeout while reading the response", after: gap},
 		{name: "drips a body that decides nothing", answer: answerOf{Drip: 100 * time.Millisecond}, class: ClassOK, status: 200, after: drainTimeout},
-		{name: "drips a body that decides", answer: answerOf{Drip: time.Second}, body: "ok", class: ClassTemporary, status: 200, text: "the attempt took too long", after: DefaultMaxAttemptDuration},
+		{name: "drips a body that decides", answer: answerOf{Drip: time.Second}, body: "ok", class: ClassTemporary, status: 200, text: "the attempt took too long", after: maxAttemptDuration},
 		{name: "drips a body with long pauses", answer: answerOf{Drip: gap + time.Second}, body: "ok", class: ClassTemporary, status: 200, text: "timeout while reading the response", after: gap},
 		{name: "drips and gets through", answer: answerOf{Body: []byte("it is ok"), Drip: gap - time.Second}, body: "ok", class: ClassOK, status: 200, after: 8 * (gap - time.Second)},
 		{name: "breaks off", answer: answerOf{Body: []byte("ok"), Truncate: true}, body: "ok", class: ClassTemporary, status: 200, text: "connection closed by the server during the response"},
@@ -88,10 +88,12 @@ func TestSend_maxAttemptDuration(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		r := newMemory(t)
-		s := newSender(t, r, func(o *SenderOptions) { o.MaxAttemptDuration = 5 * time.Second })
-		r.Script(answerOf{Delay: 5*time.Second - 1}, answerOf{Delay: 5*time.Second + 1})
-		wantClass(t, send(t, s, destination(r)), ClassOK)
-		wantError(t, send(t, s, destination(r)), ClassTemporary, "the attempt took too long")
+		s := newSender(t, r)
+		d := destination(r)
+		d.ReadTimeout = 2 * maxAttemptDuration
+		r.Script(answerOf{Delay: maxAttemptDuration - 1}, answerOf{Delay: maxAttemptDuration + 1})
+		wantClass(t, send(t, s, d), ClassOK)
+		wantError(t, send(t, s, d), ClassTemporary, "the attempt took too long")
 	})
 }
 

@@ -31,11 +31,11 @@ const (
 	// them by its own.
 	DefaultMaxConnections = 4096
 	DefaultMaxSessions    = 16_384
-	// DefaultMaxAttemptDuration is the sum of the longest connectTimeout and
-	// the longest readTimeout of the contract. It ends what sends a byte now
-	// and then for ever.
-	DefaultMaxAttemptDuration = 2 * time.Minute
 )
+
+// maxAttemptDuration bounds one Send, all included. It is the sum of the longest connectTimeout and the longest
+// readTimeout of the contract, and ends what sends a byte now and then for ever.
+const maxAttemptDuration = 2 * time.Minute
 
 // The fractions 1/n of the processors that TLS handshakes and compressed responses may use.
 const handshakeShare, unpackShare = 2, 2
@@ -58,8 +58,7 @@ type SenderOptions struct {
 	// Now is the time in signatures, and the one that a Retry-After date is compared with; nil: time.Now.
 	Now func() time.Time
 
-	MaxTokens          int           // access tokens kept; 0: DefaultMaxTokens
-	MaxAttemptDuration time.Duration // of one Send, all included; 0: DefaultMaxAttemptDuration
+	MaxTokens int // access tokens kept; 0: DefaultMaxTokens
 	// MaxConnections is the number of open connections above which idle ones are closed.
 	// A request never waits for it. 0: DefaultMaxConnections.
 	MaxConnections int
@@ -78,7 +77,7 @@ func (o *SenderOptions) validate() error {
 	if o.Guard == nil || o.Renewals == nil {
 		return errors.New("webhook: SenderOptions.Guard and Renewals are required")
 	}
-	if o.MaxTokens < 0 || o.MaxAttemptDuration < 0 || o.MaxConnections < 0 || o.MaxSessions < 0 {
+	if o.MaxTokens < 0 || o.MaxConnections < 0 || o.MaxSessions < 0 {
 		return errors.New("webhook: SenderOptions must not be negative")
 	}
 	if o.HMACHeader != "" && !model.ValidHeader(o.HMACHeader, "") || model.ReservedHeader(o.HMACHeader) {
@@ -98,7 +97,6 @@ func (o *SenderOptions) validate() error {
 	o.MaxConnections = cmp.Or(o.MaxConnections, DefaultMaxConnections)
 	o.MaxSessions = cmp.Or(o.MaxSessions, DefaultMaxSessions)
 	o.MaxTokens = cmp.Or(o.MaxTokens, DefaultMaxTokens)
-	o.MaxAttemptDuration = cmp.Or(o.MaxAttemptDuration, DefaultMaxAttemptDuration)
 	if o.Drill == nil {
 		o.Drill = func() bool { return false }
 	}
@@ -219,7 +217,7 @@ func (s *Sender) begin() bool {
 }
 
 // Send makes one attempt and says what came of it. It does not take longer
-// than MaxAttemptDuration and never panics on what is configured. When ctx ends
+// than maxAttemptDuration and never panics on what is configured. When ctx ends
 // it the result is ClassTemporary, without a status.
 func (s *Sender) Send(ctx context.Context, r *Request) Result {
 	started := time.Now()
@@ -247,7 +245,7 @@ func (s *Sender) send(ctx context.Context, r *Request) Result {
 	}
 	// INV webhook-bounded-attempt: whatever the receiver does, the attempt ends, and has read
 	// no more than the limits say.
-	p.ends = time.Now().Add(s.opts.MaxAttemptDuration)
+	p.ends = time.Now().Add(maxAttemptDuration)
 	if r.Destination.Auth == nil || r.Destination.Auth.Type != model.CredentialsOAuth {
 		return s.post(ctx, r, p, model.Secret{})
 	}
