@@ -128,7 +128,7 @@ func TestUpkeep_severalGroups(t *testing.T) {
 		w.bury("p", 90)
 		w.grow(gs, 2)
 		for g := range 2 {
-			u, err := NewUpkeep(UpkeepOptions{Groups: gs.Set, Group: g, Retention: outbox.Retention{Age: time.Hour, Bytes: 1 << 30, Count: 100}})
+			u, err := w.newUpkeep(UpkeepOptions{Groups: gs.Set, Group: g, Retention: outbox.Retention{Age: time.Hour, Bytes: 1 << 30, Count: 100}})
 			if err != nil {
 				w.t.Fatal(err)
 			}

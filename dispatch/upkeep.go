@@ -36,7 +36,7 @@ const (
 	advanceRounds = 3
 )
 
-// UpkeepOptions of NewUpkeep. Groups is required.
+// UpkeepOptions of NewUpkeep. Groups, Disabled, Deleted and Orphaned are required.
 type UpkeepOptions struct {
 	// Groups are all event groups, which share Retention and EventIDs. Group is the number of the one to keep.
 	Groups *outbox.Set
@@ -45,12 +45,12 @@ type UpkeepOptions struct {
 	Retention outbox.Retention
 	// EventIDs is how many settled event ids are remembered; 0: unchanged.
 	EventIDs int
-	// Disabled reports whether an account is, which makes its replay jobs wait. nil: none is.
+	// Disabled reports whether an account is, which makes its replay jobs wait.
 	Disabled func(account string) bool
-	// Deleted returns those accounts that are certainly deleted. nil: none is.
+	// Deleted returns those accounts that are certainly deleted.
 	Deleted func(ctx context.Context, accounts []string) ([]string, error)
 	// Orphaned says why a dead letter cannot be sent: as Dispatcher.Orphaned does, or because its filter does not pass
-	// it. Replay jobs skip such dead letters. nil: all can be sent.
+	// it. Replay jobs skip such dead letters.
 	Orphaned func(context.Context, *outbox.Delivery) (string, error)
 	Now      func() time.Time // the cluster's time; nil: time.Now
 	Logger   hclog.Logger     // nil: none
@@ -77,8 +77,8 @@ type Upkeep struct {
 
 // NewUpkeep checks the options. Nothing runs before Run.
 func NewUpkeep(o UpkeepOptions) (*Upkeep, error) {
-	if o.Groups == nil {
-		return nil, errors.New("dispatch: UpkeepOptions.Groups is required")
+	if o.Groups == nil || o.Disabled == nil || o.Deleted == nil || o.Orphaned == nil {
+		return nil, errors.New("dispatch: UpkeepOptions lacks a collaborator")
 	}
 	if o.Now == nil {
 		o.Now = time.Now
@@ -140,7 +140,7 @@ func (u *Upkeep) look(ctx context.Context) error {
 		if job.Filter.Walks() || job.Tally == event.TallyDue {
 			continue // it needs the history of all nodes, see package query
 		}
-		if u.opts.Disabled != nil && u.opts.Disabled(job.Account) {
+		if u.opts.Disabled(job.Account) {
 			continue
 		}
 		id := job.Account + "/" + job.ID
@@ -193,7 +193,7 @@ func (u *Upkeep) advanceRetries(ctx context.Context) error {
 // purge removes dead letters and replay jobs of deleted accounts, a command's worth at each look.
 func (u *Upkeep) purge(ctx context.Context) error {
 	now := u.opts.Now()
-	if u.opts.Deleted == nil || now.Sub(u.purged).Abs() < purgeInterval {
+	if now.Sub(u.purged).Abs() < purgeInterval {
 		return nil
 	}
 	asking, cancel := context.WithTimeout(ctx, proposeTimeout)
@@ -243,9 +243,6 @@ func (u *Upkeep) replay(ctx context.Context, job *event.ReplayJob, l *rate.Limit
 // are in neither list and stay for a recovery, unless the job was started for a deleted profile: such a job
 // has no other purpose than to drop them.
 func (u *Upkeep) splitOrphaned(ctx context.Context, job *event.ReplayJob, ids []string) (send, drop []string, _ error) {
-	if u.opts.Orphaned == nil {
-		return ids, nil, nil
-	}
 	for _, id := range ids {
 		d, held, err := u.store.Delivery(id)
 		why := ""

@@ -20,16 +20,20 @@ import (
 
 var testRetention = outbox.Retention{Age: 24 * time.Hour, Bytes: 1 << 30, Count: 100_000}
 
+// newUpkeep is NewUpkeep with the world's config and dispatcher.
+func (w *world) newUpkeep(o UpkeepOptions) (*Upkeep, error) {
+	o.Disabled = func(account string) bool { return w.d != nil && w.d.accountDisabled(account) }
+	o.Deleted = func(_ context.Context, accounts []string) ([]string, error) {
+		return slices.DeleteFunc(accounts, func(a string) bool { _, err := w.config.ReadAccount(a); return err == nil }), nil
+	}
+	o.Orphaned = func(_ context.Context, d *outbox.Delivery) (string, error) { return w.d.Orphaned(d), nil }
+	return NewUpkeep(o)
+}
+
 // lead runs the upkeep as the leader of a term; the result ends the term.
 func (w *world) lead(term uint64) (resign func()) {
 	w.t.Helper()
-	u, err := NewUpkeep(UpkeepOptions{Groups: outbox.Single(w.store, w.group), Retention: testRetention, Disabled: func(account string) bool {
-		return w.d != nil && w.d.accountDisabled(account)
-	}, Deleted: func(_ context.Context, accounts []string) ([]string, error) {
-		return slices.DeleteFunc(accounts, func(a string) bool { _, err := w.config.ReadAccount(a); return err == nil }), nil
-	}, Orphaned: func(_ context.Context, d *outbox.Delivery) (string, error) {
-		return w.d.Orphaned(d), nil
-	}})
+	u, err := w.newUpkeep(UpkeepOptions{Groups: outbox.Single(w.store, w.group), Retention: testRetention})
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -254,7 +258,7 @@ func TestUpkeep_eventIDs(t *testing.T) {
 	bubble(t, func(w *world) {
 		t := w.t
 		w.start()
-		u, err := NewUpkeep(UpkeepOptions{Groups: outbox.Single(w.store, w.group), Retention: testRetention, EventIDs: 7_000_000})
+		u, err := w.newUpkeep(UpkeepOptions{Groups: outbox.Single(w.store, w.group), Retention: testRetention, EventIDs: 7_000_000})
 		if err != nil {
 			t.Fatal(err)
 		}
