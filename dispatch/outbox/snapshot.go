@@ -220,21 +220,3 @@ func readEntries(tx *bolt.Tx, h *hashReader, files *idsMaker) (done bool, err er
 	}
 	return false, nil
 }
-
-// Digest is the SHA-256 of the logical content. Replicas that applied the same
-// commands have the same digest, regardless of flushes.
-func (s *Store) Digest() ([32]byte, error) {
-	s.flushMu.Lock()
-	defer s.flushMu.Unlock()
-	var sum [32]byte
-	if err := s.flushLocked(); err != nil {
-		return sum, err
-	}
-	h := sha256.New()
-	err := s.db.View(func(tx *bolt.Tx) error {
-		w := bufio.NewWriterSize(h, 64<<10)
-		return errors.Join(writeContent(w, tx, false), w.Flush())
-	})
-	h.Sum(sum[:0])
-	return sum, err
-}

@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -91,22 +92,16 @@ func (o *Options) validate() error {
 	if o.MemoryBytes < 0 || o.FlushInterval < 0 || o.Limits.Receipts < 0 || o.Limits.EventIDs < 0 || o.Limits.DeadLetters < 0 || o.TableIDs < 0 {
 		return errors.New("outbox: Options must not be negative")
 	}
-	setDefault(&o.MemoryBytes, DefaultMemoryBytes)
-	setDefault(&o.FlushInterval, DefaultFlushInterval)
-	setDefault(&o.Limits.Receipts, MaxReceipts)
-	setDefault(&o.Limits.EventIDs, DefaultEventIDs)
-	setDefault(&o.Limits.DeadLetters, MaxDeadLetters)
-	setDefault(&o.TableIDs, DefaultTableIDs)
+	o.MemoryBytes = cmp.Or(o.MemoryBytes, DefaultMemoryBytes)
+	o.FlushInterval = cmp.Or(o.FlushInterval, DefaultFlushInterval)
+	o.Limits.Receipts = cmp.Or(o.Limits.Receipts, MaxReceipts)
+	o.Limits.EventIDs = cmp.Or(o.Limits.EventIDs, DefaultEventIDs)
+	o.Limits.DeadLetters = cmp.Or(o.Limits.DeadLetters, MaxDeadLetters)
+	o.TableIDs = cmp.Or(o.TableIDs, DefaultTableIDs)
 	if o.Logger == nil {
 		o.Logger = hclog.NewNullLogger()
 	}
 	return nil
-}
-
-func setDefault[T int | time.Duration](v *T, d T) {
-	if *v == 0 {
-		*v = d
-	}
 }
 
 // Store is the replicated state of deliveries: the state machine of an event
