@@ -66,9 +66,9 @@ func TestFilter(t *testing.T) {
 	for _, c := range filters {
 		f := NewFilter(c.source)
 		wantError(t, c.source, f.Check(), "")
-		passes, err := f.Passes(NewInput(report()))
+		passes, err := f.Passes(inputOf(report()))
 		wantError(t, c.source, err, c.err)
-		if why := f.Explain(NewInput(report())); passes != c.passes || passes != (why == "") {
+		if why := f.Explain(inputOf(report())); passes != c.passes || passes != (why == "") {
 			t.Errorf("%s: passes %t, because it %q", c.source, passes, why)
 		}
 	}
@@ -80,7 +80,7 @@ func TestFilter_explain(t *testing.T) {
 		`payload.status.groupName == "DELIVERED" && event.resource == "Shop"`: `is false; payload.status.groupName is "REJECTED"; event.resource is "Shop"`,
 		`payload.cost.net > 1 || payload.cost.net < 0`:                        `is false (no such key: cost); payload.cost.net is missing`,
 	} {
-		if got := NewFilter(source).Explain(NewInput(report())); got != want {
+		if got := NewFilter(source).Explain(inputOf(report())); got != want {
 			t.Errorf("%s: %s", source, got)
 		}
 	}
@@ -98,7 +98,7 @@ func TestUnquoted(t *testing.T) {
 		`event.receivedAt.getHours(payload.to + "x") == 1`: "a function cannot use a value",
 		`payload.to.substring(int(payload.to)) == ""`:      "a function cannot use a value",
 	} {
-		_, err := NewFilter(source).Passes(NewInput(report()))
+		_, err := NewFilter(source).Passes(inputOf(report()))
 		if err == nil {
 			t.Fatalf("%s does not fail", source)
 		}
@@ -184,7 +184,7 @@ func TestTransform(t *testing.T) {
 		for i := 0; i < 20 && (i == 0 || !t.Failed()); i++ {
 			x := NewTransform(c.source)
 			ids[x.WebhookID("d1")] = true
-			got, err := x.Apply(report())
+			got, err := x.Run(inputOf(report()))
 			wantError(t, c.source, err, c.err)
 			if string(got) != c.want {
 				t.Errorf("%s: %s", c.source, got)
@@ -199,10 +199,10 @@ func TestTransform(t *testing.T) {
 func TestTransform_resultSize(t *testing.T) {
 	t.Parallel()
 	for over, want := range []string{"", "larger than"} {
-		_, err := NewTransform(`[payload.s]`).Apply(&event.Event{Payload: fmt.Appendf(nil, `{"s":%q}`, strings.Repeat("a", MaxResultBytes-4+over))})
+		_, err := NewTransform(`[payload.s]`).Run(inputOf(&event.Event{Payload: fmt.Appendf(nil, `{"s":%q}`, strings.Repeat("a", MaxResultBytes-4+over))}))
 		wantError(t, "[payload.s]", err, want)
 	}
-	_, err := NewTransform(`[1]` + strings.Repeat(".map(x, [x, x])", 40)).Apply(report())
+	_, err := NewTransform(`[1]` + strings.Repeat(".map(x, [x, x])", 40)).Run(inputOf(report()))
 	wantError(t, "shared items", err, "larger than")
 }
 
@@ -243,10 +243,10 @@ var expensive = []string{
 func TestCost(t *testing.T) {
 	t.Parallel()
 	for _, source := range expensive {
-		_, err := NewFilter(source).Passes(NewInput(large()))
+		_, err := NewFilter(source).Passes(inputOf(large()))
 		wantError(t, source, err, "more than 50000 steps")
 	}
-	in, f := NewInput(large()), NewFilter(`payload.s.contains("b") || payload.l.exists(x, x == 2)`)
+	in, f := inputOf(large()), NewFilter(`payload.s.contains("b") || payload.l.exists(x, x == 2)`)
 	for in.Cost() <= MaxEventCost {
 		if passes, err := f.Passes(in); passes || in.Cost() == 0 {
 			t.Fatalf("passes at a cost of %d: %v", in.Cost(), err)
@@ -261,7 +261,7 @@ func BenchmarkExpensive(b *testing.B) {
 		f, e := NewFilter(source), large()
 		b.Run(fmt.Sprint(i), func(b *testing.B) {
 			for b.Loop() {
-				f.Passes(NewInput(e))
+				f.Passes(inputOf(e))
 			}
 		})
 	}
@@ -279,9 +279,9 @@ func FuzzExpression(f *testing.F) {
 		if !json.Valid(payload) || x.Check() != nil {
 			return
 		}
-		NewFilter(source).Explain(NewInput(e))
-		first, err := x.Apply(e)
-		if again, _ := x.Apply(e); err == nil && !json.Valid(first) || string(first) != string(again) {
+		NewFilter(source).Explain(inputOf(e))
+		first, err := x.Run(inputOf(e))
+		if again, _ := x.Run(inputOf(e)); err == nil && !json.Valid(first) || string(first) != string(again) {
 			t.Errorf("%s, then %s", first, again)
 		}
 	})

@@ -38,7 +38,7 @@ func TestHeaders_Run(t *testing.T) {
 		if err := NewHeader(source).Check(); err != nil {
 			t.Errorf("%s: %v", source, err)
 		}
-		values, err := NewHeaders(map[string]string{"X-A": source}).Run(NewInput(&e))
+		values, err := NewHeaders(map[string]string{"X-A": source}).Run(inputOf(&e))
 		got, sent := values["X-A"]
 		if why, fails := strings.CutPrefix(want, "error: "); fails {
 			if err == nil || !strings.Contains(err.Error(), why) || !strings.Contains(err.Error(), "X-A") {
@@ -54,7 +54,7 @@ func TestHeaders_cost(t *testing.T) {
 	t.Parallel()
 	e := event.Event{Payload: []byte(`{"l":[` + strings.Repeat("1,", 2000) + `1]}`)}
 	const source = `payload.l.all(x, x == 1)`
-	in := NewInput(&e)
+	in := inputOf(&e)
 	if _, err := NewHeaders(map[string]string{"A": source}).Run(in); err != nil {
 		t.Fatal(err)
 	}
@@ -64,11 +64,11 @@ func TestHeaders_cost(t *testing.T) {
 		for i := range n {
 			sources[fmt.Sprint("H", i)] = source
 		}
-		if _, err := NewHeaders(sources).Run(NewInput(&e)); (err != nil) != (n > fit) {
+		if _, err := NewHeaders(sources).Run(inputOf(&e)); (err != nil) != (n > fit) {
 			t.Errorf("%d headers of %d steps: %v", n, in.Cost(), err)
 		}
 	}
-	if _, err := NewHeaders(map[string]string{"A": `payload.l.all(x, payload.l.all(y, x == y))`}).Run(NewInput(&e)); err == nil {
+	if _, err := NewHeaders(map[string]string{"A": `payload.l.all(x, payload.l.all(y, x == y))`}).Run(inputOf(&e)); err == nil {
 		t.Error("one header may take more steps than a filter")
 	}
 }

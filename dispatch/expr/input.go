@@ -29,9 +29,6 @@ type Input struct {
 	hidden     []string // those that it takes for missing
 }
 
-// NewInput prepares e, for expressions that take no turns: see Work.Input.
-func NewInput(e *event.Event) *Input { return (*Work)(nil).Input(e) }
-
 // Cost is how many steps the expressions have taken so far.
 func (in *Input) Cost() uint64 { return in.cost }
 

@@ -8,7 +8,10 @@ import (
 	"example.com/belfry/dispatch/event"
 )
 
-func posted(payload string) *Input { return NewInput(&event.Event{Payload: []byte(payload)}) }
+// inputOf prepares e for expressions that take no turns.
+func inputOf(e *event.Event) *Input { return (*Work)(nil).Input(e) }
+
+func posted(payload string) *Input { return inputOf(&event.Event{Payload: []byte(payload)}) }
 
 func wantVerdict(t *testing.T, source, payload string, want bool) {
 	t.Helper()

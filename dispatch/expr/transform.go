@@ -9,8 +9,6 @@ import (
 	"strconv"
 
 	"cel.dev/cel-go/common/types"
-
-	"example.com/belfry/dispatch/event"
 )
 
 // Transform is the transform of a profile. It is safe for concurrent use. The nil Transform
@@ -40,9 +38,6 @@ func (t *Transform) Check() error {
 	}
 	return err
 }
-
-// Apply is Run without turns.
-func (t *Transform) Apply(e *event.Event) (json.RawMessage, error) { return t.Run(NewInput(e)) }
 
 // Run returns the payload to send for an event.
 //

@@ -107,7 +107,7 @@ func BenchmarkMatch(b *testing.B) {
 				b.ReportAllocs()
 				dst := make([]Target, 0, 4)
 				for i := 0; b.Loop(); i++ {
-					dst = x.Match(dst[:0], es[i%len(es)])
+					dst = x.Snapshot().Match(dst[:0], es[i%len(es)])
 				}
 				if want := 1; (len(dst) == want) != (kind == "one") {
 					b.Fatalf("%d targets", len(dst))
@@ -168,7 +168,7 @@ func inTurns(b *testing.B, base *Index, plain []*event.Event, other *Index, spec
 	nanoseconds := func(x *Index, es []*event.Event) float64 {
 		begin := time.Now()
 		for _, e := range es {
-			if dst = x.Match(dst[:0], e); len(dst) != 1 {
+			if dst = x.Snapshot().Match(dst[:0], e); len(dst) != 1 {
 				b.Fatal(strconv.Itoa(len(dst)) + " targets")
 			}
 		}

@@ -1,5 +1,5 @@
 // Package index matches events against subscriptions in memory.
 //
 // An [Index] observes the config store and keeps an immutable [Table] behind an atomic
-// pointer, so [Index.Match] never locks or waits. A restart rebuilds it. See DESIGN.md.
+// pointer, so [Table.Match] never locks or waits. A restart rebuilds it. See DESIGN.md.
 package index

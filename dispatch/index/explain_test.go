@@ -66,7 +66,7 @@ func agree(t *testing.T, s model.Subscription, e *event.Event) {
 	c, x := newConfig(), New()
 	c.commit(x, c.put(s))
 	reasons := explain(&s, e)
-	if matches := len(x.Match(nil, e)) > 0; matches != (len(reasons) == 0) {
+	if matches := len(x.Snapshot().Match(nil, e)) > 0; matches != (len(reasons) == 0) {
 		t.Fatalf("the table says %v, the reasons are %q\n%+v\n%+v", matches, reasons, s, e)
 	}
 	for _, r := range reasons {

@@ -24,7 +24,7 @@ func TestFilters(t *testing.T) {
 	e, before := smsDelivery(), x.Snapshot()
 	e.Payload = []byte(`{"n":1}`)
 	c.commit(x, c.put(sub("true", "p", withFilter(`payload.n == 3`))), c.put(sub("missing", "q")))
-	if got := x.Match(nil, e); len(got) != 2 || got[0].Undecided == nil || fmt.Sprint(got[0].SubscriptionIDs, got[1]) != "[fails] {q [missing] [] [] <nil>}" {
+	if got := x.Snapshot().Match(nil, e); len(got) != 2 || got[0].Undecided == nil || fmt.Sprint(got[0].SubscriptionIDs, got[1]) != "[fails] {q [missing] [] [] <nil>}" {
 		t.Errorf("matched %v", got)
 	}
 
@@ -77,9 +77,9 @@ func BenchmarkFilters(b *testing.B) {
 				x, _ := restored(subs...)
 				e := smsDelivery()
 				e.Resource, e.Payload = "0", sample.Payload(e.Channel, e.Name)
-				found := x.Match(nil, e) // compiles them
+				found := x.Snapshot().Match(nil, e) // compiles them
 				for b.Loop() {
-					found = x.Match(found[:0], e)
+					found = x.Snapshot().Match(found[:0], e)
 				}
 				if len(found) != 1 || len(found[0].SubscriptionIDs) != 1 {
 					b.Fatalf("matched %v", found)

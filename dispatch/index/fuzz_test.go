@@ -29,7 +29,7 @@ func FuzzMatch(f *testing.F) {
 		for range 1 + len(data)/8 {
 			c.commit(x, r.change(c))
 			e := r.event()
-			if diff := cmp.Diff(c.scan(e), x.Match(nil, e), cmpopts.EquateEmpty()); diff != "" {
+			if diff := cmp.Diff(c.scan(e), x.Snapshot().Match(nil, e), cmpopts.EquateEmpty()); diff != "" {
 				t.Fatalf("%+v:\n%s", e, diff)
 			}
 			if len(data) == 0 {

@@ -117,7 +117,7 @@ func TestMatchSemantics(t *testing.T) {
 			if e.Name == "" {
 				e.Name = "DELIVERY"
 			}
-			if got := x.Match(nil, &e); (len(got) == 1) != c.want {
+			if got := x.Snapshot().Match(nil, &e); (len(got) == 1) != c.want {
 				t.Errorf("targets %v, want a match: %v", got, c.want)
 			}
 		})
@@ -135,7 +135,7 @@ func TestTargetsAreGroupedByProfileInOrder(t *testing.T) {
 	}
 	x, _ := restored(sub("c", "p2"), sub("b", "p1", twice), sub("a", "p2"), sub("d", "p1"))
 	first := Target{ProfileID: "kept"}
-	got := x.Match([]Target{first}, smsDelivery())
+	got := x.Snapshot().Match([]Target{first}, smsDelivery())
 	want := []Target{first, {"p1", []string{"b", "d"}, nil, nil, nil}, {"p2", []string{"a", "c"}, nil, nil, nil}}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
@@ -150,23 +150,23 @@ func TestDisabledProfilesMatchNothing(t *testing.T) {
 	t.Parallel()
 	x, c := restored(sub("a", "on"), sub("b", "off"), sub("c", "off"))
 	c.commit(x, c.putProfile(model.Profile{Account: "acme", ID: "off", Disabled: true}))
-	if diff := cmp.Diff([]Target{{"on", []string{"a"}, nil, nil, nil}}, x.Match(nil, smsDelivery())); diff != "" {
+	if diff := cmp.Diff([]Target{{"on", []string{"a"}, nil, nil, nil}}, x.Snapshot().Match(nil, smsDelivery())); diff != "" {
 		t.Error(diff)
 	}
 	if !x.AliveAt("acme", "SMS", []string{"b"}, 7) {
 		t.Error("a subscription is dead because its profile is disabled; what is queued must wait, not be dropped")
 	}
 	c.commit(x, c.putProfile(model.Profile{Account: "other", ID: "off"}))
-	if n := len(x.Match(nil, smsDelivery())); n != 1 {
+	if n := len(x.Snapshot().Match(nil, smsDelivery())); n != 1 {
 		t.Errorf("%d targets after another account's profile was enabled, want 1", n)
 	}
 	y := New()
 	y.Restored(c)
-	if n := len(y.Match(nil, smsDelivery())); n != 1 {
+	if n := len(y.Snapshot().Match(nil, smsDelivery())); n != 1 {
 		t.Errorf("%d targets after a rebuild, want 1", n)
 	}
 	c.commit(x, c.putProfile(model.Profile{Account: "acme", ID: "off"}))
-	if n := len(x.Match(nil, smsDelivery())); n != 2 {
+	if n := len(x.Snapshot().Match(nil, smsDelivery())); n != 2 {
 		t.Errorf("%d targets after the profile was enabled, want 2", n)
 	}
 }
@@ -444,7 +444,7 @@ func TestMatchAllocations(t *testing.T) {
 		e    *event.Event
 		want float64
 	}{{"no match", none, 0}, {"no such account", other, 0}, {"a match", hit, 1}} {
-		if got := testing.AllocsPerRun(1000, func() { dst = x.Match(dst[:0], c.e) }); got != c.want {
+		if got := testing.AllocsPerRun(1000, func() { dst = x.Snapshot().Match(dst[:0], c.e) }); got != c.want {
 			t.Errorf("%s: %v allocations, want %v", c.name, got, c.want)
 		}
 	}

@@ -65,13 +65,13 @@ func TestKeywords_asReleased(t *testing.T) {
 			if len(takers) == 0 {
 				continue
 			}
-			got := strings.Fields(receivers(alone.Match(nil, inbound(text))))
+			got := strings.Fields(receivers(alone.Snapshot().Match(nil, inbound(text))))
 			for _, s := range takers {
 				if !slices.Contains(got, s.ID) {
 					t.Fatalf("seed %d: %q no longer match %q", seed, s.Keywords, text)
 				}
 			}
-			if winner := receivers(grouped.Match(nil, inbound(text))); winner != takers[0].ID {
+			if winner := receivers(grouped.Snapshot().Match(nil, inbound(text))); winner != takers[0].ID {
 				t.Fatalf("seed %d: %q lose %q to subscription %s", seed, takers[0].Keywords, text, winner)
 			}
 			kept++
@@ -109,7 +109,7 @@ func TestKeywords_allocations(t *testing.T) {
 		e, raw := inbound(""), []byte(text)
 		e.Resource, e.Payload = "+"+phone, []byte(`{"content":[{"type":"TEXT","text":"`+text+`"}]}`)
 		want := 1 + testing.AllocsPerRun(100, func() { routing.FirstWord(raw) })
-		if got := testing.AllocsPerRun(100, func() { dst = x.Match(dst[:0], e) }); got != want || len(dst) != 1 {
+		if got := testing.AllocsPerRun(100, func() { dst = x.Snapshot().Match(dst[:0], e) }); got != want || len(dst) != 1 {
 			t.Errorf("%q: %d targets with %v allocations, want 1 with %v", text, len(dst), got, want)
 		}
 	}

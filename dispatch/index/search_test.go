@@ -81,7 +81,7 @@ func TestGroups_haltedWinner(t *testing.T) {
 	} {
 		tc.p.Account, tc.p.ID = "a", "first"
 		c.commit(x, c.putProfile(tc.p))
-		if got := receivers(x.Match(nil, inbound(""))); got != tc.want || !x.Snapshot().Gives("first", inbound(""), &Filters{}) {
+		if got := receivers(x.Snapshot().Match(nil, inbound(""))); got != tc.want || !x.Snapshot().Gives("first", inbound(""), &Filters{}) {
 			t.Errorf("%+v: %q, want %q", tc.p, got, tc.want)
 		}
 	}

@@ -40,7 +40,7 @@ func TestMatch_patterns(t *testing.T) {
 	} {
 		s, e := subscribed(c.channel, strings.Fields(c.items)...), &event.Event{Account: "acme", Channel: c.channel, Name: c.name}
 		x, _ := restored(s)
-		if got := len(x.Match(nil, e)) == 1; got != c.want {
+		if got := len(x.Snapshot().Match(nil, e)) == 1; got != c.want {
 			t.Errorf("%+v: matches: %t", c, got)
 		}
 		agree(t, s, e)
@@ -73,7 +73,7 @@ func TestMatch_manyNames(t *testing.T) {
 	rec, _, _ := s.record(x.Snapshot().hash, "s")
 	for _, name := range names {
 		e := &event.Event{Account: "acme", Channel: "BILLING", Name: name, ApplicationID: "shop"}
-		if len(x.Match(nil, e)) != 1 {
+		if len(x.Snapshot().Match(nil, e)) != 1 {
 			t.Fatalf("%s does not match", name)
 		}
 		e.Name += "x"

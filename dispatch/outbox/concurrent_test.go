@@ -51,7 +51,7 @@ func TestStore_concurrentReaders(t *testing.T) {
 	others.Go(func() {
 		defer close(done)
 		for len(seen) < n {
-			<-s.Work()
+			<-s.work
 			for _, k := range s.Fresh() {
 				for more := true; more; {
 					b, err := s.Take(k, testEpoch, TakeOptions{Limit: 50, MaxBytes: 1 << 20})

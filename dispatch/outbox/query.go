@@ -16,10 +16,6 @@ type LaneKey struct {
 	Destination string // see Target.Destination
 }
 
-// Work returns a channel that gets a value when Fresh has something to return.
-// It has a capacity of one and is never closed.
-func (s *Store) Work() <-chan struct{} { return s.work }
-
 // Watch starts to announce new work in a partition. It returns the lanes that
 // have unresolved deliveries now, in no particular order; Fresh returns what
 // comes later, without a gap.

@@ -116,7 +116,8 @@ func (set *Set) Store(group int) *Store { return set.list()[group] }
 // Proposer returns the proposer of a group, which first raises a group that is below model.MinLevel.
 func (set *Set) Proposer(group int) Proposer { return raisingProposer{&set.Levels, group} }
 
-// Work is Store.Work for all groups. It also gets a value when a group is added.
+// Work returns a channel that gets a value when Store.Fresh of a group has something to return, and when a
+// group is added. It has a capacity of one and is never closed.
 func (set *Set) Work() <-chan struct{} { return set.work }
 
 // Of yields the open groups that may hold something of an account, oldest first.

@@ -64,7 +64,8 @@ func (set *Set) Backlog(account string) (own, all int) {
 	return own, sum(set.list(), (*Store).Pending)
 }
 
-// Share is Store.Share over all groups. An account counts once for each group in which
+// Share is how many pending deliveries each account may have when all together may have total: at least an
+// equal part, and more where others need less than theirs. An account counts once for each group in which
 // it has pending deliveries.
 func (set *Set) Share(total int) int {
 	var all spread

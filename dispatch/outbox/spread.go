@@ -32,12 +32,3 @@ func (s *spread) share(total int) int {
 	}
 	return best
 }
-
-// Share is how many pending deliveries each account may have when all together
-// may have total: at least an equal part, and more where others need less than
-// theirs.
-func (s *Store) Share(total int) int {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.st.spread.share(total)
-}

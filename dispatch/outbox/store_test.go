@@ -463,7 +463,7 @@ func TestStore_restoreTellsTheDispatcher(t *testing.T) {
 		t.Fatal(err)
 	}
 	select {
-	case <-dst.Work():
+	case <-dst.work:
 	default:
 		t.Error("no signal")
 	}

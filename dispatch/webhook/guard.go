@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync/atomic"
 
 	"code.dny.dev/ssrf"
 
@@ -33,7 +32,8 @@ type GuardOptions struct {
 	Allow        []netip.Prefix   // the operator's allow-list
 	Ports        []uint16         // empty: every port
 	Deny         []netip.AddrPort // own API, peer and admin addresses: never, even if allowed
-	// Own returns further own addresses, as for SetOwn.
+	// Own returns further own addresses, such as those of peers. It is called for every connection, so it must
+	// be quick. nil: none.
 	Own func() []netip.AddrPort
 	// OwnName reports whether a node is advertised by this name and port, for names that a
 	// proxy resolves. nil: none is.
@@ -50,7 +50,7 @@ type Guard struct {
 	allow        []netip.Prefix
 	ports        []uint16
 	deny         []netip.AddrPort
-	own          atomic.Pointer[func() []netip.AddrPort]
+	own          func() []netip.AddrPort
 	ownName      func(host string, port uint16) bool
 	public       *ssrf.Guardian
 	// interfaces are the addresses of this machine.
@@ -63,12 +63,12 @@ func NewGuard(o GuardOptions) (*Guard, error) {
 	g := &Guard{
 		allowPrivate: o.AllowPrivate,
 		ports:        slices.Clone(o.Ports),
+		own:          o.Own,
 		ownName:      o.OwnName,
 		// Ports and networks are this guard's own business.
 		public:     ssrf.New(ssrf.WithAnyPort(), ssrf.WithAnyNetwork()),
 		interfaces: interfaceAddrs,
 	}
-	g.SetOwn(o.Own)
 	for _, p := range o.Allow {
 		switch {
 		case !p.IsValid():
@@ -109,16 +109,6 @@ func interfaceAddrs() ([]netip.Addr, error) {
 		}
 	}
 	return out, nil
-}
-
-// SetOwn gives a function that returns further own addresses, such as those of
-// peers. It is called for every connection, so it must be quick. nil: none.
-func (g *Guard) SetOwn(addrs func() []netip.AddrPort) {
-	if addrs == nil {
-		g.own.Store(nil)
-		return
-	}
-	g.own.Store(&addrs)
 }
 
 // permits reports whether ap may be connected to.
@@ -162,8 +152,8 @@ func (g *Guard) permitsAddr(a netip.Addr) bool {
 // INV webhook-own-addresses-refused: own addresses are refused even where their network is allowed.
 func (g *Guard) isOwn(a netip.Addr, port uint16) bool {
 	own := g.deny
-	if more := g.own.Load(); more != nil {
-		own = slices.Concat(own, (*more)())
+	if g.own != nil {
+		own = slices.Concat(own, g.own())
 	}
 	for _, o := range own {
 		if o.Port() != port {

@@ -111,7 +111,8 @@ func TestGuard_permits(t *testing.T) {
 func TestGuard_own(t *testing.T) {
 	t.Parallel()
 	all := []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("64:ff9b::/96"), netip.MustParsePrefix("::1/128")}
-	g := newGuard(t, GuardOptions{AllowPrivate: true, Allow: all, Deny: []netip.AddrPort{
+	var peers []netip.AddrPort
+	g := newGuard(t, GuardOptions{AllowPrivate: true, Allow: all, Own: func() []netip.AddrPort { return peers }, Deny: []netip.AddrPort{
 		netip.MustParseAddrPort("0.0.0.0:8600"), netip.MustParseAddrPort("10.0.0.5:8700"), netip.MustParseAddrPort("[::1]:6060"),
 	}})
 	g.interfaces = func() ([]netip.Addr, error) {
@@ -129,9 +130,9 @@ func TestGuard_own(t *testing.T) {
 		"10.0.0.5:8700", "[64:ff9b::10.0.0.5]:8700", "[::1]:6060")
 	check(true, "127.0.0.1:8601", "10.0.0.6:8600", "10.0.0.5:80", "127.0.0.1:8700", "127.0.0.1:6060", "8.8.8.8:8600")
 
-	g.SetOwn(func() []netip.AddrPort { return []netip.AddrPort{netip.MustParseAddrPort("10.0.0.6:8700")} })
+	peers = []netip.AddrPort{netip.MustParseAddrPort("10.0.0.6:8700")}
 	check(false, "10.0.0.6:8700", "10.0.0.5:8700")
-	g.SetOwn(nil)
+	peers = nil
 	check(true, "10.0.0.6:8700")
 
 	g.interfaces = func() ([]netip.Addr, error) { return nil, errors.New("no netlink") }

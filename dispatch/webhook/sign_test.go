@@ -11,13 +11,14 @@ import (
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 
 	"example.com/belfry/fsm/model"
+	"example.com/belfry/fsm/model/scheme"
 )
 
 // The vector of the specification.
 func TestSignV1_publishedVector(t *testing.T) {
 	t.Parallel()
 	s := NewSigning(model.SigningSecrets{Secret: model.NewSecret("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw")})
-	got := s.Headers(testWebhookID, time.Unix(1614265330, 0), []byte(`{"test": 2432232314}`))[headerSignature]
+	got := s.MessageHeaders(scheme.Message{ID: testWebhookID, Body: []byte(`{"test": 2432232314}`)}, time.Unix(1614265330, 0))[headerSignature]
 	if want := "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE="; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}

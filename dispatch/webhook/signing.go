@@ -102,11 +102,6 @@ func (s *Signing) sign(h http.Header, m scheme.Message, at time.Time, keys [][]b
 	return m.URL
 }
 
-// Headers are those of MessageHeaders for a body.
-func (s *Signing) Headers(id string, at time.Time, body []byte) map[string]string {
-	return s.MessageHeaders(scheme.Message{ID: id, Body: body}, at)
-}
-
 // MessageHeaders are those of Standard Webhooks and of the scheme for a request that somebody else
 // sends. A nil Signing gives no signature, and a scheme that signs the URL none of its own.
 func (s *Signing) MessageHeaders(m scheme.Message, at time.Time) map[string]string {
