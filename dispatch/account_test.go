@@ -38,7 +38,7 @@ func (c *oneAccount) disable(off bool) {
 func TestDispatcher_disabledAccountWaits(t *testing.T) {
 	bubble(t, func(w *world) {
 		acme := w.withAccount()
-		w.partition = pulledLane("acme", "p").Partition
+		w.partition = profileLane("acme", "p").Partition
 		w.sender.script(func(ctx context.Context, _ int, _ *webhook.Request) webhook.Result { return hangs(ctx, time.Second) })
 		w.profile("p", func(p *model.Profile) { p.Retry = &model.Retry{Policy: model.RetryCustom, Schedule: []int64{60, 60}} })
 		w.profile("aged", func(p *model.Profile) { p.Retry = &model.Retry{MaxAgeSeconds: 600} })

@@ -20,7 +20,7 @@ func since(d *outbox.Delivery) time.Time {
 //
 // INV dispatch-woken-is-sent: the age of a pending delivery restarts when a job makes it due.
 func (d *Dispatcher) withEffectiveAge(o *outbox.Delivery, resumed time.Time) *outbox.Delivery {
-	return &outbox.Delivery{AcceptedAt: since(o), SeriesAt: outbox.Woken(d.opts.Groups, o, resumed), NextAt: o.NextAt}
+	return &outbox.Delivery{AcceptedAt: since(o), SeriesAt: d.opts.Groups.Woken(o, resumed), NextAt: o.NextAt}
 }
 
 // tooOld reports whether a queued delivery becomes a dead letter without another attempt.

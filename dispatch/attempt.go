@@ -262,7 +262,7 @@ func (d *Dispatcher) judge(a *attempt, res webhook.Result) {
 			}
 		}
 		if a.retry.MaxAgeSeconds > 0 {
-			f.wokenAt = outbox.Woken(d.opts.Groups, first, a.resumed)
+			f.wokenAt = d.opts.Groups.Woken(first, a.resumed)
 		}
 		at, t, again := plan(a.retry, f)
 		if !again && res.NewTokenIn > 0 {

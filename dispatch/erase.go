@@ -9,9 +9,6 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// reasonErased is why a pending delivery was dropped, as shown to users.
-const reasonErased = event.ReasonErased
-
 // hidden reports whether this node knows of a running erasure that selects the event of delivery o.
 func (d *Dispatcher) hidden(o *outbox.Delivery) bool {
 	hidden, err := d.opts.Groups.Hidden(&o.Event, o.AcceptedAt)
@@ -37,7 +34,7 @@ func (d *Dispatcher) Erase(ctx context.Context, group int, ds []outbox.Delivery)
 	for i := range ds {
 		c.IDs = append(c.IDs, ds[i].ID)
 	}
-	held := d.recorder.Hold(d.dropped(ds, 0, reasonErased).ends)
+	held := d.recorder.Hold(d.dropped(ds, 0, event.ReasonErased).ends)
 	defer held.Release()
 	for {
 		c.At = d.opts.Now()

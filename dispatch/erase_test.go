@@ -94,7 +94,7 @@ func TestDispatcher_Erase(t *testing.T) {
 			if err != nil {
 				w.t.Fatal(err)
 			}
-			reason := strings.TrimPrefix(o.Reason()+"; "+reasonErased, "; ")
+			reason := strings.TrimPrefix(o.Reason()+"; "+event.ReasonErased, "; ")
 			r, ok, err := w.log.Lookup("acme", o.Event.ID)
 			if err != nil || !ok || !r.Erased || r.Payload != nil || r.Deliveries[0].URL != "" || r.Deliveries[0].Status != want || r.Deliveries[0].Reason != reason {
 				w.t.Errorf("%s: %+v, %v", id, r, err)

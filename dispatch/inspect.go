@@ -90,8 +90,7 @@ func (d *Dispatcher) Destinations(ctx context.Context, account string, profileID
 // EndIncident forgets that a profile's webhook was failing. If this node owns the profile's partition, it also
 // ends the run of failures in the outbox. It returns the same errors as Busy.
 func (d *Dispatcher) EndIncident(ctx context.Context, account, profileID string) error {
-	to := outbox.Target{ProfileID: profileID}.Destination()
-	k := outbox.LaneKey{Partition: partition.Of(account, to), Account: account, Destination: to}
+	k := profileLane(account, profileID)
 	return d.ask(ctx, func(s *scheduler) {
 		s.health.failing.Remove(k)
 		if run, group, ok := d.opts.Groups.Outage(account, profileID); ok && s.owned[k.Partition] != nil {
@@ -144,10 +143,10 @@ func (l *lane) state(now time.Time) event.DestinationState {
 		if b.Blocked(now) {
 			st.Breaker = event.BreakerOpen
 		}
-		st.BreakerUntil = utc(b.ProbeAt)
+		st.BreakerUntil = new(b.ProbeAt.UTC())
 	}
 	if now.Before(p.until) && !p.proxy {
-		st.HeldUntil = utc(p.until)
+		st.HeldUntil = new(p.until.UTC())
 	}
 	return st
 }
@@ -165,19 +164,14 @@ func (s *scheduler) viewOfBlock(l *lane) *event.Blocked {
 	}
 	switch b.reason { //nolint:exhaustive // the others end at no known time, and are only checked again
 	case event.BlockedRetryLater, event.BlockedFirstTries, event.BlockedRateLimit:
-		v.Until = utc(b.until)
+		v.Until = new(b.until.UTC())
 	case event.BlockedCircuitOpen, event.BlockedRetryAfter, event.BlockedGone, event.BlockedUnauthorized, event.BlockedProxy:
 		// The receiver is checked before the outbox is read, so the lane does not know what is due.
 		if due, ok := s.d.opts.Groups.NextDue(l.key); ok && due.After(b.until) {
 			v.Until = &due
 		} else if ok {
-			v.Until = utc(b.until)
+			v.Until = new(b.until.UTC())
 		}
 	}
 	return v
-}
-
-func utc(t time.Time) *time.Time {
-	t = t.UTC()
-	return &t
 }

@@ -43,7 +43,7 @@ func (s *scheduler) orphaned(l *lane, o *outbox.Delivery) string {
 	case o.Target.ProfileID != "" && !meant(l.settings.profile.CreatedIndex, o):
 		return orphanRecreated
 	case s.d.hidden(o):
-		return reasonErased
+		return event.ReasonErased
 	case o.ConfigIndex != 0 && o.ConfigIndex == s.d.opts.Subscriptions.ConfigIndex(): // nothing has changed since its match
 		return ""
 	}
@@ -69,7 +69,7 @@ func (d *Dispatcher) unsubscribed(o *outbox.Delivery) string {
 // it would not, or this node's config is too old to tell.
 func (d *Dispatcher) Orphaned(o *outbox.Delivery) string {
 	if d.hidden(o) {
-		return reasonErased
+		return event.ReasonErased
 	}
 	if o.Target.ProfileID == "" || d.opts.Subscriptions.ConfigIndex() < o.ConfigIndex {
 		return ""

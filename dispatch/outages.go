@@ -56,7 +56,7 @@ func observationOf(a *attempt) outage.Observation {
 // If the webhook's run of failures is stored in another event group, s is sent there by itself. A success of a
 // webhook that is known to be healthy is not recorded.
 func (h *health) observe(l *lane, group int, out *outcomeSet, s outage.Observation) {
-	groups, profileID := h.d.opts.Groups, profileOf(l.key) // without a profile, the run is shared with other lanes
+	groups, profileID := h.d.opts.Groups, outbox.ProfileOf(l.key.Destination) // without a profile, the run is shared with other lanes
 	if s.Kind == outage.Success && l.knownHealthy && profileID != "" {
 		return
 	}
@@ -103,7 +103,7 @@ func (h *health) canSend(ctx context.Context) bool {
 // disableIfAbandoned calls OnAbandoned if the lane's profile has been failing for as long as the platform
 // allows. lasted is how long it has been failing.
 func (h *health) disableIfAbandoned(l *lane, lasted time.Duration) {
-	days, profileID := int(lasted/(24*time.Hour)), profileOf(l.key)
+	days, profileID := int(lasted/(24*time.Hour)), outbox.ProfileOf(l.key.Destination)
 	if days == 0 || profileID == "" || l.settings.state != profileActive || h.d.opts.OnAbandoned == nil {
 		return
 	}

@@ -46,7 +46,7 @@ func (d *Dispatcher) ended(ds []outbox.Delivery, epoch uint64, s outbox.Settleme
 	out := outcomeSet{settlements: settlements(ds, epoch, s, 0), ends: make([]report.End, len(ds))}
 	for i := range ds {
 		o := &ds[i]
-		if why == reasonErased {
+		if why == event.ReasonErased {
 			o = new(*o)
 			o.Event.Erase()
 			o.Target.URL = ""

@@ -25,7 +25,7 @@ func (w *world) switches(paused bool, more func(*model.Profile)) {
 func TestDispatcher_pausedProfileWaits(t *testing.T) {
 	bubble(t, func(w *world) {
 		strict := func(p *model.Profile) { p.Ordering = model.OrderingStrict }
-		w.partition = pulledLane("acme", "p").Partition
+		w.partition = profileLane("acme", "p").Partition
 		w.switches(true, strict)
 		w.start()
 		w.accept("p", flatEvent(`1`), flatEvent(`2`), flatEvent(`3`))

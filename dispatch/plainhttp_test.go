@@ -19,7 +19,7 @@ func TestDispatcher_plainHTTPWaits(t *testing.T) {
 				var plain atomic.Bool
 				plain.Store(true)
 				w.opts.PlainHTTP = func(_, profileID string) bool { return profileID == "p" && plain.Load() }
-				w.partition = pulledLane("acme", "p").Partition
+				w.partition = profileLane("acme", "p").Partition
 				w.profile("p", func(p *model.Profile) { p.Retry = &model.Retry{Policy: model.RetryCustom, Schedule: []int64{600, 600}} })
 				w.accept("p", many(100, flatEvent(`{}`))...)
 				w.start()

@@ -66,7 +66,7 @@ func (pg *paging) full() bool {
 // transform fails are dead letters when it returns: a cursor cannot leave them out, and they
 // must not hold up the others.
 func (pg *paging) read(ctx context.Context) (more bool, _ error) {
-	qs, err := pg.d.opts.Groups.Peek(pulledLane(pg.account, pg.of.ID), &pg.cursor, pg.poll.Limit-len(pg.events), event.MaxPollBytes-pg.size)
+	qs, err := pg.d.opts.Groups.Peek(profileLane(pg.account, pg.of.ID), &pg.cursor, pg.poll.Limit-len(pg.events), event.MaxPollBytes-pg.size)
 	if len(qs) == 0 {
 		return false, err
 	}

@@ -25,7 +25,7 @@ func pulls(p *model.Profile) { p.Delivery = model.DeliveryPull }
 
 // startPulling starts the dispatcher with such a profile.
 func (w *world) startPulling() poller {
-	w.partition = pulledLane("acme", "p").Partition
+	w.partition = profileLane("acme", "p").Partition
 	w.profile("p", pulls)
 	w.start()
 	return w.poller()

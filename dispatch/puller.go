@@ -60,7 +60,7 @@ func (p *Puller) Poll(ctx context.Context, account, profileID string, q event.Po
 	}
 	q.Limit = cmp.Or(q.Limit, event.DefaultPollEvents)
 	for {
-		joined, stop := p.d.opts.Groups.Await(pulledLane(account, profileID), pollRecheck)
+		joined, stop := p.d.opts.Groups.Await(profileLane(account, profileID), pollRecheck)
 		page, err := p.page(ctx, account, profileID, q)
 		again := false
 		if err == nil && len(page.Events) == 0 {
@@ -93,7 +93,7 @@ func (p *Puller) Confirm(ctx context.Context, account, profileID, cursor string)
 	return event.Confirmation{Confirmed: n}, err
 }
 
-func pulledLane(account, profileID string) outbox.LaneKey {
+func profileLane(account, profileID string) outbox.LaneKey {
 	destination := outbox.Target{ProfileID: profileID}.Destination()
 	return outbox.LaneKey{Partition: partition.Of(account, destination), Account: account, Destination: destination}
 }
@@ -122,7 +122,7 @@ func (p *Puller) conclude(ctx context.Context, c conclusion) (settled int, _ err
 	ctx, cancel := context.WithTimeout(ctx, concludeTimeout)
 	defer cancel()
 	for {
-		n, err := p.concludeAt(ctx, p.d.opts.Ownership.Slot(pulledLane(c.Account, c.ProfileID).Partition).Owner, c)
+		n, err := p.concludeAt(ctx, p.d.opts.Ownership.Slot(profileLane(c.Account, c.ProfileID).Partition).Owner, c)
 		settled += n
 		if code := model.CodeOf(err); code != model.CodeUnavailable && code != model.CodeUnknownOutcome {
 			return settled, err
@@ -157,5 +157,5 @@ func (p *Puller) concludeHere(ctx context.Context, c conclusion) (int, error) {
 	if err := p.catchUp(ctx, c.Account); err != nil {
 		return 0, err
 	}
-	return p.d.conclude(ctx, &concluding{conclusion: c, key: pulledLane(c.Account, c.ProfileID)})
+	return p.d.conclude(ctx, &concluding{conclusion: c, key: profileLane(c.Account, c.ProfileID)})
 }

@@ -1,7 +1,6 @@
 package dispatch
 
 import (
-	"strings"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -112,16 +111,8 @@ func (s *scheduler) readConfig(l *lane, now time.Time) {
 // setUpAnew reports whether the profile or the credentials have changed since the
 // receiver refused them.
 func (d *Dispatcher) setUpAnew(l *lane) bool {
-	dest, err := d.opts.Resolver.Resolve(l.key.Account, profileOf(l.key))
+	dest, err := d.opts.Resolver.Resolve(l.key.Account, outbox.ProfileOf(l.key.Destination))
 	return err == nil && dest.Setup() != l.receiver.pause.setup
-}
-
-// profileOf is the profile of a lane; empty: it is that of a webhook.url given with events.
-func profileOf(k outbox.LaneKey) string {
-	if id, ok := strings.CutPrefix(k.Destination, "p:"); ok {
-		return id
-	}
-	return ""
 }
 
 // settingsOf reads the current settings of a destination.
@@ -135,7 +126,7 @@ func (d *Dispatcher) settingsOf(k outbox.LaneKey) *settings {
 // profile itself was replaced.
 func (d *Dispatcher) readSettings(l *lane) (moved bool) {
 	have := &l.settings
-	profileID := profileOf(l.key)
+	profileID := outbox.ProfileOf(l.key.Destination)
 	// Read this before the profile, which is then at least as new.
 	index := d.opts.Subscriptions.ConfigIndex()
 	if have.index == index && index != 0 {

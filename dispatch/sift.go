@@ -124,7 +124,7 @@ func (s *scheduler) rewind(l *lane) bool {
 	again := len(f.kinds) > maxKinds || l.settings.index == 0
 	for k, matchedAt := range f.kinds {
 		o := outbox.Delivery{ConfigIndex: matchedAt}
-		o.Event.Account, o.Event.Channel, o.Target.ProfileID = l.key.Account, k.channel, profileOf(l.key)
+		o.Event.Account, o.Event.Channel, o.Target.ProfileID = l.key.Account, k.channel, outbox.ProfileOf(l.key.Destination)
 		if k.subscriptions != "" {
 			o.Target.SubscriptionIDs = strings.Split(k.subscriptions, kindSeparator)
 		}
@@ -244,7 +244,7 @@ func (s *scheduler) siftLane(l *lane) (read int, done bool, err error) {
 	switch {
 	case l.settings.index == 0: // the profile cannot be read
 		return 0, false, nil
-	case profileOf(l.key) == "" && l.settings.state != profileDeleted: // it depends on its account alone
+	case outbox.ProfileOf(l.key.Destination) == "" && l.settings.state != profileDeleted: // it depends on its account alone
 		return 0, true, nil
 	case slices.ContainsFunc(l.queue, func(o outbox.Delivery) bool { return s.obsolete(l, &o) != "" }):
 		s.returnQueue(l)

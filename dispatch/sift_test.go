@@ -67,7 +67,7 @@ func TestDispatcher_deletedWhereverItWaits(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			bubble(t, func(w *world) {
-				w.partition = pulledLane("acme", "p").Partition
+				w.partition = profileLane("acme", "p").Partition
 				w.withAccount().Store(&tc.account)
 				w.sender.script(tc.answer)
 				w.profile("p", func(p *model.Profile) {

@@ -39,7 +39,7 @@ func (set *Set) DeadByAccount() map[string]int {
 
 // DeadOfNamesakes counts the dead letters of deleted profiles that had the same id as the profile created at
 // createdIndex. They are older than the current profile's dead letters, so a binary search finds the last one.
-func DeadOfNamesakes(set *Set, account, profileID string, createdIndex uint64) (n int, err error) {
+func (set *Set) DeadOfNamesakes(account, profileID string, createdIndex uint64) (n int, err error) {
 	to := Target{ProfileID: profileID}.Destination()
 	for _, s := range set.Of(account) {
 		var rows []*row

@@ -184,12 +184,12 @@ func (s *Store) DeadLetter(account, deliveryID string) (event.DeadLetter, error)
 // CountDead counts an account's dead letters that match f, among the youngest
 // MaxDeadCount. It is the estimated total of a replay.
 func (s *Store) CountDead(account string, f event.DeadFilter) (int, error) {
-	return CountDeadIf(s, account, f, nil)
+	return s.CountDeadIf(account, f, nil)
 }
 
-// CountDeadIf is like Store.CountDead, but counts only the dead letters for which counts returns true. A nil
+// CountDeadIf is like CountDead, but counts only the dead letters for which counts returns true. A nil
 // counts accepts all.
-func CountDeadIf(s *Store, account string, f event.DeadFilter, counts func(*event.DeadLetter) bool) (int, error) {
+func (s *Store) CountDeadIf(account string, f event.DeadFilter, counts func(*event.DeadLetter) bool) (int, error) {
 	x := rangeOf(account, &f)
 	byTime := counts == nil && f == event.DeadFilter{From: f.From, To: f.To, Status: f.Status}
 	n, left := 0, true

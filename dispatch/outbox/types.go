@@ -2,6 +2,7 @@ package outbox
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"example.com/belfry/dispatch/event"
@@ -75,6 +76,14 @@ func (t Target) Destination() string {
 		return "p:" + t.ProfileID
 	}
 	return "u:" + t.URL
+}
+
+// ProfileOf returns the profile of a Target.Destination, or "" for a URL that was given with events.
+func ProfileOf(destination string) string {
+	if id, ok := strings.CutPrefix(destination, "p:"); ok {
+		return id
+	}
+	return ""
 }
 
 // Result is the answer for one event of an Accept.

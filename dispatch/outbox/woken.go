@@ -10,7 +10,7 @@ import (
 // Woken returns when a recovery or another replay job last made the pending delivery d due, or the zero time
 // if no remembered job did. resumed is when the profile was last resumed: a job that was running then counts
 // as having made d due at that time.
-func Woken(set *Set, d *Delivery, resumed time.Time) (last time.Time) {
+func (set *Set) Woken(d *Delivery, resumed time.Time) (last time.Time) {
 	for _, s := range set.Of(d.Event.Account) {
 		s.mu.Lock()
 		for _, j := range s.st.replays[d.Event.Account] {

@@ -136,7 +136,7 @@ func addHeld(st *event.Stats, lanes []outbox.LaneBacklog, dead map[string]int) {
 		places[st.Profiles[i].ProfileID] = i
 	}
 	rowOf := func(destination string) *event.ProfileStats {
-		id := profileOf(destination)
+		id := outbox.ProfileOf(destination)
 		if _, ok := places[id]; !ok {
 			places[id] = len(st.Profiles)
 			st.Profiles = append(st.Profiles, event.ProfileStats{ProfileID: id, Outcomes: map[string]int64{}})
@@ -157,14 +157,6 @@ func addHeld(st *event.Stats, lanes []outbox.LaneBacklog, dead map[string]int) {
 		}
 	}
 	slices.SortFunc(st.Profiles, func(a, b event.ProfileStats) int { return cmp.Compare(a.ProfileID, b.ProfileID) })
-}
-
-// profileOf is the profile of a lane, or "" for one of a URL.
-func profileOf(destination string) string {
-	if len(destination) > 2 && destination[:2] == "p:" {
-		return destination[2:]
-	}
-	return ""
 }
 
 // serveStats answers methodStats.

@@ -163,7 +163,7 @@ func (s *Service) suspects(account string) []*suspect {
 		of(stats.Webhook{Account: w.Account, ProfileID: w.ProfileID}).failing = true
 	}
 	for l := range s.o.Outbox.Survey(account) {
-		c := of(stats.Webhook{Account: l.Account, ProfileID: profileOf(l.Destination)})
+		c := of(stats.Webhook{Account: l.Account, ProfileID: outbox.ProfileOf(l.Destination)})
 		c.pending += l.Pending
 		if l.Retrying && !c.lane.Retrying || l.Retrying == c.lane.Retrying && l.Pending > c.lane.Pending {
 			c.lane = l

@@ -2,7 +2,6 @@ package query
 
 import (
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
 
@@ -40,7 +39,7 @@ func (s *Service) subtractNamesakes(account string, p *event.ProfileStats) error
 	if err != nil {
 		return err
 	}
-	n, err := outbox.DeadOfNamesakes(s.o.Outbox, account, p.ProfileID, current.CreatedIndex)
+	n, err := s.o.Outbox.DeadOfNamesakes(account, p.ProfileID, current.CreatedIndex)
 	p.DeadLetters = max(0, p.DeadLetters-n)
 	return err
 }

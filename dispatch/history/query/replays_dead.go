@@ -27,7 +27,7 @@ func (w *walk) countDead(ctx context.Context, most time.Duration) (n event.Repla
 		return shown && d.Unwanted == ""
 	}
 	for group, store := range w.s.o.Outbox.Of(account) {
-		if parts[group], err = outbox.CountDeadIf(store, account, f, wanted); err != nil {
+		if parts[group], err = store.CountDeadIf(account, f, wanted); err != nil {
 			return n, nil, err
 		}
 		all, err := store.CountDead(account, event.DeadFilter{From: f.From, To: f.To})
