@@ -16,12 +16,37 @@ func clusterScreens() []web.Screen {
 	const admin = model.ScopeAdminCluster
 	return append(backupScreens(), []web.Screen{
 		{Path: "/cluster", File: "cluster.html", Title: "Cluster", Scope: admin, Get: showCluster},
-		{Path: "/cluster/transfer", File: "confirm.html", Title: "Transfer leadership", Scope: admin, Get: askTransfer, Post: transferLeadership},
-		{Path: "/cluster/nodes/{node}/drain", File: "confirm.html", Title: "Drain node", Scope: admin, Get: askDrain, Post: drainNode},
-		{Path: "/cluster/nodes/{node}/undrain", File: "confirm.html", Title: "Undrain node", Scope: admin, Get: askUndrain, Post: undrainNode},
+		changeScreen("/cluster/transfer", "Transfer leadership", transfer, transferLeadership),
+		changeScreen("/cluster/nodes/{node}/drain", "Drain node", drain, drainNode),
+		changeScreen("/cluster/nodes/{node}/undrain", "Undrain node", undrain, undrainNode),
 		{Path: "/cluster/digests", File: "digests.html", Title: "Compare node states", Scope: admin, Get: showDigests},
-		{Path: "/cluster/nodes/{node}/remove", File: "confirm.html", Title: "Remove node", Scope: admin, Get: askRemoveNode, Post: removeNode},
+		changeScreen("/cluster/nodes/{node}/remove", "Remove node", removal, removeNode),
 	}...)
+}
+
+// changeScreen returns a screen that asks a question and then changes the cluster. change returns the
+// message for its success.
+func changeScreen(path, title string, question func(*web.Visit) (web.Confirmation, error), change func(*web.Visit) (string, error)) web.Screen {
+	s := web.Screen{Path: path, File: "confirm.html", Title: title, Scope: model.ScopeAdminCluster}
+	s.Get = func(v *web.Visit) (*web.Answer, error) {
+		k, err := question(v)
+		return v.Confirm(k).Under("Cluster", web.At("/cluster")), err
+	}
+	s.Post = func(v *web.Visit) (*web.Answer, error) {
+		k, err := question(v)
+		if err != nil {
+			return nil, err
+		}
+		if again, yes := v.Confirmed(k); !yes {
+			return again, nil
+		}
+		done, err := change(v)
+		if err != nil {
+			return v.Refused(k, err)
+		}
+		return v.Done(web.At("/cluster"), "%s", done), nil
+	}
+	return s
 }
 
 const roleLeader = "LEADER"
@@ -256,23 +281,8 @@ func transfer(v *web.Visit) (web.Confirmation, error) {
 	return k, nil
 }
 
-func askTransfer(v *web.Visit) (*web.Answer, error) {
-	k, err := transfer(v)
-	if err != nil {
-		return nil, err
-	}
-	return v.Confirm(k).Under("Cluster", web.At("/cluster")), nil
-}
-
-func transferLeadership(v *web.Visit) (*web.Answer, error) {
-	k, err := transfer(v)
-	if err != nil {
-		return nil, err
-	}
-	if err := v.API.TransferLeadership(v.Ctx()); err != nil {
-		return v.Refused(k, err)
-	}
-	return v.Done(web.At("/cluster"), "Leadership was transferred."), nil
+func transferLeadership(v *web.Visit) (string, error) {
+	return "Leadership was transferred.", v.API.TransferLeadership(v.Ctx())
 }
 
 // removal returns the confirmation for removing a node.
@@ -301,24 +311,7 @@ func removal(v *web.Visit) (web.Confirmation, error) {
 	return k, nil
 }
 
-func askRemoveNode(v *web.Visit) (*web.Answer, error) {
-	k, err := removal(v)
-	if err != nil {
-		return nil, err
-	}
-	return v.Confirm(k).Under("Cluster", web.At("/cluster")), nil
-}
-
-func removeNode(v *web.Visit) (*web.Answer, error) {
-	k, err := removal(v)
-	if err != nil {
-		return nil, err
-	}
-	if again, yes := v.Confirmed(k); !yes {
-		return again, nil
-	}
-	if err := v.API.RemoveNode(v.Ctx(), v.Param("node")); err != nil {
-		return v.Refused(k, err)
-	}
-	return v.Done(web.At("/cluster"), "The node %s was removed.", v.Param("node")), nil
+func removeNode(v *web.Visit) (string, error) {
+	id := v.Param("node")
+	return "The node " + id + " was removed.", v.API.RemoveNode(v.Ctx(), id)
 }

@@ -79,40 +79,12 @@ func nodeOfPath(v *web.Visit) ([]client.Node, int, error) {
 	return nodes, i, nil
 }
 
-func askDrain(v *web.Visit) (*web.Answer, error) {
-	k, err := drain(v)
-	if err != nil {
-		return nil, err
-	}
-	return v.Confirm(k).Under("Cluster", web.At("/cluster")), nil
+func drainNode(v *web.Visit) (string, error) {
+	id := v.Param("node")
+	return "The node " + id + " is draining. Its partitions will move within a few seconds.", v.API.DrainNode(v.Ctx(), id)
 }
 
-func drainNode(v *web.Visit) (*web.Answer, error) {
-	k, err := drain(v)
-	if err != nil {
-		return nil, err
-	}
-	if err := v.API.DrainNode(v.Ctx(), v.Param("node")); err != nil {
-		return v.Refused(k, err)
-	}
-	return v.Done(web.At("/cluster"), "The node %s is draining. Its partitions will move within a few seconds.", v.Param("node")), nil
-}
-
-func askUndrain(v *web.Visit) (*web.Answer, error) {
-	k, err := undrain(v)
-	if err != nil {
-		return nil, err
-	}
-	return v.Confirm(k).Under("Cluster", web.At("/cluster")), nil
-}
-
-func undrainNode(v *web.Visit) (*web.Answer, error) {
-	k, err := undrain(v)
-	if err != nil {
-		return nil, err
-	}
-	if err := v.API.UndrainNode(v.Ctx(), v.Param("node")); err != nil {
-		return v.Refused(k, err)
-	}
-	return v.Done(web.At("/cluster"), "The node %s is no longer drained.", v.Param("node")), nil
+func undrainNode(v *web.Visit) (string, error) {
+	id := v.Param("node")
+	return "The node " + id + " is no longer drained.", v.API.UndrainNode(v.Ctx(), id)
 }
