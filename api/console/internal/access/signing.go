@@ -146,10 +146,7 @@ func rotate(v *web.Visit) (*web.Answer, error) {
 	}
 	if err := replace(v.Ctx(), id, model.NewSecret(f.Value("secretKey")), until); err != nil {
 		a, err := v.Invalid(view, f, err, "overlap", "secretKey")
-		if err != nil {
-			return nil, err
-		}
-		return view.under(v, a), nil
+		return view.under(v, a), err
 	}
 	return v.Done(view.Hide, "The signing secret of %s was rotated. Reveal the new secret and update your endpoints.", view.Title), nil
 }

@@ -63,11 +63,9 @@ func (importView) Namings() []web.Option {
 func (i importView) answer(v *web.Visit, err error) (*web.Answer, error) {
 	a := v.Show(i)
 	if err != nil {
-		if a, err = v.Invalid(i, i.Form, err, "channel", "file", "names", "field"); err != nil {
-			return nil, err
-		}
+		a, err = v.Invalid(i, i.Form, err, "channel", "file", "names", "field")
 	}
-	return a.Under("Channels", web.At("/channels")), nil
+	return a.Under("Channels", web.At("/channels")), err
 }
 
 func askImport(v *web.Visit) (*web.Answer, error) {

@@ -185,10 +185,7 @@ func (c channelForm) answer(a *web.Answer) *web.Answer {
 
 func (c channelForm) refused(v *web.Visit, err error) (*web.Answer, error) {
 	a, err := v.Invalid(c, c.Form, err, "name", "description", "hidden")
-	if err != nil {
-		return nil, err
-	}
-	return c.answer(a), nil
+	return c.answer(a), err
 }
 
 func fillChannel(f *web.Form, c client.Channel) {

@@ -43,10 +43,7 @@ func (t typeForm) refused(v *web.Visit, err error) (*web.Answer, error) {
 		err = web.MoveErrors(err, "events[0]."+name, name)
 	}
 	a, err := v.Invalid(t, t.Form, web.MoveErrors(err, "events[0]", "name", "events", "name"), fields...)
-	if err != nil {
-		return nil, err
-	}
-	return t.answer(a), nil
+	return t.answer(a), err
 }
 
 func fillType(f *web.Form, t model.EventType) {

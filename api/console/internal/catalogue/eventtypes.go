@@ -177,8 +177,5 @@ func testEventType(v *web.Visit) (*web.Answer, error) {
 		return view.answer(v, v.Show(view)), nil
 	}
 	a, err := v.Invalid(view, view.Form, err, "profileId")
-	if err != nil {
-		return nil, err
-	}
-	return view.answer(v, a), nil
+	return view.answer(v, a), err
 }

@@ -87,10 +87,7 @@ func testPage(v *web.Visit, view *testEventView) *web.Answer {
 // badTest shows the form again with its errors.
 func badTest(v *web.Visit, view *testEventView, err error) (*web.Answer, error) {
 	a, err := v.Invalid(view, view.Form, err, testFields...)
-	if err != nil {
-		return nil, err
-	}
-	return testPage(v, view).With(a.Status), nil
+	return testPage(v, view).With(a.Status), err
 }
 
 func backToTestEvent(v *web.Visit) (*web.Answer, error) {

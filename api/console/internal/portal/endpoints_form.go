@@ -123,10 +123,7 @@ func (view *endpointForm) rejected(v *web.Visit, err error) (*web.Answer, error)
 		}
 	}
 	a, err := v.Invalid(view, view.Form, err, web.FieldURL, fieldDescription, endpoint.FieldEvents)
-	if err != nil {
-		return nil, err
-	}
-	return view.under(a), nil
+	return view.under(a), err
 }
 
 // plan validates the form and returns the changes to the endpoint's subscriptions.

@@ -117,10 +117,7 @@ func sendTest(v *web.Visit) (*web.Answer, error) {
 		return nil, err
 	}
 	a, err := view.send(v, view)
-	if err != nil {
-		return nil, err
-	}
-	return web.UnderWebhook(v, a, view.Profile), nil
+	return web.UnderWebhook(v, a, view.Profile), err
 }
 
 // send sends the event that the form names, and shows page, which has the form.

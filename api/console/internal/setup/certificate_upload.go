@@ -75,10 +75,7 @@ func uploadCertificate(v *web.Visit) (*web.Answer, error) {
 	warnings, err := createCertificate(v, f, id)
 	if err != nil {
 		a, err := v.Invalid(certificateFormView{f}, f, err, uploadFields...)
-		if err != nil {
-			return nil, err
-		}
-		return a.Under("Certificates", web.At("/certificates")), nil
+		return a.Under("Certificates", web.At("/certificates")), err
 	}
 	if warnings != "" {
 		return v.Warn(web.At("/certificates/{}", id), "The certificate %s was uploaded. %s", id, warnings), nil

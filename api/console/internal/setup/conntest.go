@@ -12,10 +12,7 @@ func testCertificate(v *web.Visit) (*web.Answer, error) {
 	res, err := v.API.TestConnectionFor(v.Ctx(), view.CertificateID, f.Text("webhookUrl"), f.Text("profileId"))
 	if err != nil {
 		a, err := v.Invalid(view, f, err, "webhookUrl", "profileId")
-		if err != nil {
-			return nil, err
-		}
-		return certificateAnswer(v, a), nil
+		return certificateAnswer(v, a), err
 	}
 	view.Test, view.OK = &res, res.Result == "SUCCESS"
 	return certificateAnswer(v, v.Show(view)), nil

@@ -82,8 +82,5 @@ func changeDefaults(v *web.Visit) (*web.Answer, error) {
 		return v.Done(web.At(defaultsPath), "The defaults were saved. Signing, headers and retries apply to profiles created from now on."), nil
 	}
 	a, err := v.Invalid(newDefaultsView(f), f, err, defaultsFields...)
-	if err != nil {
-		return nil, err
-	}
-	return a.Under("Notification profiles", web.At("/profiles")), nil
+	return a.Under("Notification profiles", web.At("/profiles")), err
 }

@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"cmp"
 	"context"
 
 	"example.com/belfry/api/client"
@@ -79,14 +80,8 @@ func profileAgain(v *web.Visit, f *web.Form, edit bool, err error) (*web.Answer,
 	if failed != nil {
 		return nil, failed
 	}
-	if err == nil {
-		return view.put(v.Show(view).With(422)), nil
-	}
-	a, err := v.Invalid(view, f, err, profileFieldNames("")...)
-	if err != nil {
-		return nil, err
-	}
-	return view.put(a), nil
+	a, err := v.Invalid(view, f, cmp.Or[error](err, web.ErrNotSent), profileFieldNames("")...)
+	return view.put(a), err
 }
 
 func editProfile(v *web.Visit) (*web.Answer, error) {

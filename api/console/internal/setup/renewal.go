@@ -88,11 +88,8 @@ func renewalPage(v *web.Visit, f *web.Form) (*renewalView, error) {
 }
 
 func renewalAnswer(v *web.Visit, a *web.Answer, err error) (*web.Answer, error) {
-	if err != nil {
-		return nil, err
-	}
 	id := v.Param("id")
-	return a.Titled("Renew %s", id).Under("Certificates", web.At("/certificates")).Under(id, web.At("/certificates/{}", id)), nil
+	return a.Titled("Renew %s", id).Under("Certificates", web.At("/certificates")).Under(id, web.At("/certificates/{}", id)), err
 }
 
 // idDate matches a year or a date at the end of an ID.

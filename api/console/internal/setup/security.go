@@ -1,8 +1,8 @@
 package setup
 
 import (
+	"cmp"
 	"context"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -169,14 +169,8 @@ func newSecurity(v *web.Visit) (*web.Answer, error) {
 // securityAgain shows the form again with its errors.
 func securityAgain(v *web.Visit, f *web.Form, edit bool, err error) (*web.Answer, error) {
 	forgetSecrets(f, "", edit)
-	view := securityForm(v, f, edit)
-	a := v.Show(view).With(http.StatusUnprocessableEntity)
-	if err != nil {
-		if a, err = v.Invalid(view, f, err, securityFieldNames("")...); err != nil {
-			return nil, err
-		}
-	}
-	return a.Under("Authentication settings", web.At("/authentication")), nil
+	a, err := v.Invalid(securityForm(v, f, edit), f, cmp.Or[error](err, web.ErrNotSent), securityFieldNames("")...)
+	return a.Under("Authentication settings", web.At("/authentication")), err
 }
 
 func createSecurity(v *web.Visit) (*web.Answer, error) {
@@ -221,10 +215,7 @@ func changeSecurity(v *web.Visit) (*web.Answer, error) {
 		}
 	}
 	a, err := securityAgain(v, f, true, err)
-	if err != nil {
-		return nil, err
-	}
-	return a.Titled("Edit %s", id), nil
+	return a.Titled("Edit %s", id), err
 }
 
 // rotateView is the page that replaces the key of an HMAC setting.
@@ -269,10 +260,7 @@ func rotateSecurity(v *web.Visit) (*web.Answer, error) {
 	if err := putSecurity(v.Ctx(), v, view.ID, u); err != nil {
 		view.Secret = ""
 		a, err := v.Invalid(view, f, err, "credentials.secretKey")
-		if err != nil {
-			return nil, err
-		}
-		return rotateAnswer(v, a), nil
+		return rotateAnswer(v, a), err
 	}
 	if view.Secret == "" {
 		return v.Done(web.At("/authentication/{}", view.ID), "The secret key of %s was rotated.", view.ID), nil

@@ -1,9 +1,9 @@
 package setup
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -295,13 +295,8 @@ func subscriptionAgain(v *web.Visit, f *web.Form, edit bool, err error) (*web.An
 	if failed != nil {
 		return nil, failed
 	}
-	a := v.Show(view).With(http.StatusUnprocessableEntity)
-	if err != nil {
-		if a, err = v.Invalid(view, f, err, subscriptionFields()...); err != nil {
-			return nil, err
-		}
-	}
-	return view.put(a), nil
+	a, err := v.Invalid(view, f, cmp.Or[error](err, web.ErrNotSent), subscriptionFields()...)
+	return view.put(a), err
 }
 
 // subscriptionStep shows the form again with the user's input and the result of the step. Secrets

@@ -51,9 +51,6 @@ func (v *Visit) Confirmed(k Confirmation) (again *Answer, yes bool) {
 func (v *Visit) Refused(k Confirmation, err error) (*Answer, error) {
 	k.Form = v.Form()
 	a, err := v.Invalid(k, k.Form, err, "confirm")
-	if err != nil {
-		return nil, err
-	}
 	a.File = "confirm.html"
-	return a.Titled("%s", k.Question), nil
+	return a.Titled("%s", k.Question), err
 }

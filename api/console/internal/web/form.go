@@ -158,11 +158,12 @@ func (f *Form) ClearErrors() { f.errors, f.order = map[string][]string{}, nil }
 
 // Invalid shows the screen's page again after the API has rejected a form, with the input kept and
 // each error at its field. fields are the names of the form's fields. An error that a form cannot
-// show, such as an internal one, is returned unchanged.
+// show, such as an internal one, is returned unchanged. The page is never nil, so that callers can add
+// its title and breadcrumbs without looking at the error.
 func (v *Visit) Invalid(view any, f *Form, err error, fields ...string) (*Answer, error) {
 	e, ok := errors.AsType[*model.Error](err)
 	if !ok {
-		return nil, err
+		return v.Show(view), err
 	}
 	switch e.Code { //nolint:exhaustive // the others are not about the form
 	case model.CodeInvalid, model.CodeExists, model.CodeInUse, model.CodeQuota, model.CodeConflict, model.CodeTooLarge, model.CodeLimit, model.CodeNotFound, model.CodeForbidden:
@@ -174,7 +175,7 @@ func (v *Visit) Invalid(view any, f *Form, err error, fields ...string) (*Answer
 		f.proposed = nil // with the same ids a second try cannot create a second object
 		f.Problem = "The change may or may not have been saved: " + e.Message + ". Check before you submit it again."
 	default:
-		return nil, err
+		return v.Show(view), err
 	}
 	vs := e.Violations()
 	for _, x := range vs {
