@@ -103,15 +103,12 @@ func bulkAddress(f event.DeadFilter) string {
 	return web.Address(web.At("/new-replay"), q)
 }
 
-// deadLetterView is one dead letter with the payload of its event.
-type deadLetterView struct{ deadRow }
-
 func showDeadLetter(v *web.Visit) (*web.Answer, error) {
 	d, err := v.API.DeadLetter(v.Ctx(), v.Param("id"))
 	if err != nil {
 		return nil, err
 	}
-	return v.Show(deadLetterView{deadRowOf(d)}).Titled("Dead letter %s", d.DeliveryID).Under("Dead letters", web.At("/dead-letters")), nil
+	return v.Show(deadRowOf(d)).Titled("Dead letter %s", d.DeliveryID).Under("Dead letters", web.At("/dead-letters")), nil
 }
 
 // backToDeadLetter redirects a GET of the replay URL, such as a reload, to the dead letter.

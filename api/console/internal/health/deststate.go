@@ -73,8 +73,8 @@ func stateOf(d event.DestinationState) destinationState {
 	return s
 }
 
-// blockedBefore derives the blocking reason from the other fields of d. It is for nodes of the first
-// release, which report no reason, and for conditions that will block the next event.
+// blockedBefore derives the blocking reason from the other fields of d. It is for conditions that will
+// block the next event.
 func blockedBefore(d event.DestinationState) *event.Blocked {
 	b := &event.Blocked{}
 	switch {

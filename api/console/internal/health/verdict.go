@@ -81,8 +81,6 @@ type verdict struct {
 	Words, Tone, Why string
 	// Entry is the webhook's entry in the page's health. It is zero if no trouble is known.
 	Entry event.WebhookHealth
-	// Well reports whether all nodes responded and the webhook is in no trouble.
-	Well bool
 	// State is the state on the node that delivers to the webhook, or nil if there is none.
 	State       *destinationState
 	DeliveredAt time.Time
@@ -106,7 +104,7 @@ func (w webhooks) Of(profileID string) (out verdict) {
 	}
 	out.Entry = w.health.Entry(w.account, profileID)
 	heard := w.err == nil && w.health.Err == nil && len(w.Unreachable) == 0
-	out.DeliveredAt, out.Well = last.DeliveredAt, heard && out.Entry.Trouble == ""
+	out.DeliveredAt = last.DeliveredAt
 	switch t := wordsOf(out.Entry); {
 	case t.word != "":
 		out.Words, out.Tone, out.Why = t.word, t.tone, t.why

@@ -194,7 +194,6 @@ type subscriptionView struct {
 	// Through is the subscription's profile.
 	Through client.Profile
 	URL     string
-	On      bool
 	Halt    struct{ Word, Effect string }
 	Picture *picture
 	// MatchHref is the URL of the page that shows where a matching event would be delivered.
@@ -225,7 +224,7 @@ func showSubscription(v *web.Visit) (*web.Answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	view := subscriptionView{ChannelSubscription: s, YAML: v.YAML(configfile.Objects{Subscriptions: []client.ChannelSubscription{{Channel: s.Channel, Subscription: s.Subscription}}}), Through: p, URL: web.WebhookURL(p), On: web.ProfileEnabled(p), CanMatch: v.Can(model.ScopeEventsRead), MatchHref: web.Address(web.At("/match"), sampleOf(cat, s))}
+	view := subscriptionView{ChannelSubscription: s, YAML: v.YAML(configfile.Objects{Subscriptions: []client.ChannelSubscription{{Channel: s.Channel, Subscription: s.Subscription}}}), Through: p, URL: web.WebhookURL(p), CanMatch: v.Can(model.ScopeEventsRead), MatchHref: web.Address(web.At("/match"), sampleOf(cat, s))}
 	_, view.Competes = routing.Group(&model.Subscription{Channel: s.Channel, GroupID: s.SubscriptionGroupID}, v.Caller.Routing)
 	if view.Warnings, err = routingWarnings(v, s); err != nil {
 		return nil, err

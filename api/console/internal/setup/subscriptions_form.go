@@ -245,9 +245,9 @@ func newSubscription(v *web.Visit) (*web.Answer, error) {
 	return view.put(v.Show(view)), nil
 }
 
-// The values of the field "step", which submits the form without saving it.
+// The values of the field "step", which submits the form without saving it. Any other value only shows
+// the channel's event types, another criteria row and warnings.
 const (
-	stepShow    = "show"    // show the channel's event types, another criteria row and warnings
 	stepSearch  = "search"  // search the event types without scripts
 	stepPreview = "preview" // show where an event would be delivered
 )

@@ -66,10 +66,7 @@ func funcs(a *assets) template.FuncMap {
 		"event":       EventTitle,
 		"markdown":    format.Markdown,
 		"summary":     format.Summary,
-
-		"fieldID": func(name string) string {
-			return fieldID(name)
-		},
+		"fieldID":     fieldID,
 	}
 }
 
