@@ -12,7 +12,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"example.com/belfry/api/client"
-	"example.com/belfry/api/console/internal/access"
 	"example.com/belfry/api/console/internal/consoletest"
 	"example.com/belfry/api/console/internal/fakeapi"
 	"example.com/belfry/api/console/internal/web"
@@ -126,7 +125,7 @@ func TestKeys_edit(t *testing.T) {
 	end := fakeapi.Now.Add(50*24*time.Hour + 17*time.Second)
 	old := fakeapi.KeyOf("k1", "billing", model.ScopeEventsWrite)
 	old.ExpiresAt, old.CIDRs, old.RequestRate = end, []string{"192.0.2.0/24"}, 500
-	same := url.Values{"name": {"billing"}, "scopes": {"events:write"}, "expiresAt": {end.Format(access.FormTime)}, "cidrs": {"192.0.2.0/24"}, "requestRate": {"500"}}
+	same := url.Values{"name": {"billing"}, "scopes": {"events:write"}, "expiresAt": {end.Format(web.TimeLayout)}, "cidrs": {"192.0.2.0/24"}, "requestRate": {"500"}}
 	with := func(name string, values ...string) url.Values {
 		out := url.Values{}
 		maps.Copy(out, same)

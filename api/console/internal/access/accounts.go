@@ -187,7 +187,7 @@ func updateAccount(v *web.Visit) (*web.Answer, error) {
 	}
 	u := web.Edited(f, client.AccountUpdate{}, func(f *web.Form) { fillAccount(f, a) }, func(f *web.Form) client.AccountUpdate {
 		return client.AccountUpdate{
-			Name: optional(f.Text("name")), Disabled: model.Some(f.Has("disabled", "true")), PayloadRetentionSeconds: retentionOf(f),
+			Name: web.OrNull(f.Text("name")), Disabled: model.Some(f.Has("disabled", "true")), PayloadRetentionSeconds: retentionOf(f),
 			Routing: model.Some(cmp.Or(model.Routing(f.Text("routing")), model.RoutingAll)),
 		}
 	})
@@ -203,14 +203,6 @@ func updateAccount(v *web.Visit) (*web.Answer, error) {
 		return v.Invalid(newAccountForm(v, f), f, err, "name", "disabled", retentionField, "routing")
 	}
 	return v.Done(web.At("/accounts/{}", id), "The account %s was saved.", id), nil
-}
-
-// optional returns s for an update, or null if s is empty, which clears the field.
-func optional(s string) model.Opt[string] {
-	if s == "" {
-		return model.Null[string]()
-	}
-	return model.Some(s)
 }
 
 func accountRemoval(v *web.Visit) (web.Confirmation, error) {

@@ -2,6 +2,5 @@ package access
 
 const (
 	DeletionTime   = deletionTime
-	FormTime       = formTime
 	RetentionField = retentionField
 )

@@ -28,9 +28,11 @@ func keyScreens() []web.Screen {
 }
 
 // grantable returns the scopes that the caller may grant.
-func grantable(v *web.Visit) []web.Option {
+func grantable(v *web.Visit) []web.Option { return grantableOf(v, model.AllScopes()) }
+
+func grantableOf(v *web.Visit, scopes []model.Scope) []web.Option {
 	var out []web.Option
-	for _, s := range model.AllScopes() {
+	for _, s := range scopes {
 		if s.MayGrant(v.Caller.Scopes) {
 			out = append(out, web.Option{Value: string(s), Label: string(s) + ": " + s.Text()})
 		}
@@ -133,17 +135,14 @@ func newKey(v *web.Visit) (*web.Answer, error) {
 	return o.above(v.Show(keyForm{owned: o, Form: web.NewForm(), Scopes: grantable(v)}), "API keys", "/keys"), nil
 }
 
-// formTime is the layout of a datetime-local field. The console reads such times as UTC.
-const formTime = "2006-01-02T15:04"
-
-// instant reads a datetime-local field. It returns the zero time if the field is empty or invalid, and
-// adds an error to an invalid one.
+// instant reads a datetime-local field as UTC. It returns the zero time if the field is empty or invalid,
+// and adds an error to an invalid one.
 func instant(f *web.Form, name string) time.Time {
 	s := f.Text(name)
 	if s == "" {
 		return time.Time{}
 	}
-	for _, layout := range []string{formTime, formTime + ":05"} {
+	for _, layout := range []string{web.TimeLayout, web.TimeLayout + ":05"} {
 		if t, err := time.Parse(layout, s); err == nil {
 			return t
 		}
@@ -192,15 +191,7 @@ func showKey(v *web.Visit) (*web.Answer, error) {
 		return nil, err
 	}
 	view := keyView{owned: o, keyRow: keyRowOf(v, k), Current: k.KeyID == v.Caller.KeyID, Stronger: stronger(v, k.Scopes)}
-	return o.above(v.Show(view).Titled("%s", titleOf(k.Name, k.KeyID)), "API keys", "/keys"), nil
-}
-
-// titleOf returns name, or id if name is empty.
-func titleOf(name, id string) string {
-	if name == "" {
-		return id
-	}
-	return name
+	return o.above(v.Show(view).Titled("%s", cmp.Or(k.Name, k.KeyID)), "API keys", "/keys"), nil
 }
 
 func editKey(v *web.Visit) (*web.Answer, error) {
@@ -212,14 +203,14 @@ func editKey(v *web.Visit) (*web.Answer, error) {
 	fillKey(f, k)
 	f.Set(web.FieldVersion, tag)
 	view := keyForm{owned: o, Form: f, ID: k.KeyID, Scopes: grantable(v), Stronger: stronger(v, k.Scopes)}
-	return o.above(v.Show(view).Titled("Edit"), "API keys", "/keys").Under(titleOf(k.Name, k.KeyID), o.At("/keys/{}", k.KeyID)), nil
+	return o.above(v.Show(view).Titled("Edit"), "API keys", "/keys").Under(cmp.Or(k.Name, k.KeyID), o.At("/keys/{}", k.KeyID)), nil
 }
 
 func fillKey(f *web.Form, k client.Key) {
 	f.Set("name", k.Name)
 	setScopes(f, k.Scopes)
 	if !k.ExpiresAt.IsZero() {
-		f.Set("expiresAt", k.ExpiresAt.UTC().Format(formTime))
+		f.Set("expiresAt", k.ExpiresAt.UTC().Format(web.TimeLayout))
 	}
 	f.SetLines("cidrs", k.CIDRs)
 	if k.RequestRate > 0 {
@@ -250,14 +241,14 @@ func updateKey(v *web.Visit) (*web.Answer, error) {
 	if err != nil {
 		return v.Invalid(view, f, err, keyFields...)
 	}
-	return v.Done(o.At("/keys/{}", k.KeyID), "The key %s was saved.", titleOf(f.Text("name"), k.KeyID)), nil
+	return v.Done(o.At("/keys/{}", k.KeyID), "The key %s was saved.", cmp.Or(f.Text("name"), k.KeyID)), nil
 }
 
 // change returns the update that gives the key the form's values.
 func (k keyForm) change(f *web.Form) client.KeyUpdate {
 	u := client.KeyUpdate{Disabled: model.Some(f.Has("disabled", "true"))}
 	if !k.Stronger {
-		u.Name, u.Scopes, u.CIDRs = optional(f.Text("name")), model.Some(scopesOf(f)), model.Some(append([]string{}, f.Lines("cidrs")...))
+		u.Name, u.Scopes, u.CIDRs = web.OrNull(f.Text("name")), model.Some(scopesOf(f)), model.Some(append([]string{}, f.Lines("cidrs")...))
 		u.RequestRate, u.ExpiresAt = web.OrNull(f.Number("requestRate")), web.OrNull(instant(f, "expiresAt"))
 	}
 	return u
@@ -269,7 +260,7 @@ func keyRemoval(v *web.Visit) (web.Confirmation, error) {
 	if err != nil {
 		return web.Confirmation{}, err
 	}
-	name := titleOf(k.Name, k.KeyID)
+	name := cmp.Or(k.Name, k.KeyID)
 	c := web.Confirmation{
 		Question: "Delete key " + name + "?", Name: name, Verb: "Delete key", Cancel: o.At("/keys/{}", k.KeyID),
 		Effects: []string{"The key and all tokens created from it stop working immediately on every node.", "This cannot be undone. To block the key temporarily, disable it instead."},

@@ -27,13 +27,7 @@ type portalLinkView struct {
 var linkLives = []web.Option{{Value: "3600", Label: "1 hour"}, {Value: "28800", Label: "8 hours"}, {Value: "86400", Label: "1 day"}, {Value: "604800", Label: "7 days"}}
 
 func portalLinkForm(v *web.Visit, f *web.Form) portalLinkView {
-	view := portalLinkView{Account: v.Param("account"), Form: f, Lives: linkLives}
-	for _, s := range model.PortalScopes() {
-		if s.MayGrant(v.Caller.Scopes) {
-			view.Scopes = append(view.Scopes, web.Option{Value: string(s), Label: string(s) + ": " + s.Text()})
-		}
-	}
-	return view
+	return portalLinkView{Account: v.Param("account"), Form: f, Lives: linkLives, Scopes: grantableOf(v, model.PortalScopes())}
 }
 
 func showPortalLink(v *web.Visit, view portalLinkView) *web.Answer {
@@ -42,9 +36,7 @@ func showPortalLink(v *web.Visit, view portalLinkView) *web.Answer {
 
 func newPortalLink(v *web.Visit) (*web.Answer, error) {
 	f := web.NewForm()
-	for _, s := range model.DefaultPortalScopesOf(v.Caller.Scopes) {
-		f.Fields.Add("scopes", string(s))
-	}
+	setScopes(f, model.DefaultPortalScopesOf(v.Caller.Scopes))
 	return showPortalLink(v, portalLinkForm(v, f)), nil
 }
 
@@ -52,11 +44,8 @@ func createPortalLink(v *web.Visit) (*web.Answer, error) {
 	f := v.Form()
 	view := portalLinkForm(v, f)
 	// Scopes must not be nil, or a form with no box checked would get the default scopes.
-	want := client.PortalLinkRequest{Scopes: []model.Scope{}, ProfileID: f.Text("profileId"), ReturnURL: f.Text("returnUrl")}
+	want := client.PortalLinkRequest{Scopes: scopesOf(f), ProfileID: f.Text("profileId"), ReturnURL: f.Text("returnUrl")}
 	want.ExpiresInSeconds, _ = strconv.Atoi(f.Value("expiresInSeconds")) // 0 selects the default, which is the shortest
-	for _, s := range f.Values("scopes") {
-		want.Scopes = append(want.Scopes, model.Scope(s))
-	}
 	if slices.Equal(slices.Sorted(slices.Values(want.Scopes)), slices.Sorted(slices.Values(model.DefaultPortalScopesOf(v.Caller.Scopes)))) {
 		want.Scopes = nil // the API picks the default scopes
 	}

@@ -1,6 +1,8 @@
 package access
 
 import (
+	"cmp"
+
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/console/internal/format"
 	"example.com/belfry/api/console/internal/web"
@@ -15,10 +17,7 @@ func keysOf(v *web.Visit, u userView) ([]web.Link, error) {
 	p, err := v.API.UserKeys(v.Ctx(), u.Account, u.Username, client.Read{Size: maxUserKeys})
 	var links []web.Link
 	for _, k := range p.Results {
-		link := web.Link{Label: k.KeyID, Href: u.At("/keys/{}", k.KeyID)}
-		if k.Name != "" {
-			link.Label = k.Name
-		}
+		link := web.Link{Label: cmp.Or(k.Name, k.KeyID), Href: u.At("/keys/{}", k.KeyID)}
 		if k.AccountID != u.Account {
 			link.Label, link.Href = link.Label+" (account "+k.AccountID+")", web.InAccount(k.AccountID, web.At("/keys/{}", k.KeyID))
 		}

@@ -392,10 +392,7 @@ func (w *wireRequest) addProfile(p *client.Profile) {
 	if p.Security == nil {
 		return
 	}
-	c := p.Security.Credentials
-	if c == nil {
-		c = &client.Credentials{}
-	}
+	c := cmp.Or(p.Security.Credentials, &client.Credentials{})
 	switch p.Security.Type {
 	case "BASIC":
 		w.secret("Authorization", "Basic "+masked, shellBasic)

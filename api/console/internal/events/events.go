@@ -1,6 +1,7 @@
 package events
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"slices"
@@ -247,12 +248,7 @@ var errorMeanings = map[string]string{
 }
 
 // destinationOf returns the name to show for a delivery's destination.
-func destinationOf(profileID string) string {
-	if profileID == "" {
-		return "Per-event URL"
-	}
-	return profileID
-}
+func destinationOf(profileID string) string { return cmp.Or(profileID, "Per-event URL") }
 
 // countWords formats counts as in "1 dead, 2 delivered".
 func countWords(v *web.Visit, counts []statusCount) string {

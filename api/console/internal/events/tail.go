@@ -1,7 +1,6 @@
 package events
 
 import (
-	"net/url"
 	"strings"
 
 	"example.com/belfry/api/console/internal/format"
@@ -36,18 +35,8 @@ func showTail(v *web.Visit) (*web.Answer, error) {
 	f := v.Filters(tailNames...)
 	return v.Show(tailView{
 		Form: f, Kinds: tailKinds, Statuses: statusOptions(v),
-		Src: web.Address(web.At("/tail/stream"), tailQuery(f)), Command: tailCommand(f), More: anySet(f, tailNames[4:]...),
+		Src: web.Address(web.At("/tail/stream"), f.Query(tailNames...)), Command: tailCommand(f), More: anySet(f, tailNames[4:]...),
 	}), nil
-}
-
-func tailQuery(f *web.Form) url.Values {
-	q := url.Values{}
-	for _, n := range tailNames {
-		if s := f.Text(n); s != "" {
-			q.Set(n, s)
-		}
-	}
-	return q
 }
 
 // tailFlags are the flags of belfry tail, in the order of tailNames.

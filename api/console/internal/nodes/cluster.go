@@ -196,12 +196,7 @@ func letter(i int) string {
 	return strconv.Itoa(i + 1)
 }
 
-func ownerName(s string) string {
-	if s == "" {
-		return "nobody"
-	}
-	return s
-}
+func ownerName(s string) string { return cmp.Or(s, "nobody") }
 
 // clusterHealth summarizes the list of nodes.
 type clusterHealth struct {

@@ -2,6 +2,7 @@ package setup
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/x509"
 	"encoding/base64"
 	"strings"
@@ -34,10 +35,7 @@ func authoritiesOf(v *web.Visit, p client.Profile) []authorityRow {
 		if err != nil {
 			continue
 		}
-		subject := c.Subject.String()
-		if subject == "" {
-			subject = "serial number " + c.SerialNumber.String()
-		}
+		subject := cmp.Or(c.Subject.String(), "serial number "+c.SerialNumber.String())
 		life := lifeOf(v, client.Certificate{ValidFrom: c.NotBefore.UnixMilli(), ValidUntil: c.NotAfter.UnixMilli()})
 		rows = append(rows, authorityRow{subject, life})
 	}

@@ -120,13 +120,17 @@ type certificateView struct {
 	OK         bool
 }
 
-func certificatePage(v *web.Visit, f *web.Form) (certificateView, error) {
+// readCertificate reads the certificate named in the URL, and the first profiles that use it.
+func readCertificate(v *web.Visit) (c client.Certificate, users beginning[client.Profile], err error) {
 	r := newReading(v)
-	c, err := v.API.Certificate(v.Ctx(), v.Param("id"), r.part(0, 0))
-	if err != nil {
-		return certificateView{}, err
+	if c, err = v.API.Certificate(v.Ctx(), v.Param("id"), r.part(0, 0)); err == nil {
+		users, err = r.profilesWith(client.ProfileFilter{ClientCertificateID: c.CertificateID})
 	}
-	users, err := r.profilesWith(client.ProfileFilter{ClientCertificateID: c.CertificateID})
+	return c, users, err
+}
+
+func certificatePage(v *web.Visit, f *web.Form) (certificateView, error) {
+	c, users, err := readCertificate(v)
 	if err != nil {
 		return certificateView{}, err
 	}
@@ -161,12 +165,7 @@ func certificateQuestion(id string) web.Confirmation {
 }
 
 func askDeleteCertificate(v *web.Visit) (*web.Answer, error) {
-	r := newReading(v)
-	c, err := v.API.Certificate(v.Ctx(), v.Param("id"), r.part(0, 0))
-	if err != nil {
-		return nil, err
-	}
-	users, err := r.profilesWith(client.ProfileFilter{ClientCertificateID: c.CertificateID})
+	c, users, err := readCertificate(v)
 	if err != nil {
 		return nil, err
 	}

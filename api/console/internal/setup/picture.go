@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -159,7 +160,7 @@ func draw(s scene) *picture {
 	// Profiles with the same setting are adjacent, so that fewer lines cross.
 	profiles := slices.Clone(s.profiles)
 	slices.SortStableFunc(profiles, func(a, b client.Profile) int {
-		return compareTexts(authOf(a), authOf(b), a.ClientCertificateID, b.ClientCertificateID)
+		return cmp.Or(cmp.Compare(authOf(a), authOf(b)), cmp.Compare(a.ClientCertificateID, b.ClientCertificateID))
 	})
 	y := pictureTop
 	var at []int // the vertical centre of each profile
@@ -176,18 +177,6 @@ func draw(s scene) *picture {
 	}
 	p.join()
 	return p
-}
-
-func compareTexts(pairs ...string) int {
-	for i := 0; i+1 < len(pairs); i += 2 {
-		switch a, b := pairs[i], pairs[i+1]; {
-		case a < b:
-			return -1
-		case a > b:
-			return 1
-		}
-	}
-	return 0
 }
 
 // drawProfile places one profile and its subscriptions from y down.

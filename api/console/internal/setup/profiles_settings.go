@@ -36,12 +36,6 @@ func knobsOf(p client.Profile, inPortal bool) []knob {
 	if p.Pulls() {
 		return pullKnobs(p)
 	}
-	or := func(s, none string) string {
-		if s == "" {
-			return none
-		}
-		return s
-	}
 	rate := "none"
 	if p.RateLimit > 0 {
 		rate = format.Number(p.RateLimit) + " requests/s"
@@ -51,14 +45,14 @@ func knobsOf(p client.Profile, inPortal bool) []knob {
 		batch = "1 event per request"
 	}
 	knobs := []knob{
-		{"Content type", or(p.Webhook.ContentType, model.DefaultContentType), ""},
+		{"Content type", cmp.Or(p.Webhook.ContentType, model.DefaultContentType), ""},
 		{"Window size", format.Plural(p.WindowSize, "concurrent request", "concurrent requests"), ""},
 		{"Rate limit", rate, ""},
 		{"Batch size", batch, ""},
 		{"Connect timeout", format.Milliseconds(float64(p.ConnectTimeout)), ""},
 		{"Read timeout", format.Milliseconds(float64(p.ReadTimeout)), ""},
-		{"TLS versions", or(strings.Join(p.EnabledSSLProtocols, ", "), "TLSv1.2, TLSv1.3"), ""},
-		{"Ordering", or(strings.ToLower(p.Ordering), "none"), ""},
+		{"TLS versions", cmp.Or(strings.Join(p.EnabledSSLProtocols, ", "), "TLSv1.2, TLSv1.3"), ""},
+		{"Ordering", cmp.Or(strings.ToLower(p.Ordering), "none"), ""},
 		retryKnob(p.Retry, inPortal),
 	}
 	if p.ResponseRegex != "" {

@@ -75,12 +75,7 @@ func (r *renewalView) Doubtful() (n int) {
 }
 
 func renewalPage(v *web.Visit, f *web.Form) (*renewalView, error) {
-	r := newReading(v)
-	c, err := v.API.Certificate(v.Ctx(), v.Param("id"), r.part(0, 0))
-	if err != nil {
-		return nil, err
-	}
-	users, err := r.profilesWith(client.ProfileFilter{ClientCertificateID: c.CertificateID})
+	c, users, err := readCertificate(v)
 	return &renewalView{
 		Form: f, Old: certificateRow{Certificate: c, Life: lifeOf(v, c)},
 		Users: users.first(usersShown), UsersTotal: users.Total, UsersHref: usersList(v, "clientCertificateId", c.CertificateID),

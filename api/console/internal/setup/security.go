@@ -98,14 +98,14 @@ func credentialRows(s client.Security) []credential {
 }
 
 // securityPage renders the page of the authentication setting s.
-func securityPage(v *web.Visit, r *reading, s client.Security) (*web.Answer, error) {
+func securityPage(v *web.Visit, r *reading, s client.Security, revealed bool) (*web.Answer, error) {
 	users, err := r.profilesWith(client.ProfileFilter{AuthID: s.AuthID})
 	if err != nil {
 		return nil, err
 	}
 	view := securityView{
 		Security: s, YAML: v.YAML(configfile.Objects{Security: []client.Security{s}}), Credentials: credentialRows(s), Users: users.first(usersShown), UsersTotal: users.Total, UsersHref: usersList(v, "authId", s.AuthID), HMAC: s.Type == string(model.CredentialsHMAC),
-		CanReveal: v.Can(model.ScopeSecurityReveal), Picture: securityPicture(v, s.AuthID, users),
+		Revealed: revealed, CanReveal: v.Can(model.ScopeSecurityReveal), Picture: securityPicture(v, s.AuthID, users),
 	}
 	if until := credentialsOf(s).PreviousSecretKeyValidUntil; until != nil && until.After(v.Now()) {
 		view.Overlap = until
@@ -124,7 +124,7 @@ func showSecurity(v *web.Visit) (*web.Answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return securityPage(v, r, s)
+	return securityPage(v, r, s, false)
 }
 
 // revealSecurity shows the secrets in the response to this POST, and nowhere else. The API writes
@@ -134,14 +134,7 @@ func revealSecurity(v *web.Visit) (*web.Answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	a, err := securityPage(v, newReading(v), s)
-	if err != nil {
-		return nil, err
-	}
-	view, _ := a.View.(securityView)
-	view.Revealed = true
-	a.View = view
-	return a, nil
+	return securityPage(v, newReading(v), s, true)
 }
 
 // securityFormView is the page that creates or edits an authentication setting.

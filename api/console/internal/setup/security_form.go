@@ -178,10 +178,7 @@ func fillSecurity(f *web.Form, s client.Security) {
 }
 
 func credentialsOf(s client.Security) client.Credentials {
-	if s.Credentials == nil {
-		return client.Credentials{}
-	}
-	return *s.Credentials
+	return *cmp.Or(s.Credentials, &client.Credentials{})
 }
 
 // securityOf returns the authentication setting entered in the form, with only the fields of its type.

@@ -243,11 +243,7 @@ func showSubscription(v *web.Visit) (*web.Answer, error) {
 	}
 	view.Incidents = health.IncidentsOf(v, p.ProfileID)
 	view.Picture = pictureOf(p, beginning[ChannelSubscription]{[]ChannelSubscription{s}, 1}, focus{kindSubscription, s.Channel + "/" + s.SubscriptionID})
-	title := s.SubscriptionID
-	if s.Name != "" {
-		title = s.Name
-	}
-	return v.Show(view).Titled("%s", title).Under("Subscriptions", web.At("/subscriptions")), nil
+	return v.Show(view).Titled("%s", cmp.Or(s.Name, s.SubscriptionID)).Under("Subscriptions", web.At("/subscriptions")), nil
 }
 
 // routingWarnings returns the reasons why a saved subscription may not get events.

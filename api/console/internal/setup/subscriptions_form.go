@@ -341,10 +341,7 @@ func subscriptionStep(v *web.Visit, f *web.Form, step string, edit bool) (*web.A
 
 // previewMatches asks the API which existing subscriptions match an event that matches the draft.
 func previewMatches(v *web.Visit, cat *model.Catalogue, draft ChannelSubscription, group rivals) *matchPreview {
-	p := &matchPreview{New: draft.SubscriptionID}
-	if p.New == "" {
-		p.New = "the new subscription"
-	}
+	p := &matchPreview{New: cmp.Or(draft.SubscriptionID, "the new subscription")}
 	c, ok := cat.Channel(draft.Channel)
 	if !ok {
 		p.Error = "Choose a channel first."

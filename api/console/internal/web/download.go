@@ -3,7 +3,6 @@ package web
 import (
 	"io"
 	"net/http"
-	"net/url"
 	"time"
 
 	"example.com/belfry/api/client"
@@ -31,12 +30,8 @@ type ExportLink struct{ Label, Href string }
 func ExportLinks(list string, f *Form, names []string) []ExportLink {
 	var out []ExportLink
 	for _, k := range exportKinds {
-		q := url.Values{"form": {k.Form}}
-		for _, n := range names {
-			if s := f.Text(n); s != "" {
-				q.Set(n, s)
-			}
-		}
+		q := f.Query(names...)
+		q.Set("form", k.Form)
 		out = append(out, ExportLink{k.Label, Address(At("/export/{}", list), q)})
 	}
 	return out

@@ -21,6 +21,17 @@ func (v *Visit) Filters(names ...string) *Form {
 	return f
 }
 
+// Query returns those of the named fields that are not empty, as the query of an address.
+func (f *Form) Query(names ...string) url.Values {
+	q := url.Values{}
+	for _, n := range names {
+		if s := f.Text(n); s != "" {
+			q.Set(n, s)
+		}
+	}
+	return q
+}
+
 // BadFilter shows the page again with the error at its field if the API has rejected a filter as
 // invalid. It returns any other error unchanged.
 func (v *Visit) BadFilter(view any, f *Form, err error, fields ...string) (*Answer, error) {

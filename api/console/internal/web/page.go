@@ -5,6 +5,7 @@ import (
 	"crypto/subtle"
 	"html/template"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -53,15 +54,12 @@ type Page struct {
 
 func (v *Visit) page(a *Answer) *Page {
 	p := &Page{
-		Title: v.screen.Title, Crumbs: a.crumbs, V: a.View, Outage: v.Outage, Theme: v.pref(cookieTheme, themes), Clock: v.pref(cookieClock, clocks),
+		Title: cmp.Or(a.title, v.screen.Title), Crumbs: a.crumbs, V: a.View, Outage: v.Outage, Theme: v.pref(cookieTheme, themes), Clock: v.pref(cookieClock, clocks),
 		Version: v.c.version, Now: v.Now().UTC(), v: v, scopes: v.Caller.Scopes, Scripts: v.screen.Scripts, Portal: v.portalView(),
 		referred: map[string]Referred{}, Drill: v.c.drill != nil && v.c.drill(),
 	}
 	if p.ThemeSet() {
 		p.Theme = p.Portal.Theme
-	}
-	if a.title != "" {
-		p.Title = a.title
 	}
 	if v.Caller.AccountID != "" {
 		p.Account, p.Who = v.Caller.AccountID, cmp.Or(v.Caller.DisplayName, v.Caller.Username)
@@ -156,12 +154,7 @@ func (p *Page) Query(name string) string { return p.v.Query(name) }
 
 // Filtered reports whether any of the named query parameters is set.
 func (p *Page) Filtered(names ...string) bool {
-	for _, n := range names {
-		if p.v.Query(n) != "" {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(names, func(n string) bool { return p.Query(n) != "" })
 }
 
 // Origin returns the API's origin as this browser reaches it, for example commands.

@@ -143,10 +143,7 @@ func (s *StatusLine) addReadiness() {
 
 // RefusalReason returns the reason why events were rejected, worded for the caller's scopes.
 func RefusalReason(v *Visit, r event.Refusal) string {
-	switch {
-	case v.Can(model.ScopeAdminCluster):
-		return format.Sentence(r.Reason)
-	case r.Code == string(model.CodeLimit):
+	if v.Can(model.ScopeAdminCluster) || r.Code == string(model.CodeLimit) {
 		return format.Sentence(r.Reason)
 	}
 	return unavailable

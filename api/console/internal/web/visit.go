@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"encoding/json"
@@ -371,10 +372,7 @@ func (v *Visit) answer(a *Answer) {
 		return
 	}
 	p := v.page(a)
-	file := a.File
-	if file == "" {
-		file = v.screen.File
-	}
+	file := cmp.Or(a.File, v.screen.File)
 	b, err := v.c.pages.render(file, p)
 	if err == nil && a.Status >= http.StatusBadRequest {
 		// The error summary above a form needs the fields' labels, which the first pass has collected.
