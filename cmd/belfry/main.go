@@ -14,6 +14,7 @@ import (
 	"golang.org/x/term"
 
 	"example.com/belfry/cmd/internal/cli"
+	"example.com/belfry/cmd/internal/cli/cmdutil"
 	"example.com/belfry/cmd/internal/node"
 	"example.com/belfry/cmd/internal/node/datadir"
 )
@@ -76,20 +77,28 @@ func configDir() string {
 	return filepath.Join(dir, "belfry")
 }
 
-func newNode(o cli.NodeOptions) (cli.Node, error) {
+func newNode(o cmdutil.NodeOptions) (cmdutil.Node, error) {
 	n, err := node.New(node.Options{Config: o.Config, Logger: o.Logger, Version: o.Version, DroppedLogLines: o.DroppedLogLines})
 	if err != nil {
-		return nil, err // a nil *node.Node in a cli.Node would not be nil
+		return nil, err // a nil *node.Node in a cmdutil.Node would not be nil
 	}
 	return n, nil
 }
 
-func checkBackup(path string) (cli.Contents, error) {
+func checkBackup(path string) (cmdutil.Contents, error) {
 	c, err := datadir.CheckBackup(path)
-	return contents(c), err
+	return cmdutil.Contents(c), err
 }
 
-func restore(o cli.RestoreOptions) (cli.Contents, error) {
+func restore(o cmdutil.RestoreOptions) (cmdutil.Contents, error) {
 	c, err := datadir.Restore(datadir.RestoreOptions{Backup: o.Backup, NodeID: o.NodeID, DataDir: o.DataDir, PeerAddress: o.PeerAddress, MasterKeyFile: o.MasterKeyFile, Drill: o.Drill})
-	return contents(c), err
+	return cmdutil.Contents(c), err
+}
+
+func recoverNode(ctx context.Context, o cmdutil.RecoverOptions) (kept string, err error) {
+	r, err := datadir.Recover(ctx, datadir.RecoverOptions{
+		NodeID: o.NodeID, DataDir: o.DataDir, PeerAddress: o.PeerAddress,
+		Agree: func(c datadir.Contents) error { return o.Agree(cmdutil.Contents(c)) },
+	})
+	return r.Kept, err
 }

@@ -21,21 +21,9 @@ const (
 	ExitIncomplete = 3
 )
 
-// The types that callers of [Run] need. They are declared where all commands can import them.
-type (
-	// Options holds what the commands depend on: the standard streams, the environment and the node.
-	Options = cmdutil.Options
-	// Node is what "belfry serve" needs of a node.
-	Node = cmdutil.Node
-	// NodeOptions holds the settings and the logger of a new node.
-	NodeOptions = cmdutil.NodeOptions
-	// Contents describes a backup, or the data of a stopped node.
-	Contents = cmdutil.Contents
-	// RestoreOptions says which backup becomes the first node of a new cluster.
-	RestoreOptions = cmdutil.RestoreOptions
-	// RecoverOptions says which stopped node becomes the only member of a new cluster.
-	RecoverOptions = cmdutil.RecoverOptions
-)
+// Options holds what the commands depend on: the standard streams, the environment and the node. It is
+// declared where all commands can import it.
+type Options = cmdutil.Options
 
 // Run executes the command line args (without the program's name) and returns
 // the exit code. The end of ctx is the first request to stop.

@@ -49,16 +49,16 @@ func Run(tb testing.TB, stdin string, environ []string, args ...string) Result {
 	tb.Helper()
 	var out, errOut Buffer
 	code := cli.Run(tb.Context(), cli.Options{
-		NewNode: func(cli.NodeOptions) (cli.Node, error) { return nil, errors.New("no node is expected here") },
-		CheckBackup: func(path string) (cli.Contents, error) {
+		NewNode: func(cmdutil.NodeOptions) (cmdutil.Node, error) { return nil, errors.New("no node is expected here") },
+		CheckBackup: func(path string) (cmdutil.Contents, error) {
 			b, err := os.ReadFile(path) //nolint:gosec // the test names the file
 			if string(b) == "with events" {
-				return cli.Contents{ConfigIndex: 7, EventsIndex: 50, Events: true, Owed: 12, DeadLetters: 3}, nil
+				return cmdutil.Contents{ConfigIndex: 7, EventsIndex: 50, Owed: 12, DeadLetters: 3}, nil
 			}
 			if err == nil && string(b) != "whole" {
 				err = errors.New("it is truncated")
 			}
-			return cli.Contents{ConfigIndex: 7}, err
+			return cmdutil.Contents{ConfigIndex: 7}, err
 		},
 		CheckCertificates: func(c config.Config) ([]string, error) {
 			switch c.PeerTLSCert {
@@ -69,17 +69,17 @@ func Run(tb testing.TB, stdin string, environ []string, args ...string) Result {
 			}
 			return nil, nil
 		},
-		Restore: func(r cli.RestoreOptions) (cli.Contents, error) {
+		Restore: func(r cmdutil.RestoreOptions) (cmdutil.Contents, error) {
 			if r.DataDir == "tls" {
-				return cli.Contents{AutoTLS: true}, nil
+				return cmdutil.Contents{AutoTLS: true}, nil
 			}
 			if r.DataDir == "full" {
-				return cli.Contents{}, errors.New("--data-dir full is not empty")
+				return cmdutil.Contents{}, errors.New("--data-dir full is not empty")
 			}
-			if want := (cli.RestoreOptions{Backup: "b", NodeID: "n1", DataDir: "d", PeerAddress: "h:1"}); r != want {
+			if want := (cmdutil.RestoreOptions{Backup: "b", NodeID: "n1", DataDir: "d", PeerAddress: "h:1"}); r != want {
 				tb.Errorf("restore %+v, want %+v", r, want)
 			}
-			return cli.Contents{ConfigIndex: 7}, nil
+			return cmdutil.Contents{ConfigIndex: 7}, nil
 		},
 		RequestAdminKey: func(dir string) (string, func() bool, error) {
 			if dir == "none" {

@@ -43,12 +43,12 @@ type NodeOptions struct {
 	DroppedLogLines func() int
 }
 
-// Contents says what a backup has, or a node that does not run.
+// Contents says what a backup has, or a node that does not run. It has the fields of datadir.Contents,
+// which this package may not import, so that one converts to the other.
 type Contents struct {
 	// ConfigIndex and EventsIndex are the last entries of the configuration and of
-	// the events; Events is false for a backup without any.
+	// the events; EventsIndex is 0 for a backup without any.
 	ConfigIndex, EventsIndex uint64
-	Events                   bool
 	Owed, DeadLetters        int
 	// RefersTo is the newest configuration that an event was matched at.
 	RefersTo uint64
@@ -69,7 +69,7 @@ type Contents struct {
 // String says it in the middle of a sentence.
 func (c Contents) String() string {
 	s := fmt.Sprintf("the configuration after entry %d", c.ConfigIndex)
-	if c.Events {
+	if c.EventsIndex > 0 {
 		s += fmt.Sprintf(" and the events after entry %d (%d deliveries pending, %d dead letters)", c.EventsIndex, c.Owed, c.DeadLetters)
 	}
 	if c.RefersTo > c.ConfigIndex {

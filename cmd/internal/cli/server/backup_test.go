@@ -92,9 +92,9 @@ func TestBackup_restoreAsks(t *testing.T) {
 		{"--yes", "", false, true},
 	} {
 		restored := false
-		o := cli.Options{Terminal: true, Stdin: strings.NewReader(c.typed), Restore: func(cli.RestoreOptions) (cli.Contents, error) {
+		o := cli.Options{Terminal: true, Stdin: strings.NewReader(c.typed), Restore: func(cmdutil.RestoreOptions) (cmdutil.Contents, error) {
 			restored = true
-			return cli.Contents{}, nil
+			return cmdutil.Contents{}, nil
 		}}
 		got := clitest.RunIn(t, "", o, strings.Fields("backup restore --file b --node-id n1 --peer-addr h:1 --data-dir d "+c.flag)...)
 		if restored != c.restores || (got.Code == cli.ExitOK) != c.restores || strings.Contains(got.Err, "stopped for good?") != c.asks {

@@ -48,7 +48,7 @@ func TestServe_stalledReader(t *testing.T) {
 				ctx, stop := context.WithCancel(t.Context())
 				defer stop()
 				fast, ended := make(chan struct{}), make(chan struct{})
-				o := cli.Options{NewNode: func(o cli.NodeOptions) (cli.Node, error) { n.o = o; return n, nil }, Stdout: out, Stderr: out, Fast: fast}
+				o := cli.Options{NewNode: func(o cmdutil.NodeOptions) (cmdutil.Node, error) { n.o = o; return n, nil }, Stdout: out, Stderr: out, Fast: fast}
 				go func() {
 					defer close(ended)
 					cli.Run(ctx, o, []string{"serve", "--node-id", "n1", "--data-dir", t.TempDir(), "--bootstrap", "--dev"})

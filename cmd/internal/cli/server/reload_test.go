@@ -11,6 +11,7 @@ import (
 
 	"example.com/belfry/cmd/internal/cli"
 	"example.com/belfry/cmd/internal/cli/clitest"
+	"example.com/belfry/cmd/internal/cli/cmdutil"
 	"example.com/belfry/config"
 )
 
@@ -52,7 +53,7 @@ func TestServe_reload(t *testing.T) {
 	code := make(chan int, 1)
 	go func() {
 		code <- cli.Run(ctx, cli.Options{
-			NewNode: func(o cli.NodeOptions) (cli.Node, error) { n.o = o; return n, nil }, Stdout: &out, Stderr: &errOut,
+			NewNode: func(o cmdutil.NodeOptions) (cmdutil.Node, error) { n.o = o; return n, nil }, Stdout: &out, Stderr: &errOut,
 			Reloads: func() <-chan struct{} { return requests }, Environ: []string{"BELFRY_CONFIG=" + file},
 		}, []string{"serve", "--node-id", "n1", "--data-dir", filepath.Join(t.TempDir(), "d"), "--bootstrap", "--dev"})
 	}()

@@ -13,12 +13,13 @@ import (
 
 	"example.com/belfry/cmd/internal/cli"
 	"example.com/belfry/cmd/internal/cli/clitest"
+	"example.com/belfry/cmd/internal/cli/cmdutil"
 	"example.com/belfry/cmd/internal/cli/server"
 )
 
 // fakeNode is a node without sockets and disks.
 type fakeNode struct {
-	o        cli.NodeOptions
+	o        cmdutil.NodeOptions
 	startErr error
 	stopErr  error
 	key      string
@@ -95,7 +96,7 @@ func startServe(tb testing.TB, n *fakeNode, args ...string) *serving {
 	all := append([]string{"serve", "--node-id", "n1", "--data-dir", filepath.Join(tb.TempDir(), "d"), "--bootstrap", "--dev"}, args...)
 	go func() {
 		s.code <- cli.Run(ctx, cli.Options{
-			NewNode: func(o cli.NodeOptions) (cli.Node, error) { n.o = o; return n, nil },
+			NewNode: func(o cmdutil.NodeOptions) (cmdutil.Node, error) { n.o = o; return n, nil },
 			Version: "v1.2.3", Stdout: &s.out, Stderr: &s.err, Fast: s.fast,
 			Environ: []string{"BELFRY_LOG_LEVEL=warn", "BELFRY_NODE_IDD=x"},
 		}, all)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"example.com/belfry/cmd/internal/cli"
+	"example.com/belfry/cmd/internal/cli/cmdutil"
 )
 
 // livelyNode may hang.
@@ -76,7 +77,7 @@ func TestServe_notifies(t *testing.T) {
 		code := make(chan int, 1)
 		go func() {
 			code <- cli.Run(ctx, cli.Options{
-				NewNode: func(o cli.NodeOptions) (cli.Node, error) { n.o = o; return n, nil }, Reloads: func() <-chan struct{} { return requests },
+				NewNode: func(o cmdutil.NodeOptions) (cmdutil.Node, error) { n.o = o; return n, nil }, Reloads: func() <-chan struct{} { return requests },
 				Environ: []string{"NOTIFY_SOCKET=" + path, "WATCHDOG_USEC=20000", "WATCHDOG_PID=" + strconv.Itoa(os.Getpid())},
 			}, []string{"serve", "--node-id", "n1", "--data-dir", filepath.Join(dir, "d"), "--bootstrap", "--dev", "--drain-timeout", "7s"})
 		}()
