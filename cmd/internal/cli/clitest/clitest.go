@@ -4,6 +4,7 @@ package clitest
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -69,6 +70,7 @@ func Run(tb testing.TB, stdin string, environ []string, args ...string) Result {
 			}
 			return nil, nil
 		},
+		CheckMachine: func(context.Context, config.Config) ([]string, error) { return nil, nil },
 		Restore: func(r cmdutil.RestoreOptions) (cmdutil.Contents, error) {
 			if r.DataDir == "tls" {
 				return cmdutil.Contents{AutoTLS: true}, nil

@@ -15,20 +15,20 @@ import (
 	"example.com/belfry/config"
 )
 
-// Options says what the commands work with. NewNode, CheckBackup, Restore,
-// Recover and RequestAdminKey must be set.
+// Options says what the commands work with. The functions from NewNode to Recover must be set for the
+// commands that call them.
 type Options struct {
 	// NewNode checks the options and makes a node that is not started.
 	NewNode func(NodeOptions) (Node, error)
-	// ConfigurationSchema is the JSON schema of configuration files. nil: there is none.
+	// ConfigurationSchema is the JSON schema of configuration files.
 	ConfigurationSchema func() ([]byte, error)
 	// CheckBackup reads a backup to its end and says what it has.
 	CheckBackup func(path string) (Contents, error)
 	// CheckCertificates reads the certificates that a configuration names. Its
-	// warnings are no reason not to use it. nil: they are not looked at.
+	// warnings are no reason not to use it.
 	CheckCertificates func(config.Config) (warnings []string, err error)
 	// CheckMachine looks at the data directory and the addresses of a configuration,
-	// and changes nothing. nil: they are not looked at.
+	// and changes nothing.
 	CheckMachine func(context.Context, config.Config) (warnings []string, err error)
 	// Restore makes a data directory of a backup.
 	Restore func(RestoreOptions) (Contents, error)

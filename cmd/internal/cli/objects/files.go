@@ -79,7 +79,7 @@ func ApplyCommand(o *cmdutil.Options) *cobra.Command {
 	cmd.Flags().BoolVar(&yes, "yes", false, "delete without a confirmation prompt")
 	cmd.Flags().BoolVar(&schema, "schema", false, "print the JSON schema of the files, for editors, and exit")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		if schema && o.ConfigurationSchema != nil {
+		if schema {
 			b, err := o.ConfigurationSchema()
 			if err == nil {
 				_, err = o.Stdout.Write(b)

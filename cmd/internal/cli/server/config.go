@@ -107,11 +107,9 @@ func checkStart(ctx context.Context, o *cmdutil.Options, c config.Config) (warni
 			errs = append(errs, err)
 		}
 	}
-	if o.CheckCertificates != nil {
-		found, err := o.CheckCertificates(c)
-		warnings, errs = append(warnings, found...), append(errs, err)
-	}
-	if o.CheckMachine != nil && !fileForData {
+	found, err := o.CheckCertificates(c)
+	warnings, errs = append(warnings, found...), append(errs, err)
+	if !fileForData {
 		found, err := o.CheckMachine(ctx, c)
 		warnings, errs = append(warnings, found...), append(errs, err)
 	}
