@@ -131,6 +131,12 @@ func (o *Options) Ask(ctx context.Context, question string, hidden bool) (string
 	}
 }
 
+// Confirm asks a question and reports whether the answer is yes or y. No answer is no.
+func (o *Options) Confirm(ctx context.Context, question string) bool {
+	answer, err := o.Ask(ctx, question+" (yes/no) ", false)
+	return err == nil && (answer == "yes" || answer == "y")
+}
+
 // AskTwice asks for a new secret and its confirmation, and shows neither while it is typed.
 func (o *Options) AskTwice(ctx context.Context, question string) (string, error) {
 	text, err := o.Ask(ctx, question, true)

@@ -77,8 +77,7 @@ func (x *runner) confirmSending(ctx context.Context, count string, incomplete er
 	if incomplete != nil {
 		count += "\nwarning: " + incomplete.Error()
 	}
-	answer, err := x.o.Ask(ctx, fmt.Sprintf("%s\nSend them to the %s at %s? (yes/no) ", count, cmdutil.Escape(to), x.r.NodeURL(x.o)), false)
-	if err != nil || answer != "yes" && answer != "y" {
+	if !x.o.Confirm(ctx, fmt.Sprintf("%s\nSend them to the %s at %s?", count, cmdutil.Escape(to), x.r.NodeURL(x.o))) {
 		return errors.New("nothing was sent")
 	}
 	return nil

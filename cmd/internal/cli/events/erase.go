@@ -245,8 +245,7 @@ func (x *eraser) preview(ctx context.Context) error {
 	if away != "" {
 		count += " (and any on " + away + ", which did not respond)"
 	}
-	answer, err := x.o.Ask(ctx, fmt.Sprintf("Erase %s at %s? This cannot be undone. (yes/no) ", count, x.r.NodeURL(x.o)), false)
-	if err != nil || answer != "yes" && answer != "y" {
+	if !x.o.Confirm(ctx, fmt.Sprintf("Erase %s at %s? This cannot be undone.", count, x.r.NodeURL(x.o))) {
 		return errors.New("nothing was erased")
 	}
 	return nil
@@ -310,20 +309,9 @@ func (x *eraser) await(ctx context.Context, id string) error {
 	}
 }
 
-// report prints an object, or for people a sentence.
-func (x *eraser) report(object any, format string, args ...any) error {
-	if x.r.Output != cmdutil.OutputTable {
-		return x.r.Print(x.o, object, nil)
-	}
-	return x.r.PrintMessage(x.o, format, args...)
-}
-
 func eventCount(n int, estimated bool) string {
-	switch {
-	case estimated:
+	if estimated {
 		return fmt.Sprintf("about %d events", n)
-	case n == 1:
-		return "1 event"
 	}
-	return fmt.Sprintf("%d events", n)
+	return cmdutil.Plural(n, "event")
 }

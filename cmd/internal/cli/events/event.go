@@ -98,11 +98,8 @@ func (x *runner) showEvent(out io.Writer, e *event.Record, blocked map[string]ev
 	if err := about.Flush(); err != nil {
 		return err
 	}
-	var b strings.Builder
 	if len(e.Deliveries) == 0 {
-		b.WriteString("\nNo deliveries: " + whyUnmatched(e))
-	}
-	if _, err := io.WriteString(out, b.String()); err != nil {
+		_, err := io.WriteString(out, "\nNo deliveries: "+whyUnmatched(e))
 		return err
 	}
 	for i := range e.Deliveries {

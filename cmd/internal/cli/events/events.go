@@ -33,3 +33,11 @@ func (x *runner) opened(run func(cmd *cobra.Command, args []string) error) func(
 		return run(cmd, args)
 	}
 }
+
+// report prints an object, or for people a sentence.
+func (x *runner) report(object any, format string, args ...any) error {
+	if x.r.Output != cmdutil.OutputTable {
+		return x.r.Print(x.o, object, nil)
+	}
+	return x.r.PrintMessage(x.o, format, args...)
+}

@@ -56,11 +56,9 @@ func (x *runner) recoverEvents(ctx context.Context, f *event.DeadFilter, run con
 	if n.Earlier > 0 {
 		text += fmt.Sprintf("; %d more failed before --from", n.Earlier)
 	}
-	switch show := run.dry || !run.yes && n.Count == 0 && !n.More; {
-	case show && x.r.Output != cmdutil.OutputTable:
-		return cmp.Or(x.r.Print(x.o, n, nil), incomplete)
-	case show:
-		return cmp.Or(x.r.PrintMessage(x.o, "%s", text), incomplete)
+	switch {
+	case run.dry, !run.yes && n.Count == 0 && !n.More:
+		return cmp.Or(x.report(n, "%s", text), incomplete)
 	case !run.yes:
 		if err := x.confirmSending(ctx, text, incomplete, "profile "+f.ProfileID); err != nil {
 			return err

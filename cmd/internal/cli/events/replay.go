@@ -226,9 +226,6 @@ func (x *runner) warnIfMayRepeat(mayRepeat bool) bool {
 }
 
 func (x *runner) showReplay(job *event.ReplayJob) error {
-	if x.r.Output != cmdutil.OutputTable {
-		return x.r.Print(x.o, job, nil)
-	}
 	are := "pending again"
 	if job.Filter.Matching() {
 		are = "queued"
@@ -239,21 +236,18 @@ func (x *runner) showReplay(job *event.ReplayJob) error {
 	if job.WaitReason != "" {
 		are += "; it is waiting: " + cmdutil.Escape(job.WaitReason)
 	}
-	return x.r.PrintMessage(x.o, "replay %s is %s: %d of %d %s are %s", job.ID, job.State, job.Replayed, job.Total, replayed(&job.Filter), are)
+	return x.report(job, "replay %s is %s: %d of %d %s are %s", job.ID, job.State, job.Replayed, job.Total, replayed(&job.Filter), are)
 }
 
 // showCount prints the count of a dry run. It returns ErrIncomplete if the replay would leave events out.
 func (x *runner) showCount(f *event.DeadFilter, n event.ReplayCount) error {
 	incomplete := incompleteError(f, n.Skipped, n.Coverage)
 	x.warnIfMayRepeat(n.MayRepeat)
-	if x.r.Output != cmdutil.OutputTable {
-		return cmp.Or(x.r.Print(x.o, n, nil), incomplete)
-	}
 	text := counted(f, n)
 	if n.Count == 0 {
 		text += x.r.HistoryNote(n.Coverage)
 	}
-	return cmp.Or(x.r.PrintMessage(x.o, "%s", text), incomplete)
+	return cmp.Or(x.report(n, "%s", text), incomplete)
 }
 
 func counted(f *event.DeadFilter, n event.ReplayCount) string {

@@ -103,12 +103,10 @@ func (x *runner) resendEach(ctx context.Context, ids []string) error {
 		switch {
 		case err != nil:
 			return fmt.Errorf("delivery %s: %w", cmdutil.Escape(id), err)
-		case x.r.Output != cmdutil.OutputTable:
-			err = x.r.Print(x.o, resent, nil)
 		case resent.PreviousStatus.Final():
-			err = x.r.PrintMessage(x.o, "delivery %s was %s and is pending again", cmdutil.Escape(id), resent.PreviousStatus)
+			err = x.report(resent, "delivery %s was %s and is pending again", cmdutil.Escape(id), resent.PreviousStatus)
 		default:
-			err = x.r.PrintMessage(x.o, "delivery %s is being sent now", cmdutil.Escape(id))
+			err = x.report(resent, "delivery %s is being sent now", cmdutil.Escape(id))
 		}
 		if err != nil {
 			return err
@@ -118,14 +116,13 @@ func (x *runner) resendEach(ctx context.Context, ids []string) error {
 }
 
 func (x *runner) tryProfile(ctx context.Context, id string) error {
-	switch pending, err := x.client.RetryProfile(ctx, id); {
-	case err != nil:
+	pending, err := x.client.RetryProfile(ctx, id)
+	if err != nil {
 		return err
-	case x.r.Output != cmdutil.OutputTable:
-		return x.r.Print(x.o, map[string]int{"pending": pending}, nil)
-	case pending == 0:
-		return x.r.PrintMessage(x.o, "no pending deliveries for %s", cmdutil.Escape(id))
-	default:
-		return x.r.PrintMessage(x.o, "trying the endpoint of %s now; if it succeeds, all pending deliveries (%d) are sent", cmdutil.Escape(id), pending)
 	}
+	result := map[string]int{"pending": pending}
+	if pending == 0 {
+		return x.report(result, "no pending deliveries for %s", cmdutil.Escape(id))
+	}
+	return x.report(result, "trying the endpoint of %s now; if it succeeds, all pending deliveries (%d) are sent", cmdutil.Escape(id), pending)
 }

@@ -295,8 +295,7 @@ func (x *objects) confirm(ctx context.Context, ids []string) error {
 	if !x.o.Terminal {
 		return cmdutil.Usagef("cannot prompt for confirmation without a terminal: use --yes")
 	}
-	answer, err := x.o.Ask(ctx, fmt.Sprintf("Delete %s %s at %s? (yes/no) ", x.k.name, cmdutil.Escape(strings.Join(ids, ", ")), x.r.NodeURL(x.o)), false)
-	if err != nil || answer != "yes" && answer != "y" {
+	if !x.o.Confirm(ctx, fmt.Sprintf("Delete %s %s at %s?", x.k.name, cmdutil.Escape(strings.Join(ids, ", ")), x.r.NodeURL(x.o))) {
 		return errors.New("nothing was deleted")
 	}
 	return nil

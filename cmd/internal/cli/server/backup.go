@@ -229,8 +229,7 @@ func restoreCommand(o *cmdutil.Options) *cobra.Command {
 
 // confirmStopped asks before a restore creates a cluster that delivers.
 func confirmStopped(ctx context.Context, o *cmdutil.Options) error {
-	answer, err := o.Ask(ctx, "The new cluster will send events to your customers and use up their refresh tokens.\nIs the old cluster stopped for good? (yes/no) ", false)
-	if err != nil || answer != "yes" && answer != "y" {
+	if !o.Confirm(ctx, "The new cluster will send events to your customers and use up their refresh tokens.\nIs the old cluster stopped for good?") {
 		return errors.New("nothing was restored: stop the old cluster first, or practise with --drill")
 	}
 	return nil
