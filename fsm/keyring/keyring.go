@@ -64,8 +64,7 @@ type Keyring struct {
 	lastCheck atomic.Pointer[checked]
 	tokens    atomic.Pointer[[]tokenKey]
 
-	opened    atomic.Bool // the ring decrypts the local state
-	verified  atomic.Bool // and that of a quorum
+	verified  atomic.Bool // the ring decrypts the state of a quorum
 	mustLeave atomic.Bool
 }
 
@@ -127,7 +126,6 @@ func (k *Keyring) Open(ctx context.Context, o OpenOptions) error {
 		return err
 	}
 	o.Reloader.AddSince(k.file.checksum, "master key file", k.reload, k.file.path)
-	k.opened.Store(true)
 	return nil
 }
 
@@ -243,21 +241,6 @@ func (k *Keyring) Ready(context.Context) error {
 		return errors.New("the master key file has not been checked against the cluster yet")
 	}
 	return nil
-}
-
-// Proposer rejects proposals until Keys is open. Raft may make the node a leader, with
-// a leader's duties, before it has received its keys from the cluster.
-type Proposer struct {
-	Next fsm.Proposer
-	Keys *Keyring
-}
-
-// Propose implements fsm.Proposer. CodeUnavailable: the node is still starting.
-func (p Proposer) Propose(ctx context.Context, cmd []byte) (index uint64, resp []byte, err error) {
-	if !p.Keys.opened.Load() {
-		return 0, nil, model.Errorf(model.CodeUnavailable, "this node is still starting")
-	}
-	return p.Next.Propose(ctx, cmd)
 }
 
 // Lease withholds the node's lease until Keys is ready. INV node-keys-tried-first.

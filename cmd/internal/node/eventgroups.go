@@ -24,15 +24,10 @@ func (n *Node) eventGroupSpec(group int) (cluster.GroupSpec, error) {
 			return err == nil && a.Disabled
 		},
 		Orphaned: func(ctx context.Context, d *outbox.Delivery) (string, error) {
-			select {
-			case <-n.canAsk: // a node may lead before it has a dispatcher
-				if why := n.dispatcher.Orphaned(d); why != "" {
-					return why, nil
-				}
-				return n.questions.Withheld(ctx, d)
-			case <-ctx.Done():
-				return "", ctx.Err()
+			if why := n.dispatcher.Orphaned(d); why != "" {
+				return why, nil
 			}
+			return n.questions.Withheld(ctx, d)
 		},
 		Deleted: func(ctx context.Context, accounts []string) ([]string, error) {
 			return tenant.Deleted(ctx, n.resolver.Config, accounts, func(ctx context.Context) error { return n.cluster.Group(groupConfig).Linearize(ctx) })
@@ -60,7 +55,7 @@ type replayDuty struct {
 // Name implements cluster.Duty.
 func (replayDuty) Name() string { return "replays" }
 
-// Run implements cluster.Duty. A node may lead before it can ask the others.
+// Run implements cluster.Duty. It begins once the history may be read.
 func (d replayDuty) Run(ctx context.Context, _ uint64) error {
 	if job.Retry(ctx, leaderPause, d.n.servesHistory) == nil {
 		d.n.questions.RunReplays(ctx, d.group, d.n.log)

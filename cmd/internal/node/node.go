@@ -112,12 +112,11 @@ type Node struct {
 	members        members
 	guard          *webhook.Guard
 	sender         *webhook.Sender
-	erasures       *erasure.Service // set before canAsk is closed
+	erasures       *erasure.Service
 	publisher      *publish.Publisher
 	intake         *intake.Gate
 	questions      *query.Service
 	started        chan struct{} // closed when the node can deliver, and do the duties of a leader
-	canAsk         chan struct{} // closed when questions is set
 	dispatcher     *dispatch.Dispatcher
 	temporaries    *upkeep.TemporaryProfiles
 	notices        *upkeep.Notices
@@ -173,7 +172,7 @@ func New(o Options) (*Node, error) {
 	reg.MustRegister(info, prometheus.NewCounterFunc(prometheus.CounterOpts{
 		Name: "belfry_log_lines_dropped_total", Help: "Log lines that were dropped because standard error was not read or could not be written.",
 	}, func() float64 { return float64(o.DroppedLogLines()) }))
-	n := &Node{canAsk: make(chan struct{}), started: make(chan struct{}), cfg: o.Config, log: o.Logger, version: o.Version, listen: o.FounderWait, reg: reg, done: make(chan error, 1)}
+	n := &Node{started: make(chan struct{}), cfg: o.Config, log: o.Logger, version: o.Version, listen: o.FounderWait, reg: reg, done: make(chan error, 1)}
 	n.bootstrapsAlone = o.Config.BootstrapsAlone()
 	n.machine = machine{listen: lifecycle.Listen, openCluster: cluster.Open}
 	n.failure, n.fail = context.WithCancelCause(context.Background())

@@ -99,7 +99,7 @@ func (n *Node) openCluster(ctx context.Context) error {
 	}
 	n.members = members{cluster: n.cluster, table: n.ownership}
 	group := n.cluster.Group(groupConfig)
-	n.writer = fsm.NewWriter(fsm.WriterOptions{Proposer: keyring.Proposer{Next: spreadingProposer{Group: group, Cluster: n.cluster}, Keys: n.keys}, Sealer: n.keys.Sealer(), Store: n.store, Now: n.cluster.Now, CatchUp: group.Linearize})
+	n.writer = fsm.NewWriter(fsm.WriterOptions{Proposer: spreadingProposer{Group: group, Cluster: n.cluster}, Sealer: n.keys.Sealer(), Store: n.store, Now: n.cluster.Now, CatchUp: group.Linearize})
 	duty, err := partition.NewDuty(partition.DutyOptions{
 		Members: candidates{n.cluster}, Tables: n.ownership, Proposer: n.writer,
 		LeaseTTL: n.cfg.LeaseTTL, Holders: cluster.ServeHolders(n.cluster, n.waker.Holding, n.drainer.Timeout),

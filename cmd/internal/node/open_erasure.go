@@ -61,14 +61,14 @@ func (n *Node) catchUpAllEvents(ctx context.Context) error {
 // servesHistory is erasure.Gate.Serves for the parts that start before the node has one.
 func (n *Node) servesHistory(ctx context.Context) error {
 	select {
-	case <-n.canAsk:
+	case <-n.started:
 		return n.erasures.Serves(ctx)
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 }
 
-// erasureDuty is erasure.Leader for a node that may lead before it has one.
+// erasureDuty is erasure.Leader, which is made after the duties are added.
 type erasureDuty struct{ n *Node }
 
 // Name implements cluster.Duty.
@@ -76,10 +76,5 @@ func (erasureDuty) Name() string { return "erasures" }
 
 // Run implements cluster.Duty.
 func (d erasureDuty) Run(ctx context.Context, _ uint64) error {
-	select {
-	case <-d.n.canAsk:
-		return d.n.erasures.Leader.Run(ctx)
-	case <-ctx.Done():
-		return nil
-	}
+	return d.n.erasures.Leader.Run(ctx)
 }

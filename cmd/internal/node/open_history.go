@@ -61,7 +61,6 @@ func (n *Node) openQueries(limits publish.Admission) query.Options {
 	n.repair.Connect(repairing)
 	n.run("recall", n.repair.Run)
 	n.openErasures()
-	close(n.canAsk)
 	return querying
 }
 
