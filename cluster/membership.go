@@ -299,9 +299,6 @@ func (n *Node) leavesSoon(nodeID string) bool {
 	return slices.ContainsFunc(n.Members(), func(m Member) bool { return m.NodeID == nodeID && m.Live && m.Drained })
 }
 
-// Leave removes this node from the cluster for good.
-func (n *Node) Leave(ctx context.Context) error { return n.RemoveNode(ctx, n.o.NodeID) }
-
 func (n *Node) serveRemove(ctx context.Context, _ string, body []byte) ([]byte, error) {
 	g := n.groups[0]
 	if !g.IsLeader() {

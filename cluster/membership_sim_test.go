@@ -221,7 +221,7 @@ func TestRemove_mark(t *testing.T) {
 	dirs := map[string]string{"n1": t.TempDir(), "n2": t.TempDir(), "n3": t.TempDir()}
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t, 3, changed(func(o *cluster.Options) { o.DataDir = dirs[o.NodeID] }))
-		if err := s.Node("n2").Leave(t.Context()); err != nil {
+		if err := s.Node("n2").RemoveNode(t.Context(), "n2"); err != nil {
 			t.Fatal(err)
 		}
 		if err := s.Ended("n2"); !errors.Is(err, cluster.ErrRemoved) {

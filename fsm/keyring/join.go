@@ -91,17 +91,13 @@ func (k *Keyring) checkMembers(ctx context.Context, members []string, ask Ask) e
 }
 
 // BeforeJoin returns CodeInvalid if the ring cannot decrypt the secrets of the member's cluster.
+// After any other error the node tries again: it never joins unchecked.
 func (k *Keyring) BeforeJoin(ctx context.Context, member string, ask Ask) error {
 	r := k.Ring()
 	if r == nil {
 		return nil // a --dev node, which gets the ring of the cluster
 	}
 	b, err := ask(ctx, member, MethodSample, []byte("{}"))
-	if model.CodeOf(err) == model.CodeUnavailable {
-		// The member is down, which the next step finds. If it is back by then, Run checks the
-		// ring once the state is here.
-		return nil
-	}
 	if err != nil {
 		return err
 	}

@@ -64,8 +64,7 @@ type Keyring struct {
 	lastCheck atomic.Pointer[checked]
 	tokens    atomic.Pointer[[]tokenKey]
 
-	verified  atomic.Bool // the ring decrypts the state of a quorum
-	mustLeave atomic.Bool
+	verified atomic.Bool // the ring decrypts the state of a quorum
 }
 
 // checked records a successful check of all accounts.
@@ -169,7 +168,6 @@ func (k *Keyring) Run(ctx context.Context, catchUp func(context.Context) error) 
 		return nil //nolint:nilerr // ctx has ended
 	}
 	if err := k.Check(); err != nil {
-		k.mustLeave.Store(k.newNode)
 		return err
 	}
 	k.verified.Store(true)
@@ -196,9 +194,6 @@ func (k *Keyring) Run(ctx context.Context, catchUp func(context.Context) error) 
 		}
 	}
 }
-
-// MustLeave reports whether the node has just joined a cluster whose secrets it cannot decrypt.
-func (k *Keyring) MustLeave() bool { return k.mustLeave.Load() }
 
 // reload loads the file if it has changed. It rejects one that lacks a key which is
 // still needed, and keeps the old ring.

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -114,18 +115,26 @@ func TestKeys_wrongFileAtJoin(t *testing.T) {
 	c.WaitVoters(2)
 }
 
-// A member of the released build cannot be asked. The node finds out when it has
-// the state, before it is ready, and leaves again.
-func TestKeys_wrongFileAtJoinOfOlderMembers(t *testing.T) {
+// A node does not join while no member can check its keys.
+func TestKeys_wrongFileAtSilentMember(t *testing.T) {
 	t.Parallel()
 	right, wrong := keyFile(t), keyFile(t)
 	c := nodetest.NewCluster(t, 1, withKeys(right))
-	c.Nodes[0].Cluster().Handle(keyring.MethodSample, nil)
+	first := c.Nodes[0]
+	var asked atomic.Int32
+	first.Cluster().Handle(keyring.MethodSample, func(ctx context.Context, from string, body []byte) ([]byte, error) {
+		if asked.Add(1) <= 3 { // at the node's start, and at its first tries to join
+			return nil, model.Errorf(model.CodeUnavailable, "it is busy")
+		}
+		return first.Keys().SampleHandler()(ctx, from, body)
+	})
 	cfg := c.Nodes[0].Config
 	cfg.NodeID, cfg.DataDir, cfg.APIAddr, cfg.PeerAddr = "n2", filepath.Join(c.Root, "n2"), "127.0.0.1:0", "127.0.0.1:0"
 	cfg.Bootstrap, cfg.Join, cfg.MasterKeyFile = false, []string{c.Nodes[0].PeerAddr()}, wrong
 	wantMisfit(c, startRefused(c, cfg), wrong)
-	c.Eventually("the node has left", func() bool { return membersOf(c, c.Nodes[0]) == 1 })
+	if n := membersOf(c, first); n != 1 {
+		t.Errorf("the cluster has %d members, want the node not to have joined", n)
+	}
 }
 
 // A member whose file was replaced by another cluster's does not start, nor one
