@@ -13,8 +13,9 @@ import (
 )
 
 const (
-	// gatePause is the time between two looks at the level. Every new cluster waits for a few.
-	gatePause = 10 * time.Millisecond
+	// gatePause is the least time between two looks at the level: every new cluster waits for a few. It grows
+	// to 1/gatePauseShare of the time waited, up to gateRetry.
+	gatePause, gatePauseShare = 10 * time.Millisecond, 100
 	// gateStepTimeout bounds one try to raise the level.
 	gateStepTimeout = 5 * time.Second
 	// gateRetry is the pause after a try that failed, and between two transfers of leadership.
@@ -43,7 +44,8 @@ type Gate struct {
 
 // Wait returns when the node may serve, or with the cause of ctx.
 func (g Gate) Wait(ctx context.Context) error {
-	warnAt := time.Now().Add(gateFirstWarning)
+	begin := time.Now()
+	warnAt := begin.Add(gateFirstWarning)
 	for {
 		config, lowest, err := g.levels()
 		if err != nil || lowest >= model.MinLevel {
@@ -53,7 +55,7 @@ func (g Gate) Wait(ctx context.Context) error {
 			g.Raiser.Logger.Warn("this node serves nothing yet", "reason", g.Reason(ctx))
 			warnAt = time.Now().Add(gateWarnings)
 		}
-		pause := gatePause
+		pause := min(max(gatePause, time.Since(begin)/gatePauseShare), gateRetry)
 		if err := g.step(ctx, config); err != nil {
 			g.Raiser.Logger.Debug("cannot raise the feature level yet", "error", err)
 			pause = gateRetry
