@@ -14,8 +14,10 @@ PREFIX   ?= /usr/local
 DESTDIR  ?=
 DIST     ?= dist
 ARCHS    ?= amd64 arm64
-# Packages whose concurrency the race detector looks at in "make test-full".
-RACE     ?= ./cluster/... ./dispatch/... ./fsm/... ./api/... ./config/... $(filter-out $(RACE_ALONE:%=%/),$(addprefix ./,$(wildcard cmd/internal/node/*/))) ./cmd/internal/demo/... ./cmd/internal/cli/...
+# Packages whose concurrency the race detector looks at in "make test-full". It leaves out NO_RACE, large
+# packages that start no goroutine and have no lock.
+RACE     ?= ./cluster/... ./dispatch/... ./fsm/... ./api/... ./cmd/internal/node/... ./cmd/internal/demo/... ./cmd/internal/cli/...
+NO_RACE   = ./api/certfile ./api/configfile ./api/importer $(addprefix ./api/console/internal/,access catalogue events health nodes setup)
 # It also looks at whole nodes, afterwards: they run in real time and need two cores to themselves.
 RACE_ALONE = ./cmd/internal/node ./cmd/internal/node/e2e
 # Without raft itself: its log lines race with changes of members (hashicorp/raft issue 681).
@@ -28,7 +30,9 @@ export CGO_ENABLED = 0
 BUILDFLAGS = -trimpath -gcflags=all=-dwarf=false
 export GOFLAGS := $(filter-out $(BUILDFLAGS),$(shell go env GOFLAGS)) $(BUILDFLAGS)
 GO_BUILD  = go build -ldflags '-s -w -X main.version=$(VERSION)'
-GO_TEST   = GOGC=300 go test -vet=off -shuffle=on -timeout 10m
+# Memory for time, mostly the compiler's and the linker's. Vet is a part of lint.
+GO_CHECK  = GOGC=300 go test -vet=off
+GO_TEST   = $(GO_CHECK) -shuffle=on -timeout 10m
 CHART     = deploy/kubernetes/Chart.yaml
 GENERATED = docs/reference/configuration.md $(CHART)
 # Packages that "make test" leaves to "make test-long": whole nodes in real time, and the tools of chaos.
@@ -64,7 +68,7 @@ cluster: build ## the same with three nodes (PORT=8600)
 # It first compiles what the three jobs share, without linking. Tests of whole nodes and the
 # smoke run mostly wait, so they run beside the other packages.
 test: ## the quick tests, the main job on whole nodes, and failovers on three real ones; needs only Go
-	GOGC=300 go list -export ./... > /dev/null
+	GOGC=off GOMEMLIMIT=1GiB go list -export ./... > /dev/null
 	@$(MAKE) --no-print-directory -j3 $(TEST_JOBS:%=logged-%) TEST_LOGS=$(TEST_LOGS)
 	@.ci/failures $(TEST_LOGS) $(TEST_JOBS)
 logged-%:
@@ -82,16 +86,16 @@ test-slow:
 	$(GO_TEST) -timeout 20m -p 2 $(SLOW)
 test-full: test test-more ## test, then the long tests, the race detector, the chart, interop and browser; installs what they need
 test-more: test-long
-	CGO_ENABLED=1 go test $(RACEFLAGS) -short -timeout 20m $(RACE)
-	CGO_ENABLED=1 go test $(RACEFLAGS) -short -timeout 20m -p 1 $(RACE_ALONE)
+	@CGO_ENABLED=1 $(GO_CHECK) $(RACEFLAGS) -short -timeout 20m $(filter-out $(shell go list $(NO_RACE) $(RACE_ALONE)),$(shell go list $(RACE)))
+	CGO_ENABLED=1 $(GO_CHECK) $(RACEFLAGS) -short -timeout 20m -p 1 $(RACE_ALONE)
 	go -C deploy/tools test -count=1 -timeout 10m ./...
 	$(MAKE) interop
 	$(MAKE) browser
 interop: ## webhooks and the API against a real nginx, webhooks against Apache, HAProxy, Node.js, Python, OpenSSL, an OAuth server and libraries that verify signatures, installed under .tools, clients generated from the API document, CloudEvents SDKs, syslog-ng as a forwarder, the history archive with MinIO and DuckDB, the commands of the manual and of /docs, and the Debian package (part of test-full)
-	go test -tags interop -run Interop -v -count=1 -timeout 20m ./dispatch/webhook ./cmd/internal/backup ./cmd/internal/bucket ./cmd/internal/node/e2e ./cmd/belfry
+	$(GO_CHECK) -tags interop -run Interop -v -count=1 -timeout 20m ./dispatch/webhook ./cmd/internal/backup ./cmd/internal/bucket ./cmd/internal/node/e2e ./cmd/belfry
 # One package after the other: four tabs keep two cores busy.
 browser: ## the console in a headless Chromium, installed from Debian when missing (part of test-full)
-	go test -tags browser -run Browser -v -p 1 -parallel 4 -count=1 -timeout 25m ./api/console/... ./cmd/internal/node/e2e ./cmd/belfry
+	$(GO_CHECK) -tags browser -run Browser -v -p 1 -parallel 4 -count=1 -timeout 25m ./api/console/... ./cmd/internal/node/e2e ./cmd/belfry
 kube: ## the Helm chart with Helm 3 and 4 against a real kube-apiserver, installed under .tools with micromamba
 	go -C deploy/tools test -tags kube -run Kube -count=1 -timeout 40m ./chart
 screenshots: ## the manual's pictures in docs/screenshots, from a node that has delivered events for 25 minutes (TRAFFIC=5s for a trial)
@@ -138,14 +142,14 @@ generate: ## write the generated files again
 lint: $(TOOLS)/golangci-lint-$(GOLANGCI_LINT_VERSION) $(TOOLS)/govulncheck-$(GOVULNCHECK_VERSION) $(TOOLS)/actionlint-$(ACTIONLINT_VERSION) ## linters, vet for darwin, tidy go.mod, generated files, workflows, the TypeScript and Python clients, known vulnerabilities
 	go mod tidy -diff && go -C deploy/tools mod tidy -diff && go -C deploy/tools vet -tags kube ./...
 	sha256sum $(GENERATED) > $(TOOLS)/generated && $(MAKE) generate && sha256sum --check --quiet $(TOOLS)/generated
-	$(TOOLS)/golangci-lint-$(GOLANGCI_LINT_VERSION) run ./...
-	GOOS=darwin GOARCH=arm64 go vet ./...
+	GOGC=300 $(TOOLS)/golangci-lint-$(GOLANGCI_LINT_VERSION) run ./...
+	GOOS=darwin GOARCH=arm64 GOGC=300 go vet -gcflags='all=-N -l -dwarf=false' ./...
 	$(TOOLS)/actionlint-$(ACTIONLINT_VERSION) -shellcheck= -pyflakes= .github/workflows/*.yml
 	.ci/lint-clients
 	.ci/vulncheck $(TOOLS)/govulncheck-$(GOVULNCHECK_VERSION)
 $(TOOLS)/golangci-lint-%:
-	GOBIN=$(TOOLS) go install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$* && mv $(TOOLS)/golangci-lint $@
+	GOBIN=$(TOOLS) GOGC=300 go install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$* && mv $(TOOLS)/golangci-lint $@
 $(TOOLS)/govulncheck-%:
-	GOBIN=$(TOOLS) go install golang.org/x/vuln/cmd/govulncheck@$* && mv $(TOOLS)/govulncheck $@
+	GOBIN=$(TOOLS) GOGC=300 go install golang.org/x/vuln/cmd/govulncheck@$* && mv $(TOOLS)/govulncheck $@
 $(TOOLS)/actionlint-%:
-	GOBIN=$(TOOLS) go install github.com/rhysd/actionlint/cmd/actionlint@$* && mv $(TOOLS)/actionlint $@
+	GOBIN=$(TOOLS) GOGC=300 go install github.com/rhysd/actionlint/cmd/actionlint@$* && mv $(TOOLS)/actionlint $@
