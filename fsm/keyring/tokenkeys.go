@@ -28,8 +28,8 @@ type tokenKey struct {
 	from, until time.Time
 }
 
-// DerivedTokenKey returns the key that signs tokens until the first rotation.
-func (k *Keyring) DerivedTokenKey() []byte { return k.Ring().Derive(tokenLabel, tokenKeySize) }
+// derivedTokenKey returns the key that signs tokens until the first rotation.
+func (k *Keyring) derivedTokenKey() []byte { return k.Ring().Derive(tokenLabel, tokenKeySize) }
 
 // TokenKeys returns the key that signs tokens now, followed by the others that verify them.
 func (k *Keyring) TokenKeys(now time.Time) [][]byte {
@@ -57,7 +57,7 @@ func (k *Keyring) TokenKeys(now time.Time) [][]byte {
 }
 
 func (k *Keyring) openTokenKeys() []tokenKey {
-	derived := []tokenKey{{key: k.DerivedTokenKey()}}
+	derived := []tokenKey{{key: k.derivedTokenKey()}}
 	stored, err := k.store.TokenKeys()
 	if err != nil || len(stored) == 0 { // the node is stopping, or there was no rotation
 		return derived
@@ -89,7 +89,7 @@ func (k *Keyring) nextTokenKeys(now time.Time) ([]model.TokenKey, error) {
 		return k.sealer.Seal(model.DefaultAccount, model.EntityToken, tokenKeyID, model.FieldSecretKey, model.NewSecret(string(key)))
 	}
 	if len(stored) == 0 {
-		key, err := sealed(k.DerivedTokenKey())
+		key, err := sealed(k.derivedTokenKey())
 		if err != nil {
 			return nil, err
 		}

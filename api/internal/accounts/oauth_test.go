@@ -179,16 +179,11 @@ func TestToken_forged(t *testing.T) {
 			t.Errorf("byte %d can be changed", i)
 		}
 	}
-	other := apitest.New(t, func(o *api.Options) { o.TokenKey = []byte(strings.Repeat("x", apitest.ShortestTokenKey)) })
+	other := apitest.New(t, func(o *api.Options) { o.TokenKeys = h.Signer([]byte(strings.Repeat("x", apitest.TokenKeySize))).Keys })
 	other.With(t, "Bearer "+token, 401)
 	h.With(t, "Bearer "+apitest.Issue(h.Router.Tokens, credential.Bearer, "nobody", 1, time.Hour), 401)
 	h.With(t, "Bearer "+apitest.Issue(h.Router.Tokens, credential.Bearer, "key:none", 1, time.Hour), 401)
 	h.With(t, "IBSSO "+apitest.Issue(h.Router.Tokens, credential.Session, "user:none", 1, time.Hour), 401)
-	short := h.Options
-	short.TokenKey, short.Registerer = make([]byte, apitest.ShortestTokenKey-1), nil
-	if _, err := api.New(short); err == nil {
-		t.Error("a token key of 31 bytes is taken")
-	}
 	h.With(t, "Bearer "+token, 200)
 }
 

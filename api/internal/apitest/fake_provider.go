@@ -1,7 +1,6 @@
 package apitest
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -50,7 +49,7 @@ func (p *FakeProvider) Identify(context.Context, model.Secret, string, string) (
 // sampleCode is a request that finishes a sign-in on a harness with default options.
 func sampleCode() string {
 	signer := credential.Signer{
-		Keys: func() [][]byte { return [][]byte{bytes.Repeat([]byte("k"), ShortestTokenKey)} },
+		Keys: tokenKeys,
 		Now:  func() time.Time { return time.Date(2026, 11, 23, 10, 0, 0, 0, time.UTC) },
 	}
 	a, signed := signer.BeginAttempt("")

@@ -43,9 +43,12 @@ const (
 
 // Limits of a server with default options.
 const (
-	ConfigBodyLimit  = 256 << 10
-	ShortestTokenKey = 32
+	ConfigBodyLimit = 256 << 10
+	TokenKeySize    = 32
 )
+
+// tokenKeys are those of a server with default options.
+func tokenKeys() [][]byte { return [][]byte{bytes.Repeat([]byte("k"), TokenKeySize)} }
 
 // Harness is one Server over a fake store, with a clock that tests move and
 // the OpenAPI document that every request and answer is checked against.
@@ -73,7 +76,7 @@ func New(tb testing.TB, change ...func(*api.Options)) *Harness {
 		Defaults: &fakeDefaults{}, Drops: idle{}, Tester: &FakeTester{}, URLs: idle{}, StoredURLs: idle{},
 		Events: &FakeEvents{Events: map[string]*event.Event{}}, Intake: idle{}, Archive: NewFakeArchive(), Watcher: &FakeWatcher{}, Destinations: &FakeDestinations{},
 		Resender: fakeResender{}, EventHealth: idle{}, Finder: fakeFinder{}, Puller: &FakePuller{}, Erasures: NewFakeErasures(),
-		PortalLinks: FakePortal{}, SignOuts: idle{}, TokenKey: bytes.Repeat([]byte("k"), ShortestTokenKey),
+		PortalLinks: FakePortal{}, SignOuts: idle{}, TokenKeys: tokenKeys,
 		Cluster: h.Cluster, Fleet: &FakeFleet{}, EventGroups: &FakeEventGroups{}, JoinTokens: &FakeJoinTokens{}, MasterKeys: &FakeMasterKeys{},
 		Backup: FakeBackup{"a backup"}, Drill: func() bool { return false },
 		Gatherer: h.Registry, Registerer: h.Registry, Now: clock, Version: "test",

@@ -45,7 +45,7 @@ func TestMasterKeys(t *testing.T) {
 // Tokens are signed by the first key and accepted of all.
 func TestToken_keys(t *testing.T) {
 	t.Parallel()
-	one, two := bytes.Repeat([]byte("1"), apitest.ShortestTokenKey), bytes.Repeat([]byte("2"), apitest.ShortestTokenKey)
+	one, two := bytes.Repeat([]byte("1"), apitest.TokenKeySize), bytes.Repeat([]byte("2"), apitest.TokenKeySize)
 	keys := [][]byte{one}
 	h := apitest.New(t, func(o *api.Options) { o.TokenKeys = func() [][]byte { return keys } })
 	bearer := func() string { return apitest.Issue(h.Router.Tokens, credential.Bearer, "key:k", 1, time.Hour) }

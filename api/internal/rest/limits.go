@@ -69,7 +69,6 @@ const (
 	linearizeTimeout = 5 * time.Second
 	// writeTimeout is how long a change may take.
 	writeTimeout = 10 * time.Second
-	minTokenKey  = 32
 )
 
 func (l *Limits) fill() {

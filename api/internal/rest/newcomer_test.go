@@ -71,7 +71,7 @@ func TestNewcomer_notAsked(t *testing.T) {
 	for name, authorization := range map[string]string{
 		"disabled": "App " + apitest.KeyOff, "expired": "App " + apitest.KeyExpired, "from elsewhere": "App " + apitest.KeyElse,
 		"wrong password": apitest.BasicOf("ana", "wrong"), "unknown user": apitest.BasicOf("ben", "wrong"),
-		"forged token": "Bearer " + apitest.Issue(h.Signer(make([]byte, apitest.ShortestTokenKey)), credential.Bearer, "key:k", 1, time.Hour),
+		"forged token": "Bearer " + apitest.Issue(h.Signer(make([]byte, apitest.TokenKeySize)), credential.Bearer, "key:k", 1, time.Hour),
 	} {
 		show(t, h, authorization, 401)
 		if n := h.Cluster.Linearized; n != 0 {

@@ -57,11 +57,9 @@ type Options struct {
 	PortalOrigin string
 	SingleSignOn SingleSignOn
 	SignOuts     SignOutStore
-	// TokenKey signs session and bearer tokens. It has at least 32 bytes, and is the same on every node.
-	TokenKey []byte
-	// TokenKeys, when it is set, gives at any time the key that signs tokens in
-	// TokenKey's place, and behind it those whose tokens are still accepted.
-	TokenKeys func() [][]byte `api:"optional"`
+	// TokenKeys returns the key that signs session and bearer tokens now, followed by those whose
+	// tokens are still accepted. They are the same on every node.
+	TokenKeys func() [][]byte
 	// DeletedAuditAge is how long the audit logs of deleted accounts are kept.
 	DeletedAuditAge time.Duration
 
@@ -106,13 +104,6 @@ func (o *Options) Complete() error {
 		if dependency && value.IsNil() && field.Tag.Get("api") != "optional" {
 			return fmt.Errorf("api: Options.%s is missing", field.Name)
 		}
-	}
-	if len(o.TokenKey) < minTokenKey {
-		return fmt.Errorf("api: Options.TokenKey has %d bytes, it needs at least %d", len(o.TokenKey), minTokenKey)
-	}
-	if o.TokenKeys == nil {
-		keys := [][]byte{slices.Clone(o.TokenKey)}
-		o.TokenKeys = func() [][]byte { return keys }
 	}
 	if s := o.SingleSignOn; s.Provider != nil && (s.Issuer == "" || s.SessionLimit <= 0) {
 		return errors.New("api: Options.SingleSignOn needs Issuer and SessionLimit")

@@ -127,7 +127,6 @@ func (n *Node) serveHTTP() error {
 
 		PortalLinks: portalLinks{n.writer, n.store}, PortalOrigin: n.cfg.PortalURL,
 		SingleSignOn: signOn, SignOuts: api.SignOutsIn(n.cfg.DataDir), DeletedAuditAge: n.cfg.DeletedAuditAge,
-		TokenKey:  n.keys.DerivedTokenKey(),
 		TokenKeys: func() [][]byte { return n.keys.TokenKeys(n.cluster.Now()) },
 
 		Cluster: currentCluster{Members: n.members, Node: n.cluster, Config: queries.Config, Current: n.publisher.Current},

@@ -95,7 +95,7 @@ func readOnlyOptions(store *fsm.Store, queries tenant.Queries, figures *stats.Re
 		Reader: store, Writer: writer, Catalogue: builtIn, Channels: fsm.Channels{Writer: writer}, Defaults: fsm.Defaults{Writer: writer},
 		Events: tenant.Events{Queries: queries}, Archive: queries, Watcher: queries, Destinations: queries, Resender: queries, Finder: finder,
 		EventHealth: tenant.Health{Queries: queries, Recorder: figures}, Erasures: noErasures{}, Drops: noDrops{}, SigningSecrets: noSecrets{writer},
-		Cluster: quorum{}, PortalLinks: links, SignOuts: api.SignOutFile(""), TokenKey: []byte(strings.Repeat("k", 32)),
+		Cluster: quorum{}, PortalLinks: links, SignOuts: api.SignOutFile(""), TokenKeys: func() [][]byte { return [][]byte{[]byte(strings.Repeat("k", 32))} },
 		Drill: func() bool { return false }, Gatherer: prometheus.NewRegistry(),
 
 		Opener: &seal.Sealer{}, Tester: destination.Tester{}, URLs: &webhook.Guard{}, StoredURLs: &webhook.Guard{}, Intake: noIntake{}, Puller: tenant.Puller{},
