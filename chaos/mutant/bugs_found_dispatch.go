@@ -41,19 +41,19 @@ func foundInDispatch() []Mutant {
 				{Part: "expr 2/2", New: always},
 				{Part: "body"},
 			},
-			Killers: []Killer{unit("./dispatch", "TestDispatcher_retryAfterAndConfig", `the_URL_is_corrected.*\n.*pending: got 50, want 1`)},
+			Killers: []Killer{unit("./dispatch", "TestDispatcher_retryAfterAndConfig", `the_URL_is_corrected.*\n.*pending: got 50, want 0`)},
 		},
 		{
 			Name:    "retry-after-outlives-url",
 			Bug:     "a Retry-After still delays deliveries when their profile has got another URL",
 			Edits:   []Edit{{New: skipped}},
-			Killers: []Killer{unit("./dispatch", "TestDispatcher_retryAfterAndConfig", `the_URL_is_corrected.*\n.*pending: got 50, want 1`)},
+			Killers: []Killer{unit("./dispatch", "TestDispatcher_retryAfterAndConfig", `the_URL_is_corrected.*\n.*pending: got 50, want 0`)},
 		},
 		{
 			Name:    "late-answer-holds-url",
 			Bug:     "a Retry-After that arrives after the URL was changed delays deliveries to the new one",
 			Edits:   []Edit{{Part: "expr", New: always}},
-			Killers: []Killer{unit("./dispatch", "TestDispatcher_retryAfterOfTheURLBefore", `pending: got \d+, want 1$`)},
+			Killers: []Killer{unit("./dispatch", "TestDispatcher_retryAfterOfTheURLBefore", `pending: got \d+, want 0$`)},
 		},
 		{
 			Name:    "breaker-outlives-its-url",
