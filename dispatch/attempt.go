@@ -156,7 +156,7 @@ func (d *Dispatcher) perform(ctx context.Context, a *attempt) {
 		a.pause.setup = dest.Setup()
 	}
 	d.record(a, dest, res)
-	if a.pause.gone && first.Target.ProfileID != "" && d.opts.OnWebhookGone != nil {
+	if a.pause.gone && first.Target.ProfileID != "" {
 		d.hooks.Go(func() { d.opts.OnWebhookGone(first.Event.Account, first.Target.ProfileID, a.created, a.url) })
 	}
 }
@@ -327,7 +327,7 @@ func (d *Dispatcher) record(a *attempt, dest *webhook.Destination, res webhook.R
 		url = dest.URL
 	}
 	first, status := &a.request.deliveries[0], a.settlements[0].Status
-	replaced := d.opts.Figures != nil && d.replaced(a)
+	replaced := d.replaced(a)
 	sent, sentWith := sentOf(&a.request)
 	if status.Final() {
 		a.ends = make([]report.End, len(a.settlements))
@@ -343,10 +343,10 @@ func (d *Dispatcher) record(a *attempt, dest *webhook.Destination, res webhook.R
 			d.recorder.RecordEntry(o, e)
 		}
 	}
-	if f := d.opts.Figures; f != nil && !replaced {
-		f.Attempt(first.Event.Account, first.Target.ProfileID, string(res.Class), res.Duration)
+	if !replaced {
+		d.opts.Figures.Attempt(first.Event.Account, first.Target.ProfileID, string(res.Class), res.Duration)
 		if !status.Final() {
-			f.Deliveries(first.Event.Account, first.Target.ProfileID, status, len(a.settlements))
+			d.opts.Figures.Deliveries(first.Event.Account, first.Target.ProfileID, status, len(a.settlements))
 		}
 	}
 	if d.log.IsDebug() {

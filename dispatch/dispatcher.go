@@ -106,15 +106,9 @@ type Attempts interface {
 	Crowded() bool
 }
 
-// Figures counts attempts, and deliveries that will be retried. It is a stats.Recorder.
+// Figures counts attempts and deliveries for the statistics. It is a stats.Recorder.
 type Figures interface {
 	Attempt(account, profileID, class string, took time.Duration)
-	Deliveries(account, profileID string, status event.Status, n int)
-}
-
-// Billed receives the statistics of finished deliveries, which the outbox has already counted in its usage.
-// It is implemented by stats.Billed.
-type Billed interface {
 	Deliveries(account, profileID string, status event.Status, n int)
 	Confirmed(account, profileID string)
 }
@@ -124,7 +118,7 @@ type Tracer interface {
 	Attempt(r *webhook.Request, ds []outbox.Delivery) (sent event.Trace, end func(webhook.Result))
 }
 
-// DispatcherOptions of NewDispatcher. The fields up to Ownership are required.
+// DispatcherOptions of NewDispatcher. The fields up to OnNotice are required.
 type DispatcherOptions struct {
 	NodeID        string
 	Groups        *outbox.Set
@@ -134,36 +128,34 @@ type DispatcherOptions struct {
 	Subscriptions Subscriptions
 	Lease         Lease
 	Ownership     Ownership
+	Figures       Figures
+	Tail          report.Tail
 
-	// Catalogue returns the current event types, for test events. nil: the built-in ones.
+	// Catalogue returns the current event types, for test events.
 	Catalogue func() *model.Catalogue
 	// NoticeSample returns the payload of a test notice for a profile whose notices differ from the catalogue's
-	// samples, and nil for other profiles. The function may be nil.
+	// samples, and nil for other profiles.
 	NoticeSample func(account, profileID, name string) []byte
 
 	// OnWebhookGone is called when a receiver answered 410, to disable the profile. createdIndex distinguishes the
 	// profile from a later one with the same id, and url is the one that answered, which the profile may have left
-	// since. It runs on its own goroutine and may block for a while; Run waits for it. nil: nothing happens.
+	// since. It runs on its own goroutine and may block for a while; Run waits for it.
 	OnWebhookGone func(account, profileID string, createdIndex uint64, url string)
 	// OnAbandoned is called to disable a profile that has been failing for the DisableAfterDays of the platform's
 	// defaults. It is called in the same way as OnWebhookGone.
 	OnAbandoned func(account string, p model.Abandoned)
-	// CheckProxy returns an error while the egress proxy is unavailable. It must not block. nil: there is none.
+	// CheckProxy returns an error while the egress proxy is unavailable. It must not block.
 	CheckProxy func(context.Context) error
 	// PlainHTTP reports whether a profile has an http URL that the Sender would refuse. Its deliveries then wait, and
-	// use no attempts. It must not block, and be at least as new as Subscriptions. nil: none has.
+	// use no attempts. It must not block, and be at least as new as Subscriptions.
 	PlainHTTP func(account, profileID string) bool
-	// OnNotice receives the notices of dead letters. It must not block. nil: there are none. Notices of failing and
-	// recovered webhooks are queued in the outbox.
+	// OnNotice receives the notices of dead letters. It must not block. Notices of failing and recovered webhooks
+	// are queued in the outbox.
 	OnNotice func(n report.Notice)
 
 	// Processors are shared by the transforms of all accounts; nil: they take no turns.
 	Processors *expr.Processors
-
-	Figures Figures     // nil: none
-	Billed  Billed      // nil: none
-	Tracer  Tracer      // nil: none
-	Tail    report.Tail // nil: none
+	Tracer     Tracer // nil: none
 
 	MaxInFlight  int           // concurrent requests; 0: DefaultMaxInFlight
 	MaxUnsettled int           // deliveries in flight or not settled; 0: DefaultMaxUnsettled
@@ -188,7 +180,8 @@ func (o *DispatcherOptions) validate() error {
 	case o.NodeID == "":
 		return errors.New("dispatch: DispatcherOptions.NodeID is required")
 	case o.Groups == nil, o.Attempts == nil, o.Sender == nil, o.Resolver == nil, o.Subscriptions == nil,
-		o.Lease == nil, o.Ownership == nil:
+		o.Lease == nil, o.Ownership == nil, o.Figures == nil, o.Tail == nil, o.Catalogue == nil, o.NoticeSample == nil,
+		o.OnWebhookGone == nil, o.OnAbandoned == nil, o.CheckProxy == nil, o.PlainHTTP == nil, o.OnNotice == nil:
 		return errors.New("dispatch: DispatcherOptions lacks a collaborator")
 	case o.MaxInFlight < 0, o.MaxUnsettled < 0, o.DrainTimeout < 0, o.MaxInFlightBytes < 0, o.MaxIdleBytes < 0:
 		return errors.New("dispatch: DispatcherOptions must not be negative")
@@ -267,7 +260,7 @@ func NewDispatcher(o DispatcherOptions) (*Dispatcher, error) {
 		results: make(chan *attempt, o.MaxInFlight),
 		settled: make(chan settledGroup),
 	}
-	d.recorder = report.Recorder{NodeID: o.NodeID, Groups: o.Groups, History: o.Attempts, Figures: o.Billed, Tail: o.Tail, Now: o.Now, Ended: d.tellEnd}
+	d.recorder = report.Recorder{NodeID: o.NodeID, Groups: o.Groups, History: o.Attempts, Figures: o.Figures, Tail: o.Tail, Now: o.Now, Ended: d.tellEnd}
 	return d, nil
 }
 

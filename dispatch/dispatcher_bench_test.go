@@ -60,10 +60,7 @@ func benchmarkDispatch(b *testing.B, bucket, destinations int, commit time.Durat
 	for range 3 {
 		group.Stores = append(group.Stores, dispatchtest.OpenOutbox(b))
 	}
-	o := DispatcherOptions{
-		NodeID: "n1", Groups: outbox.Single(group.Stores[0], group), Attempts: noHistory{}, Sender: steadySender{time.Millisecond}, Resolver: config,
-		Subscriptions: config, Lease: config, Ownership: config,
-	}
+	o := optionsOf(outbox.Single(group.Stores[0], group), noHistory{}, steadySender{time.Millisecond}, config)
 	if commit > 0 {
 		o.Groups = outbox.Single(group.Stores[0], dispatchtest.Slow{Proposer: group, Delay: commit})
 	}

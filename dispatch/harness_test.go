@@ -18,6 +18,9 @@ import (
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/dispatch/history"
 	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/dispatch/report"
+	"example.com/belfry/dispatch/stats"
+	"example.com/belfry/dispatch/tail"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
 )
@@ -221,12 +224,19 @@ func newWorld(t *testing.T) *world {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = w.log.Close() })
-	w.opts = DispatcherOptions{
-		NodeID: "n1", Groups: outbox.Single(w.store, w.group), Attempts: w.log, Sender: w.sender, Resolver: w.config,
-		Subscriptions: w.config, Lease: w.config, Ownership: w.config,
-		Jitter: func() float64 { return 0 },
-	}
+	w.opts = optionsOf(outbox.Single(w.store, w.group), w.log, w.sender, w.config)
+	w.opts.Jitter = func() float64 { return 0 }
 	return w
+}
+
+// optionsOf returns the options of a node n1 that has no proxy, and tells nobody of failures.
+func optionsOf(groups *outbox.Set, log Attempts, sender Sender, config *fakeConfig) DispatcherOptions {
+	return DispatcherOptions{
+		NodeID: "n1", Groups: groups, Attempts: log, Sender: sender, Resolver: config, Subscriptions: config, Lease: config, Ownership: config,
+		Catalogue: func() *model.Catalogue { return nil }, OnWebhookGone: func(string, string, uint64, string) {},
+		Figures: stats.New(stats.Options{}), Tail: tail.New(), OnNotice: func(report.Notice) {}, OnAbandoned: func(string, model.Abandoned) {},
+		NoticeSample: func(_, _, _ string) []byte { return nil }, CheckProxy: func(context.Context) error { return nil }, PlainHTTP: func(_, _ string) bool { return false },
+	}
 }
 
 // proposeThrough has the dispatcher reach its event group through p. Call it before start.

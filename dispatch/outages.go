@@ -97,14 +97,14 @@ func (h *health) readStopwatch(l *lane) outage.Reading {
 // canSend reports whether this node has its lease and a working proxy. Only such time counts towards disabling
 // a failing webhook.
 func (h *health) canSend(ctx context.Context) bool {
-	return h.d.leased() && (h.d.opts.CheckProxy == nil || h.d.opts.CheckProxy(ctx) == nil)
+	return h.d.leased() && h.d.opts.CheckProxy(ctx) == nil
 }
 
 // disableIfAbandoned calls OnAbandoned if the lane's profile has been failing for as long as the platform
 // allows. lasted is how long it has been failing.
 func (h *health) disableIfAbandoned(l *lane, lasted time.Duration) {
 	days, profileID := int(lasted/(24*time.Hour)), outbox.ProfileOf(l.key.Destination)
-	if days == 0 || profileID == "" || l.settings.state != profileActive || h.d.opts.OnAbandoned == nil {
+	if days == 0 || profileID == "" || l.settings.state != profileActive {
 		return
 	}
 	defaults, err := h.d.opts.Resolver.Defaults()

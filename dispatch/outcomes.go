@@ -77,7 +77,7 @@ func (d *Dispatcher) tellEnd(end *report.End) {
 // notices about notices: with a dead webhook they would never end.
 func (d *Dispatcher) tellDead(end *report.End) {
 	o := end.Of
-	if d.opts.OnNotice != nil && o.Event.Channel != event.ChannelOperator && !d.hidden(o) {
+	if o.Event.Channel != event.ChannelOperator && !d.hidden(o) {
 		d.opts.OnNotice(report.Dead(o, end.Attempts, end.Failure))
 	}
 }

@@ -32,7 +32,8 @@ func (e *endings) Record(ev *event.Event, entry history.Entry) {
 	}
 }
 
-func (*endings) Confirmed(_, _ string) {}
+func (*endings) Attempt(_, _, _ string, _ time.Duration) {}
+func (*endings) Confirmed(_, _ string)                   {}
 
 func (e *endings) Deliveries(_, _ string, status event.Status, n int) {
 	e.mu.Lock()
@@ -45,7 +46,7 @@ func (e *endings) Deliveries(_, _ string, status event.Status, n int) {
 // booking starts a dispatcher whose webhook answers after a second.
 func (w *world) booking(res webhook.Result) *endings {
 	e := &endings{Attempts: w.log}
-	w.opts.Attempts, w.opts.Billed = e, e
+	w.opts.Attempts, w.opts.Figures = e, e
 	w.profile("p", nil)
 	w.sender.script(func(context.Context, int, *webhook.Request) webhook.Result {
 		time.Sleep(time.Second)

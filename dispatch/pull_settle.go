@@ -135,8 +135,8 @@ func (c *concluding) outcome(d *Dispatcher, one []outbox.Delivery, epoch uint64)
 	o, res, status := &one[0], webhook.Result{Class: webhook.ClassOK}, event.StatusDelivered
 	if why, failed := c.Failed[o.ID]; failed {
 		res, status = shapeFailure(transformError(errors.New(why)), time.Time{}), event.StatusDead
-	} else if d.opts.Billed != nil {
-		d.opts.Billed.Confirmed(o.Event.Account, o.Target.ProfileID)
+	} else {
+		d.opts.Figures.Confirmed(o.Event.Account, o.Target.ProfileID)
 	}
 	res.Started = d.opts.Now()
 	seen, failure := d.view(res, o.Attempt+1, ""), failureOf(status, res)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -14,10 +15,12 @@ import (
 
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/history"
 	"example.com/belfry/dispatch/history/query"
 	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/partition"
+	"example.com/belfry/dispatch/stats"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
 )
@@ -43,10 +46,20 @@ func atDesk(t *testing.T, f func(k *desk)) {
 		w.opts.Groups = k.groups.Set
 		k.change(func(*model.Profile) {})
 		w.start()
+		unmatched, err := history.OpenUnmatched(history.Options{Path: filepath.Join(w.t.TempDir(), "unmatched.db")})
+		if err != nil {
+			w.t.Fatal(err)
+		}
+		w.t.Cleanup(func() { _ = unmatched.Close() })
 		k.Service = query.New(query.Options{
 			NodeID: "n1", Caller: k, Peers: func() []string { return k.absent }, Deliveries: w.d, Attempts: w.log, Outbox: k.groups.Set,
 			Index: index.New(), Profile: w.config.Profile, EndIncident: w.d.EndIncident, Room: func(string) error { return k.full },
 			Subscription: func(string, string, string) (model.Subscription, error) { return model.Subscription{}, nil },
+			Unmatched:    unmatched, Stats: stats.New(stats.Options{}), Account: w.config.ReadAccount,
+			HadNamesake: func(string) bool { return true }, HasErasures: func(string) bool { return true },
+			Whole: func(away []string) bool { return len(away) == 0 }, Down: func() []string { return nil },
+			Recall: func(context.Context, []string) time.Time { return time.Time{} }, Uncopied: func(string, []string) []event.Gap { return nil },
+			Recovered: func(context.Context) error { return nil }, CatchUp: func(context.Context, int) error { return nil },
 		})
 		f(k)
 	})

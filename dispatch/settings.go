@@ -160,7 +160,7 @@ func (d *Dispatcher) readSettings(l *lane) (moved bool) {
 			have.state = profileDisabled
 		case p.Paused:
 			have.state = profilePaused
-		case d.opts.PlainHTTP != nil && d.opts.PlainHTTP(l.key.Account, profileID):
+		case d.opts.PlainHTTP(l.key.Account, profileID):
 			have.state = profilePlainHTTP
 		}
 		if at := enabledAt(&account); at.After(p.ResumedAt) {

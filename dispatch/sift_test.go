@@ -226,6 +226,7 @@ func TestDispatcher_dropsWaitForTheHistory(t *testing.T) {
 type figured struct{ classes []string }
 
 func (f *figured) Attempt(_, _, class string, _ time.Duration) { f.classes = append(f.classes, class) }
+func (*figured) Confirmed(_, _ string)                         {}
 func (*figured) Deliveries(string, string, event.Status, int)  {}
 
 func TestDispatcher_lateFailureIsNotTheNamesakes(t *testing.T) {

@@ -31,10 +31,7 @@ func (d *Dispatcher) Test(ctx context.Context, account, profileID, channel, name
 	}
 	id := "test-" + uuid.Must(uuid.NewV7()).String() // fails only without randomness, which never happens
 	now := d.opts.Now().UTC()
-	var catalogue *model.Catalogue
-	if d.opts.Catalogue != nil {
-		catalogue = d.opts.Catalogue()
-	}
+	catalogue := d.opts.Catalogue()
 	o := outbox.Delivery{
 		ID: id, AcceptedAt: now, Target: outbox.Target{DeliveryID: id, ProfileID: profileID},
 		Event: event.Event{
@@ -42,7 +39,7 @@ func (d *Dispatcher) Test(ctx context.Context, account, profileID, channel, name
 			Payload: sample.Of(catalogue, channel, name), Counted: true,
 		},
 	}
-	if channel == event.ChannelOperator && d.opts.NoticeSample != nil {
+	if channel == event.ChannelOperator {
 		if payload := d.opts.NoticeSample(account, profileID, name); payload != nil {
 			o.Event.Payload = payload
 		}

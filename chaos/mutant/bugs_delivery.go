@@ -48,7 +48,7 @@ func (p *Publisher) hasty(ctx context.Context, to outbox.Proposer, c *outbox.Acc
 	}
 	cmd := outbox.Encode(c)
 	go func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), p.opts.ProposeTimeout)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), proposeTimeout)
 		defer cancel()
 		_, _, _ = to.Propose(ctx, cmd)
 	}()

@@ -7,7 +7,6 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/fsm/model"
 	"example.com/belfry/fsm/model/routing"
@@ -36,9 +35,6 @@ func (x *Index) Snapshot() *Table { return x.current.Load() }
 
 // ConfigIndex is Snapshot().ConfigIndex().
 func (x *Index) ConfigIndex() uint64 { return x.Snapshot().ConfigIndex() }
-
-// Match is Snapshot().Match(dst, e).
-func (x *Index) Match(dst []Target, e *event.Event) []Target { return x.Snapshot().Match(dst, e) }
 
 // AliveAt is Snapshot().AliveAt(account, channel, subscriptionIDs, matchedAt).
 func (x *Index) AliveAt(account, channel string, subscriptionIDs []string, matchedAt uint64) bool {

@@ -9,14 +9,13 @@ import (
 
 // FailingSince implements stats.Options.FailingSince from the outbox. It ignores the failures of an earlier
 // profile with the same id and failures that do not yet make the webhook count as failing.
-func FailingSince(outboxes *outbox.Set, profile func(account, id string) (model.Profile, error), account, id string, now time.Time) (since, keptFrom time.Time) {
-	run, group, ok := outboxes.Outage(account, id)
+func FailingSince(outboxes *outbox.Set, profile func(account, id string) (model.Profile, error), account, id string, now time.Time) time.Time {
+	run, _, ok := outboxes.Outage(account, id)
 	if !ok || !run.Failing(now) {
-		return since, keptFrom
+		return time.Time{}
 	}
 	if p, err := profile(account, id); err != nil || p.CreatedIndex != run.Created {
-		return since, keptFrom
+		return time.Time{}
 	}
-	outboxes.Outages(group, func(l *outbox.OutageLedger) { keptFrom = l.Began() })
-	return run.Since, keptFrom
+	return run.Since
 }

@@ -43,7 +43,7 @@ func (d *desk) subscribeIn(account, id, profile string) {
 func TestPublish_severalAccounts(t *testing.T) {
 	taken, tail := billed{}, &follows{accounts: []string{"bank"}}
 	atDesk(t, func(d *desk) {
-		d.opts.Billed = taken
+		d.opts.Figures = taken
 		d.opts.Tail = tail
 		d.subscribeIn("acme", "s1", "p1")
 		d.subscribeIn("bank", "s2", "p1")

@@ -114,7 +114,7 @@ func (p *Publisher) sameEvent(ctx context.Context, e *event.Event, digest [16]by
 	case [16]byte(identity[:16]), [16]byte(spelled[:16]):
 		return true, nil
 	}
-	if event.IsIdentity(digest) || p.opts.First == nil {
+	if event.IsIdentity(digest) {
 		return false, nil
 	}
 	return p.sameAsFirst(ctx, e, digest)

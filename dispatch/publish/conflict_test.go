@@ -124,7 +124,7 @@ func TestPublish_conflictAcceptsNothing(t *testing.T) {
 	accepted := billed{}
 	atDesk(t, func(d *desk) {
 		d.subscribe("s1", "p1")
-		d.opts.Billed = accepted
+		d.opts.Figures = accepted
 	}, func(d *desk) {
 		d.must(sms("DELIVERY", "a", `1`), sms("DELIVERY", "b", `1`))
 		for range 2 {

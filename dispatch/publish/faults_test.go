@@ -182,8 +182,8 @@ func TestPublish_proposeTimeout(t *testing.T) {
 		onWay := d.later(d.t.Context(), sms("DELIVERY", "a", `1`))
 		d.stop()
 		d.wantError(<-onWay, model.CodeUnknownOutcome)
-		if took := time.Since(begin); took != DefaultProposeTimeout {
-			d.t.Errorf("took %v, want %v", took, DefaultProposeTimeout)
+		if took := time.Since(begin); took != proposeTimeout {
+			d.t.Errorf("took %v, want %v", took, proposeTimeout)
 		}
 	})
 }
@@ -276,8 +276,8 @@ func TestPublish_groups(t *testing.T) { //nolint:tparallel // atGate does
 		{"at the limit of events", []int{100, 100, 56, 1}, 2, []int{256, 1}},
 		{"one above it", []int{100, 100, 57, 1}, 2, []int{200, 58}},
 		{"a large request alone", []int{10, 300, 10}, 2, []int{10, 300, 10}},
-		{"limit of bytes", []int{1, 1, 1, 1}, DefaultMaxGroupBytes * 2 / 5, []int{2, 2}},
-		{"a large payload alone", []int{1, 1}, DefaultMaxGroupBytes * 6 / 5, []int{1, 1}},
+		{"limit of bytes", []int{1, 1, 1, 1}, MaxGroupBytes * 2 / 5, []int{2, 2}},
+		{"a large payload alone", []int{1, 1}, MaxGroupBytes * 6 / 5, []int{1, 1}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			atGate(t, func(d *desk, open func()) {
@@ -311,7 +311,7 @@ func TestPublish_groups(t *testing.T) { //nolint:tparallel // atGate does
 }
 
 // TestPublish_delay: alone a request leaves at once; behind others it waits
-// for GroupDelay at most, or for a full group, or for a place.
+// for groupDelay at most, or for a full group, or for a place.
 func TestPublish_delay(t *testing.T) {
 	atDesk(t, func(d *desk) {
 		d.subscribe("s1", "p1")
@@ -334,7 +334,7 @@ func TestPublish_delay(t *testing.T) {
 		}
 		publish("idle", 1)
 		publish("delayed", 1)
-		time.Sleep(DefaultGroupDelay)
+		time.Sleep(groupDelay)
 		publish("full", 2)
 		publish("no place", 2)
 		want := []string{"idle 100ms", "delayed 102ms", "full 102ms", "no place 200ms"}
@@ -394,7 +394,7 @@ func TestPublish_requestLimits(t *testing.T) {
 	t.Run("staleness", func(t *testing.T) {
 		var old time.Duration
 		atDesk(t, func(d *desk) { d.opts.Staleness = func() time.Duration { return old } }, func(d *desk) {
-			old = DefaultMaxStaleness
+			old = MaxStaleness
 			d.must(sms("DELIVERY", "", `{}`))
 			old++
 			_, err := d.publish(sms("DELIVERY", "", `{}`))

@@ -94,7 +94,7 @@ func (p *Publisher) withdraw(s *proposal) bool {
 
 // full reports whether the queue fills a group.
 func (p *Publisher) full(l *line) bool {
-	return l.waiting.events >= p.opts.MaxGroupEvents || l.waiting.bytes >= p.opts.MaxGroupBytes
+	return l.waiting.events >= p.opts.MaxGroupEvents || l.waiting.bytes >= MaxGroupBytes
 }
 
 // Run groups requests and proposes them until ctx ends. Then it waits for the
@@ -102,7 +102,7 @@ func (p *Publisher) full(l *line) bool {
 //
 // This is a group commit: with nothing in flight a request leaves at once.
 // Otherwise it waits until the next group is full, the previous one has
-// returned, or GroupDelay has passed. So a fast disk sees small groups, and a
+// returned, or groupDelay has passed. So a fast disk sees small groups, and a
 // slow one is kept busy with several.
 func (p *Publisher) Run(ctx context.Context) error {
 	var lines sync.WaitGroup
@@ -161,7 +161,7 @@ func (p *Publisher) next(l *line, onWay int) (group []*proposal, wait time.Durat
 		return nil, -1
 	}
 	if onWay > 0 && !p.full(l) {
-		if wait := p.opts.GroupDelay - time.Since(l.queue[0].since); wait > 0 {
+		if wait := groupDelay - time.Since(l.queue[0].since); wait > 0 {
 			return nil, wait
 		}
 	}
@@ -180,7 +180,7 @@ func (p *Publisher) next(l *line, onWay int) (group []*proposal, wait time.Durat
 			break
 		}
 		// A request is never split, so a large one forms a group of its own.
-		if n > 0 && (size.events > p.opts.MaxGroupEvents || size.bytes > p.opts.MaxGroupBytes) {
+		if n > 0 && (size.events > p.opts.MaxGroupEvents || size.bytes > MaxGroupBytes) {
 			break
 		}
 		l.waiting.sub(s)
@@ -205,7 +205,7 @@ func (p *Publisher) refuse(l *line) {
 // propose has the event group decide a group of requests, and answers their
 // callers. It returns what follows the command if that may still be applied.
 func (p *Publisher) propose(ctx context.Context, group []*proposal) (late *outbox.Following) {
-	ctx, cancel := context.WithTimeout(ctx, p.opts.ProposeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, proposeTimeout)
 	defer cancel()
 	began := time.Now()
 	c := &outbox.Accept{At: p.opts.Now(), NodeID: p.opts.NodeID, ConfigIndex: group[0].configIndex}
@@ -251,7 +251,7 @@ func (p *Publisher) propose(ctx context.Context, group []*proposal) (late *outbo
 
 	p.mu.Lock()
 	l := &p.lines[eventGroup]
-	l.expected, l.until = len(l.queue)+len(group), time.Now().Add(min(p.opts.GroupDelay, time.Since(began)))
+	l.expected, l.until = len(l.queue)+len(group), time.Now().Add(min(groupDelay, time.Since(began)))
 	for _, s := range group {
 		p.release(s)
 	}

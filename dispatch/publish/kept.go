@@ -81,9 +81,9 @@ func (p *Publisher) resume(ctx context.Context, owed *outbox.AcceptedEvent) bool
 			ids[d.Target.ProfileID], owed.FirstAt = d.ID, d.AcceptedAt
 		}
 	}
-	if p.opts.First != nil && slices.ContainsFunc(owed.Targets, func(t outbox.Target) bool { return ids[t.ProfileID] == "" }) {
+	if slices.ContainsFunc(owed.Targets, func(t outbox.Target) bool { return ids[t.ProfileID] == "" }) {
 		rec, _ := p.opts.First(ctx, e.Account, e.ID) // likewise
-		if p.opts.ErasedOnRequest != nil && p.opts.ErasedOnRequest(e.Account, &rec) {
+		if p.opts.ErasedOnRequest(e.Account, &rec) {
 			return false
 		}
 		for _, d := range rec.Deliveries {
@@ -100,7 +100,7 @@ func (p *Publisher) resume(ctx context.Context, owed *outbox.AcceptedEvent) bool
 }
 
 func (p *Publisher) proposeMakeUp(ctx context.Context, q *matched, s *proposal) error {
-	ctx, cancel := context.WithTimeout(ctx, p.opts.ProposeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, proposeTimeout)
 	defer cancel()
 	c := &outbox.Accept{At: p.opts.Now(), NodeID: p.opts.NodeID, ConfigIndex: s.configIndex, Events: s.events, MakeUp: true}
 	for i := range c.Events {

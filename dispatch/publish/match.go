@@ -96,7 +96,7 @@ func (p *Publisher) match(s *sifted) (*matched, error) {
 // INV publish-backdated-not-erased: such an event keeps log time, which is after the erasure's cutoff.
 func (p *Publisher) covered(e *event.Event) bool {
 	hidden, err := p.opts.Groups.Hidden(e, e.ReceivedAt)
-	return hidden || err != nil || p.opts.Censors != nil && p.opts.Censors(e, e.ReceivedAt)
+	return hidden || err != nil || p.opts.Censors(e, e.ReceivedAt)
 }
 
 func (q *matched) repeat(i, first int, same bool) {

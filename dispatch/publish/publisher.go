@@ -24,14 +24,21 @@ import (
 // Defaults of Options.
 const (
 	DefaultIdempotencyWindow = 24 * time.Hour
-	DefaultMaxStaleness      = 5 * time.Second
-	DefaultGroupDelay        = 2 * time.Millisecond
 	DefaultMaxGroupEvents    = 256
-	DefaultMaxGroupBytes     = 128 << 10
 	DefaultMaxGroups         = 8
 	DefaultMaxQueuedEvents   = 32_768
 	DefaultMaxQueuedBytes    = 64 << 20
-	DefaultProposeTimeout    = 10 * time.Second
+)
+
+const (
+	// MaxStaleness is how old the local config may be for events to be matched against it.
+	MaxStaleness = 5 * time.Second
+	// MaxGroupBytes limits a group of requests. A larger request travels alone.
+	MaxGroupBytes = 128 << 10
+	// groupDelay is how long a request waits for others to join.
+	groupDelay = 2 * time.Millisecond
+	// proposeTimeout bounds the wait for an event group.
+	proposeTimeout = 10 * time.Second
 )
 
 // Limits of one request. It is one entry of the log or none, so its deliveries
@@ -50,7 +57,7 @@ type Tables interface {
 	Snapshot() *index.Table
 }
 
-// Options of New. NodeID, Index and Groups are required.
+// Options of New. The fields up to Figures are required.
 type Options struct {
 	NodeID string
 	Index  Tables
@@ -58,48 +65,44 @@ type Options struct {
 	Groups *outbox.Set
 	// First returns an earlier event, with its payload; CodeNotFound: it is not
 	// known any more. It is asked when an id was remembered by release 0.1, and the event comes in another
-	// spelling. nil: such an event is in conflict.
+	// spelling.
 	First func(ctx context.Context, account, eventID string) (event.Record, error)
 	// ErasedOnRequest reports whether an erasure has removed the payload of a record that First
-	// has returned. Posting such an event again delivers nothing. nil: there are no erasures.
+	// has returned. Posting such an event again delivers nothing.
 	ErasedOnRequest func(account string, rec *event.Record) bool
 
-	// Staleness is how old the local config may be; nil: it is always current.
+	// Staleness is how old the local config may be.
 	// A node that is cut off would match against outdated subscriptions, so it has to refuse.
-	Staleness    func() time.Duration
-	MaxStaleness time.Duration // 0: DefaultMaxStaleness
+	Staleness func() time.Duration
 	// Refresh returns when the local config has every change that was answered, on any
-	// node; CodeUnavailable: it cannot have. nil: it always has.
+	// node; CodeUnavailable: it cannot have.
 	Refresh func(ctx context.Context) error
+
+	Tail report.Tail
+	// Unmatched is called with each accepted event that has no deliveries, and must
+	// not block.
+	Unmatched func(e *event.Event)
+	// Censors reports whether the history would erase a new event with that date.
+	Censors func(e *event.Event, acceptedAt time.Time) bool
+	// History and OnNotice report deliveries that are dead letters from the start, as the
+	// Dispatcher reports others.
+	History  report.History
+	OnNotice func(n report.Notice)
+	// Figures is told of new events and of those dead letters; repeated events do not count.
+	Figures Figures
 
 	// Processors are shared by the filters of all accounts; nil: they take no turns.
 	Processors *expr.Processors
-
-	Admission Admission
-	Tail      report.Tail // nil: none
-	// Unmatched is called with each accepted event that has no deliveries, and must
-	// not block. nil: they are forgotten.
-	Unmatched func(e *event.Event)
-	// Censors reports whether the history would erase a new event with that date. nil: it would not.
-	Censors func(e *event.Event, acceptedAt time.Time) bool
-	// History and OnNotice report deliveries that are dead letters from the start, as the
-	// Dispatcher reports others. nil: not reported.
-	History  report.History
-	OnNotice func(n report.Notice)
-	// Billed is told of new events and of those dead letters; repeated events do not count. nil: not reported.
-	Billed Billed
+	Admission  Admission
 
 	// Now is the cluster's time; nil: time.Now.
 	Now func() time.Time
 
 	IdempotencyWindow time.Duration // 0: DefaultIdempotencyWindow
-	GroupDelay        time.Duration // how long a request waits for others to join; 0: DefaultGroupDelay
 	MaxGroupEvents    int           // 0: DefaultMaxGroupEvents; a larger request travels alone
-	MaxGroupBytes     int           // 0: DefaultMaxGroupBytes; a larger request travels alone
 	MaxGroups         int           // in flight at a time to one event group; 0: DefaultMaxGroups
 	MaxQueuedEvents   int           // accepted but not answered yet; 0: DefaultMaxQueuedEvents
 	MaxQueuedBytes    int           // accepted but not answered yet; 0: DefaultMaxQueuedBytes
-	ProposeTimeout    time.Duration // 0: DefaultProposeTimeout
 
 	Registerer prometheus.Registerer // nil: none
 	Logger     hclog.Logger          // nil: none
@@ -109,21 +112,17 @@ func (o *Options) validate() error {
 	switch {
 	case o.NodeID == "":
 		return errors.New("publish: Options.NodeID is required")
-	case o.Index == nil, o.Groups == nil:
+	case o.Index == nil, o.Groups == nil, o.First == nil, o.ErasedOnRequest == nil, o.Staleness == nil, o.Refresh == nil,
+		o.Tail == nil, o.Unmatched == nil, o.Censors == nil, o.History == nil, o.OnNotice == nil, o.Figures == nil:
 		return errors.New("publish: Options lacks a collaborator")
 	}
 	a := &o.Admission
-	if min(o.MaxStaleness, o.IdempotencyWindow, o.GroupDelay, o.ProposeTimeout) < 0 ||
-		min(o.MaxGroupEvents, o.MaxGroupBytes, o.MaxGroups, o.MaxQueuedEvents, o.MaxQueuedBytes) < 0 ||
+	if o.IdempotencyWindow < 0 || min(o.MaxGroupEvents, o.MaxGroups, o.MaxQueuedEvents, o.MaxQueuedBytes) < 0 ||
 		min(a.AccountRate, a.MaxAccountBacklog, a.MaxBacklog) < 0 {
 		return errors.New("publish: Options must not be negative")
 	}
-	o.MaxStaleness = cmp.Or(o.MaxStaleness, DefaultMaxStaleness)
 	o.IdempotencyWindow = cmp.Or(o.IdempotencyWindow, DefaultIdempotencyWindow)
-	o.GroupDelay = cmp.Or(o.GroupDelay, DefaultGroupDelay)
-	o.ProposeTimeout = cmp.Or(o.ProposeTimeout, DefaultProposeTimeout)
 	o.MaxGroupEvents = cmp.Or(o.MaxGroupEvents, DefaultMaxGroupEvents)
-	o.MaxGroupBytes = cmp.Or(o.MaxGroupBytes, DefaultMaxGroupBytes)
 	o.MaxGroups = cmp.Or(o.MaxGroups, DefaultMaxGroups)
 	o.MaxQueuedEvents = cmp.Or(o.MaxQueuedEvents, DefaultMaxQueuedEvents)
 	o.MaxQueuedBytes = cmp.Or(o.MaxQueuedBytes, DefaultMaxQueuedBytes)
@@ -226,7 +225,7 @@ func New(o Options) (*Publisher, error) {
 		opts: o, log: log, report: report.NewLog(log), metrics: newMetrics(o.Registerer),
 		admission: newAdmission(o.Admission, o.Groups), of: map[string]load{},
 	}
-	p.recorder = report.Recorder{History: o.History, Figures: o.Billed, Ended: p.reportDead}
+	p.recorder = report.Recorder{History: o.History, Figures: o.Figures, Ended: p.reportDead}
 	p.tally = tally{node: o.NodeID, groups: o.Groups, now: o.Now, more: make(chan struct{}, 1), begun: make(chan struct{}), stopped: make(chan struct{})}
 	for i := range p.lines {
 		p.lines[i].more = make(chan struct{}, 1)
@@ -336,9 +335,6 @@ func (p *Publisher) publishPart(ctx context.Context, es []*event.Event, of *part
 // INV publish-unmatched-in-order: each gets an instant of its own, in the order of its request.
 // INV publish-unmatched-before-log-time: no clock dates one after the log time of its count.
 func (p *Publisher) keepUnmatched(s *sifted, receipts []event.Receipt) {
-	if p.opts.Unmatched == nil {
-		return
-	}
 	earliest := s.logged
 	if i := slices.IndexFunc(s.instants, func(at time.Time) bool { return !at.IsZero() }); i > 0 && !s.setBack && s.instants[i].Add(-time.Duration(i)).Before(earliest) {
 		earliest = s.instants[i].Add(-time.Duration(i)) // log time stands still, and the order comes first
@@ -369,9 +365,6 @@ func (p *Publisher) keepUnmatched(s *sifted, receipts []event.Receipt) {
 
 // showTail adds accepted events to the live tails of their accounts.
 func (p *Publisher) showTail(es []*event.Event, receipts []event.Receipt) {
-	if p.opts.Tail == nil {
-		return
-	}
 	wanted := false
 	for i, e := range es {
 		if i == 0 || e.Account != es[i-1].Account {
@@ -389,7 +382,7 @@ func (p *Publisher) showTail(es []*event.Event, receipts []event.Receipt) {
 // Current returns nil if the config is recent enough to match events against,
 // else CodeUnavailable.
 func (p *Publisher) Current() error {
-	if p.opts.Staleness != nil && p.opts.Staleness() > p.opts.MaxStaleness {
+	if p.opts.Staleness() > MaxStaleness {
 		return unavailable("this node has lost contact with the cluster, so its subscriptions may be out of date")
 	}
 	return nil
@@ -403,10 +396,8 @@ func (p *Publisher) publish(ctx context.Context, s *sifted, of *parts) ([]event.
 	if err := p.Current(); err != nil {
 		return nil, 0, err
 	}
-	if p.opts.Refresh != nil {
-		if err := p.opts.Refresh(ctx); err != nil {
-			return nil, 0, err
-		}
+	if err := p.opts.Refresh(ctx); err != nil {
+		return nil, 0, err
 	}
 	if _, err := p.opts.Groups.Levels.Raise(ctx, 0); err != nil {
 		return nil, 0, err

@@ -19,9 +19,13 @@ import (
 
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/history"
 	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/partition"
+	"example.com/belfry/dispatch/report"
+	"example.com/belfry/dispatch/stats"
+	"example.com/belfry/dispatch/tail"
 	"example.com/belfry/fsm/model"
 )
 
@@ -76,10 +80,23 @@ func newDesk(tb testing.TB) *desk {
 	tb.Helper()
 	d := &desk{t: tb, config: &subscriptions{byID: map[string]model.Subscription{}}, index: index.New()}
 	d.reg = prometheus.NewPedanticRegistry()
-	d.opts = Options{NodeID: "n1", Index: d.index, Registerer: d.reg}
+	d.opts = Options{
+		NodeID: "n1", Index: d.index, Registerer: d.reg,
+		Staleness: func() time.Duration { return 0 }, Refresh: func(context.Context) error { return nil },
+		First: func(context.Context, string, string) (event.Record, error) {
+			return event.Record{}, model.Errorf(model.CodeNotFound, "there is no such event")
+		},
+		ErasedOnRequest: func(string, *event.Record) bool { return false }, Censors: func(*event.Event, time.Time) bool { return false },
+		Tail: tail.New(), History: noHistory{}, Figures: stats.New(stats.Options{}), Unmatched: func(*event.Event) {}, OnNotice: func(report.Notice) {},
+	}
 	d.beginAt(model.FeatureLevel)
 	return d
 }
+
+// noHistory forgets its records.
+type noHistory struct{}
+
+func (noHistory) Record(*event.Event, history.Entry) {}
 
 // beginAt gives the desk a new event group at a feature level. Call it before start.
 func (d *desk) beginAt(level uint64) {
@@ -91,7 +108,7 @@ func (d *desk) beginAt(level uint64) {
 // proposeThrough has the publisher reach its event group through p. Call it before start.
 func (d *desk) proposeThrough(p outbox.Proposer) { d.opts.Groups = outbox.Single(d.store, p) }
 
-// billed is a Billed that counts the events of each account.
+// billed is a Figures that counts the events of each account.
 type billed map[string]int
 
 func (b billed) Accepted(account string, n int) { b[account] += n }
@@ -227,7 +244,7 @@ func TestNewPublisher_options(t *testing.T) {
 		"":                               func(*Options) {},
 		"NodeID is required":             func(o *Options) { o.NodeID = "" },
 		"lacks a collaborator":           func(o *Options) { o.Groups = nil },
-		"must not be negative":           func(o *Options) { o.GroupDelay = -1 },
+		"must not be negative":           func(o *Options) { o.IdempotencyWindow = -1 },
 		"Options must not be nega":       func(o *Options) { o.MaxGroups = -1 },
 		"must have room for one request": func(o *Options) { o.MaxQueuedEvents = event.MaxBatchEvents - 1 },
 		"MaxQueuedBytes must have room":  func(o *Options) { o.MaxQueuedBytes = MaxRequestBytes - 1 },
@@ -320,7 +337,7 @@ func TestPublish_duplicates(t *testing.T) {
 	told := billed{}
 	atDesk(t, func(d *desk) {
 		d.subscribe("s1", "p1")
-		d.opts.Billed = told
+		d.opts.Figures = told
 	}, func(d *desk) {
 		t := d.t
 		a, b := sms("DELIVERY", "a", `1`), sms("DELIVERY", "b", `1`)

@@ -14,9 +14,8 @@ import (
 // later, it still counts in the usage, and the outbox's Witness is told of its dead letters.
 const lateWait = time.Minute
 
-// Billed counts the events and deliveries that the outbox already has in its usage. stats.Billed
-// implements it.
-type Billed interface {
+// Figures counts events and deliveries for the statistics. It is a stats.Recorder.
+type Figures interface {
 	report.Figures
 	Accepted(account string, n int)
 }
@@ -45,11 +44,8 @@ func (p *Publisher) recordAccept(group int, t outbox.Transitions) {
 
 // accepted counts new events in the figures.
 func (p *Publisher) accepted(list []outbox.Acceptance) {
-	if p.opts.Billed == nil {
-		return
-	}
 	for _, a := range list {
-		p.opts.Billed.Accepted(a.Account, a.Events)
+		p.opts.Figures.Accepted(a.Account, a.Events)
 	}
 }
 
@@ -66,7 +62,7 @@ func (p *Publisher) reportDead(end *report.End) {
 		p.metrics.overflowed.Inc()
 		p.report.Ended(report.DeliveriesOverflow, []outbox.Delivery{*o}, end.Failure.Error)
 	}
-	if p.opts.OnNotice != nil && o.Event.Channel != event.ChannelOperator {
+	if o.Event.Channel != event.ChannelOperator {
 		p.opts.OnNotice(report.Dead(o, 0, end.Failure))
 	}
 }

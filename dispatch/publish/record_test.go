@@ -50,7 +50,7 @@ func (l *recorder) String() string {
 
 func recorded(l *recorder) func(*desk) {
 	return func(d *desk) {
-		d.opts.Billed, d.opts.History = l, l
+		d.opts.Figures, d.opts.History = l, l
 		d.subscribe("s", "shop")
 	}
 }

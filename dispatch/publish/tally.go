@@ -153,7 +153,7 @@ func (p *Publisher) commit(ctx context.Context, q *matched) error {
 	counted := p.tally.add(q.unmatched, now, 1)
 	err := p.judge(ctx, q)
 	if err == nil {
-		ctx, cancel := context.WithTimeout(ctx, p.opts.ProposeTimeout)
+		ctx, cancel := context.WithTimeout(ctx, proposeTimeout)
 		defer cancel()
 		select {
 		case <-counted:

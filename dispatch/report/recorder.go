@@ -20,7 +20,7 @@ type History interface {
 	Record(ev *event.Event, e history.Entry)
 }
 
-// Figures counts finished deliveries for the statistics. It is implemented by stats.Billed.
+// Figures counts finished deliveries for the statistics. It is implemented by stats.Recorder.
 type Figures interface {
 	Deliveries(account, profileID string, status event.Status, n int)
 }
@@ -50,7 +50,7 @@ type End struct {
 
 // Recorder writes the outcomes of a node's deliveries to the history, the statistics and the live tail, once the
 // outbox has applied them. If the outbox rejects an outcome, because the delivery was erased or has another
-// owner, only the attempt is recorded. Set its fields before the first call; any may be nil.
+// owner, only the attempt is recorded. Set its fields before the first call; Tail may be nil.
 //
 // INV outcomes-end-once: a process records and counts a finished delivery only if its own command finished it.
 type Recorder struct {
@@ -74,11 +74,9 @@ func (r *Recorder) RecordEntry(o *outbox.Delivery, e history.Entry) {
 }
 
 func (r *Recorder) writeHistory(o *outbox.Delivery, e history.Entry) {
-	if r.History != nil {
-		e.DeliveryID, e.ProfileID, e.AcceptedAt = o.ID, o.Target.ProfileID, o.AcceptedAt
-		e.SubscriptionIDs, e.Outranked, e.Groups = o.Target.SubscriptionIDs, o.Target.Outranked, o.Target.Groups
-		r.History.Record(&o.Event, e)
-	}
+	e.DeliveryID, e.ProfileID, e.AcceptedAt = o.ID, o.Target.ProfileID, o.AcceptedAt
+	e.SubscriptionIDs, e.Outranked, e.Groups = o.Target.SubscriptionIDs, o.Target.Outranked, o.Target.Groups
+	r.History.Record(&o.Event, e)
 }
 
 func (r *Recorder) writeTail(o *outbox.Delivery, e *history.Entry) {
@@ -121,9 +119,7 @@ func (r *Recorder) RecordEnds(ends []End, t outbox.Transitions) {
 		if !end.Replaced {
 			c.add(counterKey{applied.Account, end.Of.Target.ProfileID, applied.Status})
 		}
-		if r.Ended != nil {
-			r.Ended(end)
-		}
+		r.Ended(end)
 	}
 	c.flush()
 }
@@ -148,7 +144,7 @@ func (c *counter) add(k counterKey) {
 }
 
 func (c *counter) flush() {
-	if c.n > 0 && c.to != nil {
+	if c.n > 0 {
 		c.to.Deliveries(c.key.account, c.key.profileID, c.key.status, c.n)
 	}
 	c.n = 0

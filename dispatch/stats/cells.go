@@ -55,9 +55,9 @@ const (
 	atRetried
 	atDead
 	atDropped
-	atAccepted
-	_ // unused
-	_ // unused
+	atAccepted // events that the outbox has not counted as usage, below feature level 4
+	_          // unused
+	_          // unused
 	atOutcomes
 	atTook   = atOutcomes + len(classes)
 	atBilled = atTook + buckets + 1 // accepted events that the outbox also counts as usage; the place before it is unused

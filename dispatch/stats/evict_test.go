@@ -70,7 +70,7 @@ func TestEvict_tooManyAccounts(t *testing.T) {
 	r := New(Options{MaxBytes: 64 << 10, Now: c.Now})
 	for i := range 200 {
 		c.pass(time.Second)
-		r.Accepted(strconv.Itoa(i), 1)
+		countOldUsage(r, strconv.Itoa(i), atAccepted, 1)
 		r.t.fold()
 	}
 	if r.t.bytes > 64<<10 || used(r, "199").Accepted != 1 || used(r, "0").Accepted != 0 || r.UsageIncompleteBefore(c.now.Truncate(day)).IsZero() {

@@ -16,7 +16,6 @@ type delta struct {
 	before  int  // the place of the pair's previous delta, from 1
 	orphan  bool // its profile was deleted since: it counts only as usage
 	marks   marks
-	billed  [atDropped + 1]uint32 // the finished deliveries that the outbox also counts as usage
 	figures [places]uint32
 }
 
@@ -121,9 +120,7 @@ func (t *table) addDelta(d *delta) {
 		t.add(p, byMinute, d)
 	}
 	clear(d.figures[atTook:])
-	for at, n := range d.billed {
-		d.figures[at] -= n
-	}
+	d.figures[atDelivered], d.figures[atDead], d.figures[atDropped] = 0, 0, 0 // the outbox counts them as usage
 	d.marks = marks{}
 	t.add(usage, byDay, d)
 }

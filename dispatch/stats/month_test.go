@@ -43,13 +43,13 @@ func TestRecorder_usage(t *testing.T) {
 	c := newClock()
 	r, first := c.recorder(), c.now.Truncate(day)
 	empty := r.t.bytes
-	r.Accepted("b", 1)
-	r.Accepted("a", 2)
+	countOldUsage(r, "b", atAccepted, 1)
+	countOldUsage(r, "a", atAccepted, 2)
 	r.Attempt("a", "p", "gone", 0)
 	r.Forget("a", "p")
 	c.now = first.Add(day)
 	r.Attempt("a", "", "ok", 0)
-	r.Deliveries("a", "", event.StatusDelivered, 4)
+	countOldUsage(r, "a", atDelivered, 4)
 	want := []event.UsageDay{
 		{Day: first, Account: "a", Accepted: 2, Attempts: 1, Failed: 1}, {Day: first.Add(day), Account: "a", Attempts: 1, Delivered: 4}, {Day: first, Account: "b", Accepted: 1},
 	}
@@ -91,7 +91,7 @@ func TestRecorder_activityNeverExpires(t *testing.T) {
 	t.Parallel()
 	c := newClock()
 	r, began := c.recorder(), c.now
-	r.Deliveries("a", "p", event.StatusDelivered, 1)
+	r.Confirmed("a", "p")
 	c.pass(time.Second)
 	r.Attempt("a", "p", "temporary", 0)
 	c.pass(3 * month)
@@ -107,10 +107,10 @@ func TestRecorder_clockGoesBack(t *testing.T) {
 	c := newClock()
 	r, other := c.recorder(), c.recorder()
 	r.Attempt("a", "mended", "temporary", 0)
-	r.Deliveries("a", "broken", event.StatusDelivered, 1)
+	r.Confirmed("a", "broken")
 	follow(t, other, r, &Position{})
 	c.pass(-month)
-	r.Deliveries("a", "mended", event.StatusDelivered, 1)
+	r.Confirmed("a", "mended")
 	r.Attempt("a", "broken", "temporary", 0)
 	follow(t, r, other, &Position{})
 	got := r.Activity("a", []string{"mended", "broken"})

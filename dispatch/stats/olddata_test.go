@@ -24,3 +24,8 @@ func TestGaps_minutesOnly(t *testing.T) {
 		}
 	}
 }
+
+// countOldUsage adds to an account's usage what a node counted there below feature level 4.
+func countOldUsage(r *Recorder, account string, at int, n uint32) {
+	r.t.count(account, ofAccount, func(d *delta, _ micros) { d.figures[at] += n })
+}

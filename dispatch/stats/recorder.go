@@ -97,12 +97,10 @@ func (r *Recorder) RunID() string { return r.run }
 // INV stats-counted-once: a run counts by its own answer or by its copy, never by both.
 func (r *Recorder) Without(answered ...string) *Recorder { return r.t.view("", answered) }
 
-// Accepted counts n events accepted for an account, with or without deliveries.
-func (r *Recorder) Accepted(account string, n int) { r.t.accepted(account, atAccepted, n) }
-
-func (t *table) accepted(account string, at, n int) {
+// Accepted counts n events accepted for an account, with or without deliveries. The outbox counts their usage.
+func (r *Recorder) Accepted(account string, n int) {
 	if n > 0 {
-		t.count(account, ofAccount, func(d *delta, _ micros) { d.figures[at] += uint32(n) }) //nolint:gosec // events of one request are few
+		r.t.count(account, ofAccount, func(d *delta, _ micros) { d.figures[atBilled] += uint32(n) }) //nolint:gosec // events of one request are few
 	}
 }
 
@@ -130,48 +128,18 @@ func classIndex(class string) int {
 	return len(classes) - 1
 }
 
-// Deliveries counts n deliveries that reached a status, with or without an
-// attempt.
-func (r *Recorder) Deliveries(account, profileID string, status event.Status, n int) {
-	r.t.deliveries(account, profileID, status, n, false)
-}
-
 var statusPlaces = map[event.Status]int{event.StatusDelivered: atDelivered, event.StatusRetrying: atRetried, event.StatusDead: atDead, event.StatusDropped: atDropped}
 
-func (t *table) deliveries(account, profileID string, status event.Status, n int, billed bool) {
-	at, counts := statusPlaces[status]
-	if n <= 0 || !counts {
-		return
+// Deliveries counts n deliveries that reached a status, with or without an attempt. It leaves the time of the last
+// delivery to Attempt and Confirmed: a delivery is counted slightly after it ends, when a failure may already have
+// followed.
+func (r *Recorder) Deliveries(account, profileID string, status event.Status, n int) {
+	if at, counts := statusPlaces[status]; counts && n > 0 {
+		r.t.count(account, profileID, func(d *delta, _ micros) { d.figures[at] += uint32(n) }) //nolint:gosec // deliveries of one command are few
 	}
-	t.count(account, profileID, func(d *delta, now micros) {
-		add := uint32(n) //nolint:gosec // deliveries of one command are few
-		d.figures[at] += add
-		if billed {
-			d.billed[at] += add
-		}
-		if at == atDelivered && !billed {
-			d.marks.delivered = now
-		}
-	})
 }
-
-// Billed counts events and deliveries like its Recorder, but does not add them to the usage, because the outbox
-// has already counted them there.
-type Billed struct{ t *table }
-
-// Billed returns a view of r that does not count usage.
-func (r *Recorder) Billed() Billed { return Billed{r.t} }
-
-// Accepted counts n accepted events like Recorder.Accepted, but not as usage.
-func (b Billed) Accepted(account string, n int) { b.t.accepted(account, atBilled, n) }
 
 // Confirmed notes that the receiver of a pull profile has confirmed deliveries.
-func (b Billed) Confirmed(account, profileID string) {
-	b.t.count(account, profileID, func(d *delta, now micros) { d.marks.delivered = now })
-}
-
-// Deliveries counts like Recorder.Deliveries, but leaves the time of the last delivery to Recorder.Attempt and
-// Confirmed. A delivery is counted slightly after it ends, when a failure may already have followed.
-func (b Billed) Deliveries(account, profileID string, status event.Status, n int) {
-	b.t.deliveries(account, profileID, status, n, true)
+func (r *Recorder) Confirmed(account, profileID string) {
+	r.t.count(account, profileID, func(d *delta, now micros) { d.marks.delivered = now })
 }

@@ -9,7 +9,7 @@ import (
 
 func TestRing_Erase(t *testing.T) {
 	t.Parallel()
-	r, e := New(Options{}), entry("e")
+	r, e := New(), entry("e")
 	e.User, e.Attempt = "385911234567", &event.Attempt{StatusCode: 400, Response: "385911234567"}
 	readers := []*reader{{t: t, r: r, account: "acme"}, {t: t, r: r, account: "bank"}}
 	for _, x := range readers {

@@ -12,26 +12,18 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// Defaults of Options.
 const (
-	DefaultSize     = 2048
-	DefaultIdle     = 30 * time.Second
-	DefaultAccounts = 256
+	// size is how many entries are kept per account.
+	size = 2048
+	// idle is how long an account is followed after the last Poll.
+	idle = 30 * time.Second
+	// maxAccounts are followed at a time; beyond it the one polled longest ago is dropped.
+	maxAccounts = 256
 )
-
-// Options of New.
-type Options struct {
-	Size     int           // entries kept per account; 0: DefaultSize
-	Idle     time.Duration // an account is followed for this long after the last Poll; 0: DefaultIdle
-	Accounts int           // followed at a time; beyond it the one polled longest ago is dropped; 0: DefaultAccounts
-}
 
 // Ring holds the latest entries of the accounts that are followed. All methods
 // may be called from any goroutine.
 type Ring struct {
-	size int
-	idle time.Duration
-
 	followed atomic.Int64 // number of rings, which makes Wanted cheap without any
 
 	mu    sync.Mutex
@@ -50,18 +42,9 @@ type ring struct {
 }
 
 // New returns a Ring that follows no account yet.
-func New(o Options) *Ring {
-	r := &Ring{size: o.Size, idle: o.Idle}
-	if r.size <= 0 {
-		r.size = DefaultSize
-	}
-	if o.Accounts <= 0 {
-		o.Accounts = DefaultAccounts
-	}
-	r.rings = cache.New(o.Accounts, r.dropped)
-	if r.idle <= 0 {
-		r.idle = DefaultIdle
-	}
+func New() *Ring {
+	r := &Ring{}
+	r.rings = cache.New(maxAccounts, r.dropped)
 	return r
 }
 
@@ -79,7 +62,7 @@ func (r *Ring) Wanted(account string) bool {
 // of returns the account's ring; nil: it is not followed. The caller holds mu.
 func (r *Ring) of(account string) *ring {
 	a, _ := r.rings.Peek(account)
-	if a != nil && time.Since(a.asked) >= r.idle {
+	if a != nil && time.Since(a.asked) >= idle {
 		r.rings.Remove(account)
 		return nil
 	}
@@ -98,7 +81,7 @@ func (r *Ring) dropped(_ string, a *ring) {
 //
 // Headers of attempts are not kept here: they are most of an entry.
 //
-// INV tail-bounded: at most Size entries of at most Accounts accounts are kept.
+// INV tail-bounded: at most size entries of at most maxAccounts accounts are kept.
 func (r *Ring) Append(account string, e event.TailEntry) {
 	if r.followed.Load() == 0 {
 		return
@@ -114,10 +97,10 @@ func (r *Ring) Append(account string, e event.TailEntry) {
 	if a == nil {
 		return
 	}
-	if a.next-a.first == uint64(r.size) { //nolint:gosec // positive
+	if a.next-a.first == size {
 		a.first++
 	}
-	if place := int(a.next % uint64(r.size)); place < len(a.entries) { //nolint:gosec // positive, below size
+	if place := int(a.next % size); place < len(a.entries) {
 		a.entries[place] = e
 	} else {
 		a.entries = append(a.entries, e)
@@ -164,7 +147,7 @@ func (r *Ring) Poll(ctx context.Context, account string, f event.TailFilter, sin
 				since = a.first
 			}
 			for ; since < a.next && len(entries) < limit; since++ {
-				if e := &a.entries[since%uint64(r.size)]; matches(&f, e) { //nolint:gosec // positive
+				if e := &a.entries[since%size]; matches(&f, e) {
 					entries = append(entries, *e)
 				}
 			}
@@ -192,7 +175,7 @@ func (r *Ring) follow(account string) *ring {
 		// Numbers start at the current time, so that those of an earlier ring,
 		// or of the previous process, are lower.
 		start := uint64(now.UnixMicro()) * 1024
-		start -= start % uint64(r.size) //nolint:gosec // positive
+		start -= start % size
 		a = &ring{start: start, first: start, next: start, more: make(chan struct{})}
 		r.rings.Add(account, a)
 		r.followed.Store(int64(r.rings.Len()))
@@ -203,7 +186,7 @@ func (r *Ring) follow(account string) *ring {
 
 // dropWhenIdle frees the ring also of an account that nothing is heard of again.
 func (r *Ring) dropWhenIdle(account string, a *ring) {
-	time.AfterFunc(r.idle, func() {
+	time.AfterFunc(idle, func() {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		if r.of(account) == a {

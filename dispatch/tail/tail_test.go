@@ -27,7 +27,7 @@ type reader struct {
 
 func (r *reader) want(dropped uint64, ids ...string) {
 	r.t.Helper()
-	es, next, d, err := r.r.Poll(r.t.Context(), r.account, event.TailFilter{}, r.since, 100, 0)
+	es, next, d, err := r.r.Poll(r.t.Context(), r.account, event.TailFilter{}, r.since, size, 0)
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -43,7 +43,7 @@ func (r *reader) want(dropped uint64, ids ...string) {
 
 func TestRing_followsFromTheFirstPoll(t *testing.T) {
 	t.Parallel()
-	r := New(Options{})
+	r := New()
 	if r.Wanted("acme") {
 		t.Error("wanted before anybody asked")
 	}
@@ -70,7 +70,7 @@ func TestRing_followsFromTheFirstPoll(t *testing.T) {
 // most of what is kept here.
 func TestRing_noHeaders(t *testing.T) {
 	t.Parallel()
-	r := New(Options{})
+	r := New()
 	_, since, _, err := r.Poll(t.Context(), "acme", event.TailFilter{}, 0, 1, 0)
 	if err != nil {
 		t.Fatal(err)
@@ -88,8 +88,7 @@ func TestRing_noHeaders(t *testing.T) {
 
 func TestRing_size(t *testing.T) {
 	t.Parallel()
-	const size = 8
-	r := New(Options{Size: size})
+	r := New()
 	a, b := &reader{t: t, r: r, account: "acme"}, &reader{t: t, r: r, account: "bolt"}
 	a.want(0)
 	b.want(0)
@@ -112,7 +111,7 @@ func TestRing_size(t *testing.T) {
 
 func TestRing_limitOfOnePoll(t *testing.T) {
 	t.Parallel()
-	r := New(Options{})
+	r := New()
 	a := &reader{t: t, r: r, account: "acme"}
 	a.want(0)
 	for i := range 101 {
@@ -129,7 +128,7 @@ func TestRing_limitOfOnePoll(t *testing.T) {
 func TestRing_waits(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		r := New(Options{})
+		r := New()
 		f := event.TailFilter{Channel: "SMS"}
 		began := time.Now()
 		if es, _, _, err := r.Poll(t.Context(), "acme", f, 0, 10, time.Second); len(es) > 0 || err != nil || time.Since(began) != time.Second {
@@ -165,7 +164,7 @@ func TestRing_waits(t *testing.T) {
 func TestRing_idle(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		r := New(Options{Idle: 30 * time.Second})
+		r := New()
 		a := &reader{t: t, r: r, account: "acme"}
 		a.want(0)
 		time.Sleep(30*time.Second - 1)
@@ -192,17 +191,17 @@ func TestRing_idle(t *testing.T) {
 func TestRing_accounts(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		r := New(Options{Accounts: 3})
-		for i := range 4 {
+		r := New()
+		for i := range maxAccounts + 1 {
 			(&reader{t: t, r: r, account: fmt.Sprint("a", i)}).want(0)
 			time.Sleep(time.Millisecond)
-			if i == 2 {
+			if i == maxAccounts-1 {
 				(&reader{t: t, r: r, account: "a0"}).want(0) // asked again: a1 is the oldest now
 				time.Sleep(time.Millisecond)
 			}
 		}
-		for i, want := range []bool{true, false, true, true} {
-			if got := r.Wanted(fmt.Sprint("a", i)); got != want {
+		for i := range maxAccounts + 1 {
+			if got, want := r.Wanted(fmt.Sprint("a", i)), i != 1; got != want {
 				t.Errorf("a%d followed: %v, want %v", i, got, want)
 			}
 		}
@@ -214,7 +213,7 @@ func TestRing_accounts(t *testing.T) {
 func TestRing_waitingReaderMakesRoom(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		r := New(Options{Accounts: 1})
+		r := New()
 		took := make(chan time.Duration)
 		began := time.Now()
 		go func() {
@@ -223,6 +222,9 @@ func TestRing_waitingReaderMakesRoom(t *testing.T) {
 		}()
 		synctest.Wait()
 		time.Sleep(time.Second)
+		for i := range maxAccounts - 1 {
+			(&reader{t: t, r: r, account: fmt.Sprint("other", i)}).want(0)
+		}
 		(&reader{t: t, r: r, account: "b"}).want(0)
 		if d := <-took; d != time.Second || r.Wanted("a") || !r.Wanted("b") {
 			t.Errorf("the reader that made room returned after %v; a followed %v, b %v", d, r.Wanted("a"), r.Wanted("b"))
@@ -261,7 +263,7 @@ func TestMatches(t *testing.T) {
 }
 
 func BenchmarkWanted_nobody(b *testing.B) {
-	r := New(Options{})
+	r := New()
 	for b.Loop() {
 		if r.Wanted("acme") {
 			b.Fatal("wanted")

@@ -349,7 +349,7 @@ func (n *Node) openStores(keyFile keyring.File) error {
 	destinations, accounts := destination.NewCache(), keyring.NewChanges()
 	destinations.Grow(n.sizes.Sessions) // one for each host that is remembered
 	n.stats = n.newStats()
-	n.tail = tail.New(tail.Options{})
+	n.tail = tail.New()
 	var audit observe.AuditFeed
 	if n.cfg.LogAudit {
 		log := n.log.Named("audit")

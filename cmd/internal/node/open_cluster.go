@@ -23,7 +23,7 @@ const (
 	markInterval = 5 * time.Second
 	// eventsAppend entries of the event group go to a follower, and into its log
 	// and its file, at once: each time costs a sync, and a quorum may have to wait
-	// for a follower that catches up. They have publish.DefaultMaxGroupBytes each
+	// for a follower that catches up. They have publish.MaxGroupBytes each
 	// and more only if a request has; every node keeps some buffers for as many.
 	eventsAppend = 32
 )

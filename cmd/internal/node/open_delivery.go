@@ -99,7 +99,7 @@ func (n *Node) openDelivery() (err error) {
 	if n.dispatcher, err = dispatch.NewDispatcher(dispatch.DispatcherOptions{
 		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Groups: n.outboxes, Attempts: n.attempts, Sender: n.sender, Resolver: n.resolver,
 		Subscriptions: n.index, Lease: n.drainer.Guard(keyring.Lease{Next: identity.Lease{Next: n.cluster, Cluster: n.identity}, Keys: n.keys}), Ownership: n.ownership, OnWebhookGone: updater.DisableGone,
-		OnNotice: n.notices.Notify, Figures: n.stats, Billed: n.stats.Billed(), Tail: n.tail, Tracer: n.tracer, Processors: n.processors, Catalogue: n.store.Catalogue, NoticeSample: n.platform.Sample,
+		OnNotice: n.notices.Notify, Figures: n.stats, Tail: n.tail, Tracer: n.tracer, Processors: n.processors, Catalogue: n.store.Catalogue, NoticeSample: n.platform.Sample,
 		OnAbandoned: updater.DisableAbandoned, CheckProxy: n.sender.CheckProxy, PlainHTTP: n.plainHTTP.Has,
 		MaxInFlight: n.sizes.Slots, MaxInFlightBytes: n.sizes.BodyBytes, MaxIdleBytes: n.sizes.IdleBytes,
 		DrainTimeout: n.cfg.DrainTimeout / inFlightShare,
@@ -115,7 +115,7 @@ func (n *Node) openDelivery() (err error) {
 	querying := n.openQueries(limits)
 	if n.publisher, err = publish.New(publish.Options{
 		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Index: n.index, Groups: n.outboxes, IdempotencyWindow: n.cfg.IdempotencyWindow,
-		Staleness: staleness(n.cluster), Refresh: refreshOnce(n.cluster), Tail: n.tail, History: n.attempts, Billed: n.stats.Billed(), OnNotice: n.notices.Notify, First: n.questions.Event, Unmatched: n.keepUnmatched,
+		Staleness: staleness(n.cluster), Refresh: refreshOnce(n.cluster), Tail: n.tail, History: n.attempts, Figures: n.stats, OnNotice: n.notices.Notify, First: n.questions.Event, Unmatched: n.keepUnmatched,
 		Censors: n.attempts.Censors, ErasedOnRequest: querying.ErasedOnRequest, Processors: n.processors, Admission: limits, Registerer: n.reg, Logger: n.log,
 	}); err != nil {
 		return err

@@ -69,7 +69,6 @@ func (n *Node) newStats() *stats.Recorder {
 	return stats.New(stats.Options{Now: n.time.Now, Agreed: n.time.Agreed, Registerer: n.reg, MaxBytes: capacity.StatsBytes(capacity.Memory()), Created: func(account, id string) uint64 {
 		return observe.Created(n.store.AppliedIndex, n.resolver.Profile, account, id)
 	}, FailingSince: func(account, id string) time.Time {
-		since, _ := observe.FailingSince(n.outboxes, n.resolver.Profile, account, id, n.time.Now())
-		return since
+		return observe.FailingSince(n.outboxes, n.resolver.Profile, account, id, n.time.Now())
 	}})
 }

@@ -29,6 +29,9 @@ import (
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/partition"
 	"example.com/belfry/dispatch/publish"
+	"example.com/belfry/dispatch/report"
+	"example.com/belfry/dispatch/stats"
+	"example.com/belfry/dispatch/tail"
 	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/model"
 	"example.com/belfry/fsm/seal"
@@ -337,13 +340,20 @@ func (n *simNode) start(c *cluster.Node) {
 	c.AddDuty(groupConfig, upkeep.LevelRaiser{Cluster: c, Store: n.store, Writer: n.writer, Logger: n.s.log.Named(n.id)})
 	if n.publisher, err = publish.New(publish.Options{
 		NodeID: n.id, Index: n.index, Groups: n.outboxes, Staleness: c.StateAge, Refresh: c.Refresh, Logger: n.s.log.Named(n.id),
+		First: func(context.Context, string, string) (event.Record, error) {
+			return event.Record{}, model.Errorf(model.CodeNotFound, "there is no such event")
+		},
+		ErasedOnRequest: func(string, *event.Record) bool { return false }, Censors: func(*event.Event, time.Time) bool { return false },
+		Tail: tail.New(), History: noHistory{}, Figures: stats.New(stats.Options{}), Unmatched: func(*event.Event) {}, OnNotice: func(report.Notice) {},
 	}); err != nil {
 		t.Fatal(err)
 	}
 	if n.dispatcher, err = dispatch.NewDispatcher(dispatch.DispatcherOptions{
 		NodeID: n.id, Groups: n.outboxes, Attempts: noHistory{}, Sender: simSender{n}, Resolver: n.resolver, Subscriptions: n.index,
 		Lease: c, Ownership: n.ownership, DrainTimeout: time.Millisecond,
-		OnWebhookGone: n.gone, Logger: n.s.log.Named(n.id),
+		OnWebhookGone: n.gone, Catalogue: n.store.Catalogue, Logger: n.s.log.Named(n.id),
+		Figures: stats.New(stats.Options{}), Tail: tail.New(), OnNotice: func(report.Notice) {}, OnAbandoned: func(string, model.Abandoned) {},
+		NoticeSample: func(_, _, _ string) []byte { return nil }, CheckProxy: func(context.Context) error { return nil }, PlainHTTP: func(_, _ string) bool { return false },
 	}); err != nil {
 		t.Fatal(err)
 	}

@@ -16,13 +16,13 @@ func TestService_Activity_takesTheLatestOfAllNodes(t *testing.T) {
 	failing := func(_, id string) time.Time { return map[string]time.Time{"p": late}[id] }
 	own := stats.New(stats.Options{Now: func() time.Time { return late }, FailingSince: failing})
 	other := stats.New(stats.Options{Now: func() time.Time { return early }})
-	other.Deliveries("a", "p", event.StatusDelivered, 1)
+	other.Confirmed("a", "p")
 	other.Attempt("a", "q", "temporary", 0)
 	own.Attempt("a", "p", "temporary", 0)
 	own.Attempt("a", "q", "ok", 0)
-	own.Deliveries("a", "q", event.StatusDelivered, 1)
+	own.Confirmed("a", "q")
 	own.Deliveries("another", "p", event.StatusDelivered, 1)
-	s := New(Options{Stats: own, Caller: peers{"n2": New(Options{Stats: other})}, Peers: func() []string { return []string{"n2", "n3"} }})
+	s := serviceOf(Options{Stats: own, Caller: peers{"n2": serviceOf(Options{Stats: other})}, Peers: func() []string { return []string{"n2", "n3"} }})
 	got, unreachable := s.Activity(t.Context(), "a", nil)
 	want := map[string]event.Activity{"p": {ProfileID: "p", DeliveredAt: early, FailedAt: late, FailingSince: late}, "q": {ProfileID: "q", DeliveredAt: late, FailedAt: early}}
 	if diff := cmp.Diff(want, got) + cmp.Diff([]string{"n3"}, unreachable); diff != "" {

@@ -53,7 +53,7 @@ func TestService_ReplayJob_replicaBehind(t *testing.T) {
 	t.Parallel()
 	r := newResender(t, "a")
 	r.job.ID, r.job.Filter = "01900000-0000-7000-8000-000000000000", event.DeadFilter{}
-	other := New(r.o)
+	other := serviceOf(r.o)
 	r.o.CatchUp = func(ctx context.Context, _ int) error {
 		_, err := other.StartReplay(ctx, r.job)
 		return err
@@ -67,7 +67,7 @@ func TestService_Replays_replicaBehind(t *testing.T) {
 	t.Parallel()
 	r := newResender(t, "a")
 	r.job.Filter = event.DeadFilter{}
-	other := New(r.o)
+	other := serviceOf(r.o)
 	r.o.CatchUp = func(ctx context.Context, _ int) error {
 		_, err := other.StartReplay(ctx, r.job)
 		return err

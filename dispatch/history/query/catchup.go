@@ -62,11 +62,11 @@ func (s *Service) newCatchUp(job *event.ReplayJob) (c *catchUp, err error) {
 	if err != nil {
 		return nil, err
 	}
-	a, err := accountOf(o, job.Account)
+	a, err := o.Account(id)
 	if err != nil {
 		return nil, err
 	}
-	if a.Generation == 0 && (o.HadNamesake == nil || o.HadNamesake(id)) { // else an older event is its own, from a slow clock
+	if a.Generation == 0 && o.HadNamesake(id) { // else an older event is its own, from a slow clock
 		c.founded = a.CreatedAt
 	}
 	for i := range subs {

@@ -41,7 +41,7 @@ func (s *Service) Destinations(ctx context.Context, account string, profileIDs [
 func (s *Service) serveDestinations(ctx context.Context, q destinationsQuery) ([]event.DestinationState, error) {
 	states, err := s.o.Deliveries.Destinations(ctx, q.Account, q.ProfileIDs)
 	for i := range states {
-		if st := &states[i]; st.Incident != nil && s.o.Stats != nil {
+		if st := &states[i]; st.Incident != nil {
 			for _, a := range s.o.Stats.Activity(q.Account, []string{st.ProfileID}) {
 				if in := *st.Incident; !a.FailingSince.IsZero() && !a.FailingSince.After(in.At) {
 					in.Since = a.FailingSince

@@ -23,7 +23,7 @@ func TestService_Destinations_gathersFromAllNodes(t *testing.T) {
 		}}
 	}
 	stopping := dispatcher{destinations: func(string, []string) ([]event.DestinationState, error) { return nil, errors.New("stopping") }}
-	others := peers{"n2": New(Options{Deliveries: knows("n2", "p")}), "n3": New(Options{Deliveries: knows("n3")})}
+	others := peers{"n2": serviceOf(Options{Deliveries: knows("n2", "p")}), "n3": serviceOf(Options{Deliveries: knows("n3")})}
 	p, q := event.DestinationState{ProfileID: "p", NodeID: "n2"}, event.DestinationState{ProfileID: "q", NodeID: "n1"}
 	for name, tt := range map[string]struct {
 		own  dispatcher
@@ -34,7 +34,7 @@ func TestService_Destinations_gathersFromAllNodes(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s := New(Options{NodeID: "n1", Deliveries: tt.own, Caller: others, Peers: func() []string { return []string{"n4", "n3", "n2"} }})
+			s := serviceOf(Options{NodeID: "n1", Deliveries: tt.own, Caller: others, Peers: func() []string { return []string{"n4", "n3", "n2"} }})
 			got, err := s.Destinations(t.Context(), "a", []string{"p", "q"})
 			if diff := cmp.Diff(tt.want, got); diff != "" || err != nil {
 				t.Errorf("%v (-want +got):\n%s", err, diff)

@@ -13,6 +13,12 @@ import (
 func TestStats_throughReplacements(t *testing.T) {
 	t.Parallel()
 	c := newTwoNodes(t)
+	deliver := func(node *Service, n int) {
+		for range n {
+			node.o.Stats.Attempt("a", "p", "ok", 0)
+		}
+		node.o.Stats.Deliveries("a", "p", event.StatusDelivered, n)
+	}
 	check := func(when, node string, want int64, unreachable ...string) {
 		t.Helper()
 		for _, window := range []time.Duration{time.Hour, 24 * time.Hour, event.MaxStatsWindow} {
@@ -26,20 +32,20 @@ func TestStats_throughReplacements(t *testing.T) {
 			}
 		}
 		u := c.peers[node].Usage(t.Context(), "a", c.now, c.now)
-		if days := slices.Collect(u.Days); len(days) != 1 || days[0].Delivered != want || !slices.Equal(u.Unreachable, unreachable) {
+		if days := slices.Collect(u.Days); len(days) != 1 || days[0].Attempts != want || !slices.Equal(u.Unreachable, unreachable) {
 			t.Errorf("%s: the usage is %+v", when, days)
 		}
 	}
-	c.peers["n1"].o.Stats.Deliveries("a", "p", event.StatusDelivered, 1)
-	c.peers["n2"].o.Stats.Deliveries("a", "p", event.StatusDelivered, 2)
+	deliver(c.peers["n1"], 1)
+	deliver(c.peers["n2"], 2)
 	check("at once", "n1", 3)
 	delete(c.peers, "n2")
 	check("without n2", "n1", 3, "n2")
-	c.start("n2", "n1").o.Stats.Deliveries("a", "p", event.StatusDelivered, 4)
+	deliver(c.start("n2", "n1"), 4)
 	c.peers["n2"].fetchNews(t.Context())
 	c.peers["n1"].fetchNews(t.Context())
 	check("with a new n2", "n1", 7)
-	c.peers["n1"].o.Stats.Deliveries("a", "p", event.StatusDelivered, 8)
+	deliver(c.peers["n1"], 8)
 	c.peers["n1"].LeaveFigures(t.Context())
 	c.start("n1", "n2").fetchNews(t.Context())
 	check("with a new n1 too", "n1", 15)

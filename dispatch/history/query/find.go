@@ -96,9 +96,6 @@ func (q *inquiry) find(ctx context.Context, x scanQuery) (sources []event.Hits, 
 // serveFind answers methodFind.
 func (s *Service) serveFind(ctx context.Context, q scanQuery) (sources []event.Hits, err error) {
 	for _, log := range []Log{s.o.Attempts, s.o.Unmatched} {
-		if log == nil {
-			continue
-		}
 		found, err := log.Find(ctx, q.Account, &q.Filter, q.After, max(1, q.Limit))
 		if err != nil {
 			return nil, err

@@ -22,13 +22,10 @@ type halt struct {
 // from the config, so every node knows them, also after a restart.
 func (s *Service) halted(account string) iter.Seq2[stats.Webhook, halt] {
 	return func(yield func(stats.Webhook, halt) bool) {
-		if s.o.Index == nil {
-			return
-		}
 		for owner, id := range s.o.Index.Snapshot().Halted(model.AccountOf(account)) {
-			a := model.Account{ID: owner}
+			var a model.Account
 			p, err := s.o.Config.Profile(owner, id)
-			if err == nil && s.o.Account != nil {
+			if err == nil {
 				a, err = s.o.Account(owner)
 			}
 			if err != nil || !p.Halted() { // changed this moment
@@ -54,22 +51,11 @@ type standing struct{ disabled, deleted bool }
 
 // account reads an account by its EventName.
 func (s *Service) account(name string) standing {
-	if s.o.Account == nil {
-		return standing{}
-	}
 	a, err := s.o.Account(model.AccountOf(name))
 	if model.CodeOf(err) == model.CodeNotFound || err == nil && a.EventName() != name {
 		return standing{deleted: true}
 	}
 	return standing{disabled: a.Disabled}
-}
-
-// switches changes when a profile is disabled, enabled, paused, resumed or deleted, and with an account, which pages show at once.
-func (s *Service) switches() uint64 {
-	if s.o.Index == nil {
-		return 0
-	}
-	return s.o.Index.Snapshot().Switches()
 }
 
 // Missed counts the events that a profile has missed, as outbox.Set.Missed does. It first waits up to a second for

@@ -39,7 +39,8 @@ func (s *Service) Health(account string) (event.Health, error) {
 	}
 	s.overall.mu.Lock()
 	defer s.overall.mu.Unlock()
-	if switches := s.switches() + s.plainChanges(); switches != s.overall.switches || s.o.Now().Sub(s.overall.health.At).Abs() >= healthFor {
+	// Pages show at once when a profile is disabled, enabled, paused, resumed or deleted, and changes of an account.
+	if switches := s.o.Index.Snapshot().Switches() + s.o.PlainHTTP.Changes(); switches != s.overall.switches || s.o.Now().Sub(s.overall.health.At).Abs() >= healthFor {
 		h, err := s.health("")
 		if err != nil {
 			return h, err
@@ -172,7 +173,7 @@ func (s *Service) suspects(account string) []*suspect {
 	for k, h := range s.halted(account) {
 		of(k).halt = h
 	}
-	for _, w := range s.plainProfiles(account) {
+	for _, w := range s.o.PlainHTTP.Profiles(account) {
 		of(stats.Webhook{Account: w.Account, ProfileID: w.ProfileID}).remedy = w.Remedy
 	}
 	accounts := map[string]standing{}
@@ -200,14 +201,10 @@ func (s *Service) suspects(account string) []*suspect {
 
 // deleted reports whether the figures or deliveries of a profile have outlived it.
 func (s *Service) deleted(w stats.Webhook) bool {
-	var err error
-	switch {
-	case w.ProfileID == "":
-	case s.o.Profile != nil:
-		_, err = s.o.Profile(w.Account, w.ProfileID)
-	case s.o.Config != nil:
-		_, err = s.o.Config.Profile(model.AccountOf(w.Account), w.ProfileID)
+	if w.ProfileID == "" {
+		return false
 	}
+	_, err := s.o.Profile(w.Account, w.ProfileID)
 	return model.CodeOf(err) == model.CodeNotFound
 }
 

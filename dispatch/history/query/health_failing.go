@@ -14,7 +14,7 @@ func (s *Service) failingWebhooks(account string) (all []outbox.OutageSubject) {
 		s.o.Outbox.Outages(g, func(l *outbox.OutageLedger) { all = append(all, l.Failing(account, now)...) })
 	}
 	return slices.DeleteFunc(all, func(w outbox.OutageSubject) bool {
-		if w.ProfileID == "" || s.o.Profile == nil {
+		if w.ProfileID == "" {
 			return false
 		}
 		p, err := s.o.Profile(w.Account, w.ProfileID)

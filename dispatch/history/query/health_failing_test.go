@@ -14,7 +14,7 @@ func TestService_failingSinceIsOneTime(t *testing.T) {
 	first := time.Unix(1_700_000_000, 0).UTC()
 	now, recorded := first, time.Time{}
 	figures := stats.New(stats.Options{Now: func() time.Time { return now }, FailingSince: func(_, _ string) time.Time { return recorded }})
-	s := New(Options{NodeID: "n1", Stats: figures, Peers: func() []string { return nil }, Deliveries: dispatcher{destinations: func(string, []string) ([]event.DestinationState, error) {
+	s := serviceOf(Options{NodeID: "n1", Stats: figures, Peers: func() []string { return nil }, Deliveries: dispatcher{destinations: func(string, []string) ([]event.DestinationState, error) {
 		return []event.DestinationState{{ProfileID: "p", Incident: &event.Incident{Since: now, At: now}}}, nil
 	}}})
 	check := func(step string, want time.Time) {

@@ -10,17 +10,3 @@ type PlainHTTP interface {
 	// Changes returns a number that grows whenever they change.
 	Changes() uint64
 }
-
-func (s *Service) plainProfiles(account string) []event.WebhookHealth {
-	if s.o.PlainHTTP == nil {
-		return nil
-	}
-	return s.o.PlainHTTP.Profiles(account)
-}
-
-func (s *Service) plainChanges() uint64 {
-	if s.o.PlainHTTP == nil {
-		return 0
-	}
-	return s.o.PlainHTTP.Changes()
-}

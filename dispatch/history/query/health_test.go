@@ -35,7 +35,7 @@ func newTwoNodes(tb testing.TB) *twoNodes {
 
 func (c *twoNodes) start(id, other string) *Service {
 	now := func() time.Time { return c.now }
-	c.peers[id] = New(Options{NodeID: id, Caller: c.peers, Peers: func() []string { return []string{other} }, Outbox: c.groups.Set, Attempts: &nodeLog{}, Config: nightlyPulls{}, Stats: stats.New(stats.Options{Now: now}), Now: now})
+	c.peers[id] = serviceOf(Options{NodeID: id, Caller: c.peers, Peers: func() []string { return []string{other} }, Outbox: c.groups.Set, Attempts: &nodeLog{}, Config: nightlyPulls{}, Stats: stats.New(stats.Options{Now: now}), Now: now})
 	return c.peers[id]
 }
 

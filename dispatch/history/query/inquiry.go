@@ -29,10 +29,8 @@ type inquiry struct {
 // inquiry begins one. It leaves out nodes that are known to be down, if it can do without them.
 func (s *Service) inquiry() *inquiry {
 	q := &inquiry{s: s, silent: s.absent}
-	if s.o.Down != nil && s.o.Whole != nil {
-		if down := union(s.absent, s.o.Down()); len(down) > 0 && s.o.Whole(down) {
-			q.silent = down
-		}
+	if down := union(s.absent, s.o.Down()); len(down) > 0 && s.o.Whole(down) {
+		q.silent = down
 	}
 	return q
 }
@@ -64,7 +62,7 @@ func (q *inquiry) read(ctx context.Context, account string, pass func() error) e
 	q.behind = q.behind || o.Recovered(ctx) != nil
 	for recalled := -1; ; {
 		began := time.Now()
-		if err := pass(); err != nil || o.Recall == nil || recalled == len(q.silent) {
+		if err := pass(); err != nil || recalled == len(q.silent) {
 			return err
 		}
 		recalled = len(q.silent)
@@ -82,11 +80,7 @@ func (q *inquiry) catchUp(ctx context.Context, account string) {
 
 // absence is what the answer lacks because of nodes that are away.
 func (q *inquiry) absence() (c event.Coverage) {
-	whole := len(q.silent) == 0
-	if q.s.o.Whole != nil {
-		whole = q.s.o.Whole(q.silent)
-	}
-	if !whole || q.behind {
+	if !q.s.o.Whole(q.silent) || q.behind {
 		c.Add(event.Gap{Reason: event.GapUnreachable, To: q.s.o.Now().UTC()})
 	}
 	return c
@@ -101,12 +95,8 @@ type logGaps struct {
 // serveGaps answers methodGaps.
 func (s *Service) serveGaps(_ context.Context, account string) (g logGaps, _ error) {
 	g.Attempts = s.o.Attempts.Gaps(account)
-	if s.o.Uncopied != nil { // first, since these become losses of the log
-		g.Unmatched = s.o.Uncopied(account, nil)
-	}
-	if s.o.Unmatched != nil {
-		g.Unmatched = append(g.Unmatched, s.o.Unmatched.Gaps(account)...)
-	}
+	g.Unmatched = s.o.Uncopied(account, nil) // first, since these become losses of the log
+	g.Unmatched = append(g.Unmatched, s.o.Unmatched.Gaps(account)...)
 	return g, nil
 }
 
@@ -136,14 +126,12 @@ func (q *inquiry) gaps(ctx context.Context, account string, f *event.Filter) (ga
 // INV query-gaps-named: an answer that may lack something says so, and why.
 func (q *inquiry) coverage(ctx context.Context, account string, f *event.Filter, oldest, newest time.Time) (c event.Coverage) {
 	gaps := q.gaps(ctx, account, f)
-	if read := q.s.o.Account; read != nil {
-		id := model.AccountOf(account)
-		if account == event.AnyAccount {
-			id = model.DefaultAccount // as old as the cluster
-		}
-		if a, err := read(id); err == nil && !timeline.Leads(a.CreatedAt, q.s.o.Now()) {
-			c.HistoryFrom = a.CreatedAt.UTC()
-		}
+	id := model.AccountOf(account)
+	if account == event.AnyAccount {
+		id = model.DefaultAccount // as old as the cluster
+	}
+	if a, err := q.s.o.Account(id); err == nil && !timeline.Leads(a.CreatedAt, q.s.o.Now()) {
+		c.HistoryFrom = a.CreatedAt.UTC()
 	}
 	gaps = slices.DeleteFunc(gaps, func(g event.Gap) bool { return g.To.Before(c.HistoryFrom) })
 	for _, g := range gaps {

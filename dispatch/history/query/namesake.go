@@ -23,7 +23,7 @@ func namesake(of *model.Meta, rec *event.Record, d *event.Delivery) bool {
 //
 // INV query-not-inherited: a query by a profile's id leaves out earlier profiles with that id.
 func (s *Service) currentProfile(account, id string) (model.Meta, error) {
-	if id == "" || s.o.Profile == nil {
+	if id == "" {
 		return model.Meta{}, nil
 	}
 	p, err := s.o.Profile(account, id)

@@ -2,7 +2,6 @@ package query
 
 import (
 	"context"
-	"math"
 	"time"
 
 	"example.com/belfry/dispatch/event"
@@ -31,16 +30,12 @@ type recallAnswer struct {
 }
 
 // serveRecall answers methodRecall.
-func (s *Service) serveRecall(ctx context.Context, q recallQuery) (recallAnswer, error) {
-	a := recallAnswer{CheckedAgo: math.MaxInt64}
-	if s.o.Recall == nil {
-		return a, nil
-	}
+func (s *Service) serveRecall(ctx context.Context, q recallQuery) (a recallAnswer, _ error) {
 	if q.Started && !s.replicasCurrent(ctx, event.AnyAccount, catchUpTime) {
 		return a, model.Errorf(model.CodeUnavailable, "this node cannot catch up")
 	}
 	a.CheckedAgo = time.Since(s.o.Recall(ctx, q.Away))
-	if s.o.Uncopied != nil && !q.Started {
+	if !q.Started {
 		a.Uncopied = s.o.Uncopied(q.Account, q.Away)
 	}
 	return a, nil

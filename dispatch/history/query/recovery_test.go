@@ -433,7 +433,7 @@ func TestRecovery_knownToAllAtStart(t *testing.T) {
 		knows.Store(c.state("j").State == event.ReplayRunning)
 		return nil
 	}
-	c.o.Caller = peers{"n2": New(peer)}
+	c.o.Caller = peers{"n2": serviceOf(peer)}
 	c.start("j")
 	if !knows.Load() {
 		t.Error("the other node has not caught up since the job was committed")

@@ -14,7 +14,7 @@ import (
 func (s *Service) replicasCurrent(ctx context.Context, account string, within time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
-	for group, inUse := 0, 1; s.o.CatchUp != nil && group < inUse; group++ {
+	for group, inUse := 0, 1; group < inUse; group++ {
 		if account != event.AnyAccount && group < len(s.o.Outbox.Stores()) && maps.Collect(s.o.Outbox.Of(account))[group] == nil {
 			continue
 		}

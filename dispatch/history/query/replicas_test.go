@@ -17,7 +17,7 @@ func TestReplicasCurrent_newGroups(t *testing.T) {
 	t.Parallel()
 	gs := dispatchtest.NewGroups(t, &dispatchtest.Group{Stores: []*outbox.Store{dispatchtest.OpenOutbox(t)}})
 	var asked []int
-	s := New(Options{Outbox: gs.Set, CatchUp: func(_ context.Context, group int) error { asked = append(asked, group); return nil }})
+	s := serviceOf(Options{Outbox: gs.Set, CatchUp: func(_ context.Context, group int) error { asked = append(asked, group); return nil }})
 	want := func(account string, groups ...int) {
 		t.Helper()
 		if asked = nil; !s.replicasCurrent(t.Context(), account, time.Minute) || !slices.Equal(asked, groups) {

@@ -111,11 +111,9 @@ func (s *Service) serveOccurrence(_ context.Context, q occurrenceQuery) (rec eve
 		}
 	}
 	for _, log := range []Log{s.o.Attempts, s.o.Unmatched} {
-		if log != nil {
-			logged, _, failed := log.LookupAt(q.Account, q.At.EventID, q.At.AcceptedAt)
-			mergeRecord(&rec, logged)
-			err = cmp.Or(err, failed)
-		}
+		logged, _, failed := log.LookupAt(q.Account, q.At.EventID, q.At.AcceptedAt)
+		mergeRecord(&rec, logged)
+		err = cmp.Or(err, failed)
 	}
 	rec.Account, rec.ID = q.Account, q.At.EventID
 	return rec, err

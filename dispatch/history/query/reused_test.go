@@ -63,7 +63,7 @@ func newLister(t *testing.T) *lister {
 		}
 		t.Cleanup(func() { unmatched.Close() })
 		l.nodes[i] = logsOfNode{set: l.groups.Set, attempts: attempts, unmatched: unmatched}
-		l.Service = New(Options{
+		l.Service = serviceOf(Options{
 			Outbox: l.groups.Set, Deliveries: &l.nodes[i], Attempts: attempts, Unmatched: unmatched,
 			Caller: peers{"n2": l.Service}, Peers: func() []string { return []string{"n2"} },
 		})

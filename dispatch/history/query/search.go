@@ -172,7 +172,7 @@ func (s *Service) serveScan(_ context.Context, q scanQuery) (event.Scan, error) 
 	if q.Filter.Status != event.OnlyUnmatched {
 		logs = append(logs, s.o.Attempts)
 	}
-	if s.o.Unmatched != nil && q.Filter.TakesUnmatched() {
+	if q.Filter.TakesUnmatched() {
 		logs = append(logs, s.o.Unmatched)
 	}
 	var scans []event.Scan
@@ -191,7 +191,7 @@ func (s *Service) serveScan(_ context.Context, q scanQuery) (event.Scan, error) 
 // receivers, which a list does not show.
 func (s *Service) serveLookups(_ context.Context, q lookupsQuery) ([]event.Record, error) {
 	lookup := s.lookup
-	if q.History && s.o.LookupHistory != nil {
+	if q.History {
 		lookup = s.o.LookupHistory
 	}
 	var out []event.Record

@@ -82,11 +82,11 @@ type Config interface {
 	ListSubscriptions(account, channel string, f model.SubscriptionFilter, page, size int) (model.Page[model.Subscription], error)
 }
 
-// Options says whom a Service asks.
+// Options says whom a Service asks. All are required, unless they name a default.
 type Options struct {
 	// Processors are shared by the expressions of all accounts; nil: they take no turns.
 	Processors *expr.Processors
-	// PlainHTTP adds its profiles to the health; nil: there are none.
+	// PlainHTTP adds its profiles to the health.
 	PlainHTTP PlainHTTP
 
 	// NodeID is this node's.
@@ -94,39 +94,37 @@ type Options struct {
 	// Caller asks the other nodes, and Peers gives their ids.
 	Caller Caller
 	Peers  func() []string
-	// Whole reports whether the other nodes have all the history of those that are away. nil: they
-	// never have. Down names the peers that are known to be down; it may be nil.
+	// Whole reports whether the other nodes have all the history of those that are away.
+	// Down names the peers that are known to be down.
 	Whole func(away []string) bool
 	Down  func() []string
 	// Recall recreates the last history records of the nodes in away, which they may not have copied to others. It
-	// returns the time, by time.Now, of its last check, which may have added records. It may be nil.
+	// returns the time, by time.Now, of its last check, which may have added records.
 	Recall func(ctx context.Context, away []string) time.Time
 	// Uncopied returns the gaps in an account's unmatched events that the last Recall found, or that may exist because
-	// only the nodes in away have the events. It may be nil.
+	// only the nodes in away have the events.
 	Uncopied func(account string, away []string) []event.Gap
 	// Recovered returns an error, after a short wait, while this node's history may lack the last records of its
-	// previous process. It may be nil.
+	// previous process.
 	Recovered func(ctx context.Context) error
 	// Serves returns nil once this node hides the events that running erasures select. A live tail outlasts the check
-	// of its request, so it calls Serves before each read. It may be nil.
+	// of its request, so it calls Serves before each read.
 	Serves func(ctx context.Context) error
-	// CatchUp returns when this node has applied what an event group has committed. It may be nil.
+	// CatchUp returns when this node has applied what an event group has committed.
 	CatchUp func(ctx context.Context, group int) error
 
-	// The parts of this node. One that is missing must not be asked for.
+	// The parts of this node.
 	Deliveries Deliveries
 	Attempts   Attempts
+	Unmatched  Unmatched
 	Outbox     *outbox.Set
 	Stats      *stats.Recorder
 	Tail       *tail.Ring
 	Index      *index.Index
 	Config     Config
 
-	// LookupHistory reads an event from Attempts alone, for Recorded. If it is nil, Deliveries is asked, which adds
-	// the state of the outbox.
+	// LookupHistory reads an event from Attempts alone, for Recorded.
 	LookupHistory func(account, eventID string) (event.Record, bool, error)
-	// Unmatched nil: events without deliveries are not kept.
-	Unmatched Unmatched
 	// Subscription and ListProfiles read the config: for events without deliveries, and
 	// for searches by URL.
 	Subscription func(account, channel, id string) (model.Subscription, error)
@@ -137,11 +135,11 @@ type Options struct {
 	Room    func(account string) error
 	// IdempotencyWindow is how long the outbox remembers the deliveries of a catch-up. Default a day.
 	IdempotencyWindow time.Duration
-	// Account reads an account by its id, for the EventName of disabled and paused profiles. nil: the id is that name.
+	// Account reads an account by its id, for the EventName of disabled and paused profiles.
 	Account func(id string) (model.Account, error)
-	// HadNamesake reports whether an account with this id was deleted. If it is nil, one may have been.
+	// HadNamesake reports whether an account with this id was deleted.
 	HadNamesake func(id string) bool
-	// HasErasures reports whether the account with this id has started an erasure. If it is nil, the account may have.
+	// HasErasures reports whether the account with this id has started an erasure.
 	HasErasures func(id string) bool
 	// EndIncident tells this node's dispatcher that a webhook has passed a test.
 	EndIncident func(ctx context.Context, account, profileID string) error
@@ -166,9 +164,6 @@ type Service struct {
 func New(o Options) *Service {
 	if o.Now == nil {
 		o.Now = time.Now
-	}
-	if o.Recovered == nil {
-		o.Recovered = func(context.Context) error { return nil }
 	}
 	o.IdempotencyWindow = cmp.Or(o.IdempotencyWindow, 24*time.Hour)
 	s := &Service{o: o, searchers: model.NewTurns(1), walkers: model.NewTurns(maxWalks)}

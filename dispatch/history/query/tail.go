@@ -61,10 +61,8 @@ func (s *Service) Tail(ctx context.Context, account string, f event.TailFilter, 
 		return stop
 	}
 	defer follow(s.o.NodeID, func(ctx context.Context, since uint64) (tailAnswer, error) {
-		if serves := s.o.Serves; serves != nil {
-			if err := serves(ctx); err != nil {
-				return tailAnswer{}, err
-			}
+		if err := s.o.Serves(ctx); err != nil {
+			return tailAnswer{}, err
 		}
 		return s.serveTail(ctx, tailQuery{account, f, since})
 	})()

@@ -20,10 +20,10 @@ import (
 func TestService_Tail(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		own, other := tail.New(tail.Options{}), tail.New(tail.Options{})
+		own, other := tail.New(), tail.New()
 		members := make(chan []string, 1)
 		members <- []string{"n2", "n3"}
-		s := New(Options{NodeID: "n1", Tail: own, Caller: peers{"n2": New(Options{Tail: other})}, Peers: func() []string {
+		s := serviceOf(Options{NodeID: "n1", Tail: own, Caller: peers{"n2": serviceOf(Options{Tail: other})}, Peers: func() []string {
 			now := <-members
 			members <- now
 			return now
@@ -70,9 +70,9 @@ func TestService_Tail(t *testing.T) {
 func TestService_Tail_afterAnErasure(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		ring, over := tail.New(tail.Options{}), errors.New("the reader has left")
+		ring, over := tail.New(), errors.New("the reader has left")
 		var erased atomic.Bool
-		s := New(Options{NodeID: "n1", Tail: ring, Peers: func() []string { return nil }, Serves: func(context.Context) error {
+		s := serviceOf(Options{NodeID: "n1", Tail: ring, Peers: func() []string { return nil }, Serves: func(context.Context) error {
 			if erased.Load() {
 				ring.Erase("a")
 			}

@@ -65,7 +65,7 @@ func stepsOf(t *testing.T, accounts, rate int, sizes []int, change ...func(*Opti
 		return false, nil
 	})
 	history := delivered{since: time.Now().UTC().Add(-time.Hour), sizes: sizes}
-	s := New(Options{
+	s := serviceOf(Options{
 		Outbox: gs.Set, Deliveries: history, Attempts: history, Index: index.New(), Peers: func() []string { return nil },
 		Profile: func(string, string) (model.Profile, error) { return model.Profile{}, nil }, Room: func(string) error { return nil },
 	})

@@ -48,23 +48,15 @@ func (o *Options) outlived(account string, rec *event.Record) bool {
 	if rec.Outlived { // by the clock of its records: log time may make it look young
 		return true
 	}
-	a, err := accountOf(o, account) // as it is now: a job may run for hours
+	a, err := o.Account(model.AccountOf(account)) // as it is now: a job may run for hours
 	if err != nil {
 		return false
 	}
 	keep := a.PayloadRetention
-	if has := o.HasErasures; has != nil && !has(a.ID) { // whatever age the clocks give it
+	if !o.HasErasures(a.ID) { // whatever age the clocks give it
 		return true
 	}
 	return !rec.AcceptedAt.After(a.PayloadsGoneBy) || keep != nil && (*keep == 0 || o.Now().Sub(rec.AcceptedAt) >= time.Duration(*keep)*time.Second)
-}
-
-// accountOf reads an account by its EventName. It returns the zero value if Options.Account is nil.
-func accountOf(o *Options, name string) (model.Account, error) {
-	if o.Account == nil {
-		return model.Account{}, nil
-	}
-	return o.Account(model.AccountOf(name))
 }
 
 // lastTried returns when the last attempt of a delivery began or, without an attempt, when its event was accepted.

@@ -66,7 +66,7 @@ func newResenderAt(t *testing.T, account string, level uint64) *resender {
 		job:    event.ReplayJob{ID: "j", Account: account, Rate: 70, Filter: event.DeadFilter{Status: event.StatusAny}},
 	}
 	o := Options{Outbox: r.groups.Set, Deliveries: &r.logs[1], Attempts: &r.logs[1], Index: index.New()}
-	o.Caller, o.Peers = peers{"n2": New(o)}, func() []string { return []string{"n2"} }
+	o.Caller, o.Peers = peers{"n2": serviceOf(o)}, func() []string { return []string{"n2"} }
 	o.Deliveries, o.Attempts, o.Room = &r.logs[0], &r.logs[0], func(string) error { return nil }
 	o.Profile = func(string, string) (model.Profile, error) { return model.Profile{Ordering: model.OrderingStrict}, nil }
 	o.Subscription = func(_, _, id string) (model.Subscription, error) {
@@ -75,7 +75,7 @@ func newResenderAt(t *testing.T, account string, level uint64) *resender {
 		}
 		return model.Subscription{}, model.Errorf(model.CodeNotFound, "there is none")
 	}
-	r.Service = New(o)
+	r.Service = serviceOf(o)
 	return r
 }
 

@@ -91,7 +91,7 @@ func TestReplays_waitReason(t *testing.T) {
 			defer leader.Wait()
 			leader.Go(func() { c.lead(t, 0, time.Minute) })
 			time.Sleep(time.Second)
-			if job, _ := New(c.o).ReplayJob(t.Context(), "a", "j"); job.WaitReason != why || job.Replayed != 0 || job.Total != 30 {
+			if job, _ := serviceOf(c.o).ReplayJob(t.Context(), "a", "j"); job.WaitReason != why || job.Replayed != 0 || job.Total != 30 {
 				t.Errorf("%s: %+v", why, job)
 			}
 			over.Store(true)

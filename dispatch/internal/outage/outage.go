@@ -168,7 +168,7 @@ type Tracker struct {
 
 	runs      map[Key]*Run
 	confirmed map[string]map[Key]*Run // by account
-	began     time.Time               // when the first run began
+	began     time.Time               // when the first run began; only stored, because the digests of replicas include it
 
 	// The changes since the last Capture.
 	dirty      map[Key]struct{}
@@ -341,10 +341,6 @@ func (t *Tracker) Run(k Key) (Run, bool) {
 	}
 	return Run{}, false
 }
-
-// Began returns when the first run began, or the zero time if there was none. The Tracker knows nothing of
-// earlier failures.
-func (t *Tracker) Began() time.Time { return t.began }
 
 // Subjects returns the webhooks that have a run, in no order.
 func (t *Tracker) Subjects() []Subject {

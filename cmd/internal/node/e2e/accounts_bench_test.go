@@ -166,7 +166,7 @@ func benchOneAccount(b *testing.B, store *fsm.Store, table *index.Index, n int) 
 		{"get_profile", get(own, "/subscriptions/1/profiles/orders")},
 		{"get_subscriptions", get(own, "/subscriptions/1/subscription/SMS")},
 		{"match", func(i int) error {
-			targets = table.Match(targets[:0], &event.Event{Account: customer(some(i)), Channel: "SMS", Name: "DELIVERY"})
+			targets = table.Snapshot().Match(targets[:0], &event.Event{Account: customer(some(i)), Channel: "SMS", Name: "DELIVERY"})
 			if len(targets) != 1 {
 				return fmt.Errorf("%d targets", len(targets))
 			}

@@ -59,6 +59,19 @@ func (crowdedRecords) Body(event.RequestRef) (body []byte, kept bool, _ error) {
 	return nil, false, nil
 }
 
+// noUnmatched is a log of unmatched events without records.
+type noUnmatched struct{ crowdedRecords }
+
+func (noUnmatched) Lookup(string, string) (event.Record, bool, error) {
+	return event.Record{}, false, nil
+}
+
+// noPlainHTTP is a query.PlainHTTP without profiles.
+type noPlainHTTP struct{}
+
+func (noPlainHTTP) Profiles(string) []event.WebhookHealth { return nil }
+func (noPlainHTTP) Changes() uint64                       { return 0 }
+
 // crowdedFigures are the event plane of one node, whose config is still missing: figures of n profiles for the
 // last minutes, p00000 the one that fails most, and a backlog of as many of them
 // as an answer tells of.
@@ -98,7 +111,10 @@ func crowdedFigures(tb testing.TB, n int) query.Options {
 	records := crowdedRecords{known: event.Record{Event: e.Event, AcceptedAt: now}}
 	return query.Options{
 		NodeID: "n1", Peers: func() []string { return nil }, Deliveries: records, Attempts: records, Outbox: outbox.NewSet(owed, nil), Stats: counts,
-		Now: func() time.Time { return now },
+		Now: func() time.Time { return now }, Unmatched: noUnmatched{}, PlainHTTP: noPlainHTTP{},
+		Whole: func(away []string) bool { return len(away) == 0 }, Down: func() []string { return nil },
+		Recall: func(context.Context, []string) time.Time { return time.Time{} }, Uncopied: func(string, []string) []event.Gap { return nil },
+		Recovered: func(context.Context) error { return nil }, CatchUp: func(context.Context, int) error { return nil },
 	}
 }
 

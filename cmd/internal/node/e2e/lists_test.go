@@ -139,7 +139,7 @@ func newCrowdedPages(tb testing.TB, n int) *crowdedPages {
 	tb.Cleanup(func() { _ = store.Close() }) // it is thrown away
 	crowd(tb, store, n)
 	figures := crowdedFigures(tb, n)
-	figures.Index, figures.Config = table, store
+	figures.Index, figures.Config, figures.Account, figures.Profile = table, store, store.Account, store.Profile
 	questions := query.New(figures)
 	queries := tenant.Queries{Config: fsm.Shared{Store: store}, Service: questions}
 	srv, err := api.New(readOnlyOptions(store, queries, figures.Stats))

@@ -90,7 +90,7 @@ func (s *Sweeper) Restored(model.View) {
 // is not current: what is unknown then may be new.
 func (s *Sweeper) Run(ctx context.Context, config destination.Config, age func() time.Duration, sweep func(Live)) error {
 	for job.Sleep(ctx, sweepEvery) {
-		if age() > publish.DefaultMaxStaleness {
+		if age() > publish.MaxStaleness {
 			continue
 		}
 		if ids, all := s.due(); all || len(ids) > 0 {
