@@ -155,7 +155,6 @@ func (o *Options) segmentBytes() int64 { return min(o.MaxBytes/segmentsPerBytes,
 type Log struct {
 	opts   Options
 	log    hclog.Logger
-	window prometheus.GaugeFunc
 	folder *os.File // locked
 	dir    *segment.Dir
 	opened time.Time // on the monotonic clock
@@ -194,15 +193,14 @@ func Open(o Options) (*Log, error) {
 	l.eraser, l.rules.held = eraser{l: l, turns: model.NewTurns(1)}, o.Held
 	l.old.opts, l.old.log = &l.opts, l.log
 	l.limit.Store(o.MaxBytes)
-	l.window = prometheus.NewGaugeFunc(window, func() float64 {
-		_, now := l.Window()
-		return now.Seconds()
-	})
 	if err := l.open(o.Path + FolderSuffix); err != nil {
 		return nil, errors.Join(fmt.Errorf("history: open %s: %w", o.Path, err), l.release())
 	}
 	if o.Reg != nil {
-		o.Reg.MustRegister(l.buffer.dropped, l.window)
+		o.Reg.MustRegister(l.buffer.dropped, prometheus.NewGaugeFunc(window, func() float64 {
+			_, now := l.Window()
+			return now.Seconds()
+		}))
 	}
 	return l, nil
 }
@@ -292,10 +290,6 @@ func (l *Log) Close() error {
 	defer l.importMu.Unlock()
 	if l.closed.Swap(true) {
 		return nil
-	}
-	if l.opts.Reg != nil {
-		l.opts.Reg.Unregister(l.buffer.dropped)
-		l.opts.Reg.Unregister(l.window)
 	}
 	return errors.Join(err, l.release())
 }

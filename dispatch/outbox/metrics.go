@@ -9,8 +9,6 @@ import (
 )
 
 type metrics struct {
-	reg          prometheus.Registerer
-	all          []prometheus.Collector
 	flushSeconds prometheus.Histogram
 	flushErrors  prometheus.Counter
 	flushWrites  prometheus.Counter
@@ -25,7 +23,6 @@ func newMetrics(reg prometheus.Registerer, s *shared, now func() time.Time) *met
 			func() float64 { return sum(s.list(), func(s *Store) float64 { return f(s.Stats()) }) })
 	}
 	m := &metrics{
-		reg: reg,
 		flushSeconds: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name: "belfry_outbox_flush_seconds", Help: "Duration of a flush of the outbox to disk.",
 			Buckets: []float64{.001, .005, .01, .05, .1, .5, 1, 5},
@@ -37,7 +34,7 @@ func newMetrics(reg prometheus.Registerer, s *shared, now func() time.Time) *met
 			Name: "belfry_outbox_flush_writes_total", Help: "Puts and deletes written by flushes.",
 		}),
 	}
-	m.all = []prometheus.Collector{
+	all := []prometheus.Collector{
 		m.flushSeconds, m.flushErrors, m.flushWrites,
 		gauge("pending", "Pending deliveries in all event groups.", func(t Stats) float64 { return float64(t.Pending) }),
 		gauge("dead_letters", "Dead letters.", func(t Stats) float64 { return float64(t.DeadLetters) }),
@@ -68,14 +65,14 @@ func newMetrics(reg prometheus.Registerer, s *shared, now func() time.Time) *met
 		gauge("memory_bytes", "Envelopes and payloads held in memory.", func(t Stats) float64 { return float64(t.MemoryBytes) }),
 	}
 	for why := range forgetReasons {
-		m.all = append(m.all, prometheus.NewCounterFunc(prometheus.CounterOpts{
+		all = append(all, prometheus.NewCounterFunc(prometheus.CounterOpts{
 			Name:        "belfry_outbox_dead_letters_forgotten_total",
 			Help:        "Dead letters removed by retention, by the limit that was exceeded.",
 			ConstLabels: prometheus.Labels{"reason": forgetNames[why]},
 		}, func() float64 { return sum(s.list(), func(s *Store) float64 { return float64(s.forgotten(why)) }) }))
 	}
 	if reg != nil {
-		reg.MustRegister(m.all...)
+		reg.MustRegister(all...)
 	}
 	return m
 }
@@ -93,15 +90,6 @@ func (c groupPending) Describe(to chan<- *prometheus.Desc) { to <- c.desc }
 func (c groupPending) Collect(to chan<- prometheus.Metric) {
 	for g, s := range c.of.list() {
 		to <- prometheus.MustNewConstMetric(c.desc, prometheus.GaugeValue, float64(s.Pending()), model.EventGroupName(g))
-	}
-}
-
-func (m *metrics) unregister() {
-	if m.reg == nil {
-		return
-	}
-	for _, c := range m.all {
-		m.reg.Unregister(c)
 	}
 }
 

@@ -281,7 +281,6 @@ func (s *Store) Close() error {
 		return nil
 	}
 	err := s.flushLocked()
-	s.metrics.unregister()
 	s.dbMu.Lock()
 	defer s.dbMu.Unlock()
 	s.closed = true
