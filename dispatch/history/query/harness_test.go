@@ -105,6 +105,7 @@ func serviceOf(given Options) *Service {
 	fill(&o.CatchUp, func(context.Context, int) error { return nil })
 	fill[Unmatched](&o.Unmatched, noUnmatched{})
 	fill[PlainHTTP](&o.PlainHTTP, plainList(0))
+	fill(&o.IdempotencyWindow, 24*time.Hour)
 	fill(&o.Index, index.New())
 	fill(&o.Stats, stats.New(stats.Options{}))
 	fill(&o.HadNamesake, func(string) bool { return true })

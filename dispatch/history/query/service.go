@@ -7,7 +7,6 @@
 package query
 
 import (
-	"cmp"
 	"context"
 	"sync/atomic"
 	"time"
@@ -133,7 +132,7 @@ type Options struct {
 	// account's backlog must not grow now. Resends need both.
 	Profile func(account, id string) (model.Profile, error)
 	Room    func(account string) error
-	// IdempotencyWindow is how long the outbox remembers the deliveries of a catch-up. Default a day.
+	// IdempotencyWindow is how long the outbox remembers the deliveries of a catch-up.
 	IdempotencyWindow time.Duration
 	// Account reads an account by its id, for the EventName of disabled and paused profiles.
 	Account func(id string) (model.Account, error)
@@ -165,7 +164,6 @@ func New(o Options) *Service {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	o.IdempotencyWindow = cmp.Or(o.IdempotencyWindow, 24*time.Hour)
 	s := &Service{o: o, searchers: model.NewTurns(1), walkers: model.NewTurns(maxWalks)}
 	s.follower.o, s.follower.peers = &s.o, map[string]*followed{}
 	return s

@@ -12,9 +12,7 @@ import (
 // lookup is what this node alone knows of an event. Its Channel is empty if that is nothing.
 func (s *Service) lookup(account, eventID string) (rec event.Record, found bool, err error) {
 	if rec, found = s.o.Deliveries.Lookup(account, eventID); !found {
-		if rec, found, err = s.o.Unmatched.Lookup(account, eventID); found && rec.Unmatched == nil {
-			rec.Unmatched = &event.Unmatched{NodeID: s.o.NodeID}
-		}
+		rec, found, err = s.o.Unmatched.Lookup(account, eventID)
 	}
 	rec.Account, rec.ID = account, eventID
 	if found && err == nil {
