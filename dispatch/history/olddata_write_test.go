@@ -60,7 +60,7 @@ func appendEvent(b []byte, e *event.Event, acceptedAt time.Time) []byte {
 	head := *e
 	head.Payload = nil
 	b = codec.AppendTime(append(b, format), acceptedAt)
-	b = codec.AppendBytes(b, outbox.AppendEvent(make([]byte, 0, usualHead), &head))
+	b = codec.AppendBytes(b, outbox.AppendEvent(nil, &head))
 	return codec.AppendBytes(b, e.Payload)
 }
 

@@ -17,11 +17,8 @@ const (
 	maxMicros = 1 << 40
 )
 
-// The sizes of most events without their payload, and of most headers of an attempt, in bytes.
-const (
-	usualHead    = 192
-	usualHeaders = 256
-)
+// usualHeaders is the size of most headers of an attempt, in bytes.
+const usualHeaders = 256
 
 // appendEntry puts the headers last, because a search does not read them.
 func appendEntry(b []byte, e *Entry, headers []byte) []byte {

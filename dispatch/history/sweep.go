@@ -10,6 +10,7 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/history/internal/segment"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -120,10 +121,8 @@ func (e *eraser) turn(ctx context.Context, s *sweep, upto time.Time) (err error)
 		return err
 	}
 	defer e.turns.Give()
-	select {
-	case <-ctx.Done():
+	if !job.Sleep(ctx, time.Until(e.pauseUntil)) {
 		return ctx.Err()
-	case <-time.After(time.Until(e.pauseUntil)):
 	}
 	from := time.Now()
 	for s.below > 0 && err == nil && time.Since(from) < eraseTurn {

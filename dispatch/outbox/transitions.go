@@ -40,9 +40,8 @@ type Ended struct {
 	ID, Account string
 	// At is when the delivery ended, in log time; for a dead letter it is its DeadAt. It is the same on every
 	// node, and orders the ends of a delivery that was resent.
-	At        time.Time
-	Status    event.Status
-	Delivered bool // Status is event.StatusDelivered
+	At     time.Time
+	Status event.Status
 	// Earlier means that the delivery became a dead letter at At, and that this command has erased it.
 	Earlier bool
 
@@ -114,7 +113,7 @@ func (st *state) noteEnd(r *row, id string) {
 func (st *state) journalEnd(r *row, id string, at int64) {
 	j := &st.journal
 	e := Ended{
-		ID: id, Account: r.lane.key.Account, At: fromNano(at), Status: statuses[r.status], Delivered: r.status == deliveredNo,
+		ID: id, Account: r.lane.key.Account, At: fromNano(at), Status: statuses[r.status],
 		attempt: r.attempt, seq: r.seq, eventSeq: r.ev.seq, event: r.ev.hot,
 	}
 	if r.hot != nil {

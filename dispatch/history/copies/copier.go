@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/prometheus/client_golang/prometheus"
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/history"
@@ -41,11 +42,11 @@ type peer struct {
 
 // copier keeps the segments of one log on two nodes.
 type copier struct {
-	o       *Options
-	source  Source
-	logger  hclog.Logger
-	metrics *metrics
-	calls   sync.WaitGroup // exchanges in the background
+	o         *Options
+	source    Source
+	logger    hclog.Logger
+	sentBytes prometheus.Counter
+	calls     sync.WaitGroup // exchanges in the background
 
 	looking sync.Mutex        // keeps an older list of segments from replacing a newer one
 	listed  []history.Segment // by the log, at the time looked
@@ -67,8 +68,8 @@ type copier struct {
 	active  map[string]time.Time // savedState.Active as it was last saved
 }
 
-func newCopier(o *Options, s Source, m *metrics) *copier {
-	c := &copier{o: o, source: s, logger: o.Logger.With("log", s.Name), metrics: m, peers: map[string]*peer{}, stamp: stamp{Boot: rand.Uint64()}} //nolint:gosec // it only tells starts apart
+func newCopier(o *Options, s Source, sentBytes prometheus.Counter) *copier {
+	c := &copier{o: o, source: s, logger: o.Logger.With("log", s.Name), sentBytes: sentBytes, peers: map[string]*peer{}, stamp: stamp{Boot: rand.Uint64()}} //nolint:gosec // it only tells starts apart
 	c.load()
 	return c
 }

@@ -117,14 +117,12 @@ type Copies struct {
 	copiers []*copier
 }
 
-type metrics struct{ sent prometheus.Counter }
-
 // New reads the state files. Nothing is sent before Run.
 func New(o Options) *Copies {
 	c, f := &Copies{o: o}, promauto.With(o.Registerer)
-	m := &metrics{sent: f.NewCounter(prometheus.CounterOpts{Name: "belfry_history_copied_bytes_total", Help: "Bytes of history sent to other nodes."})}
+	sent := f.NewCounter(prometheus.CounterOpts{Name: "belfry_history_copied_bytes_total", Help: "Bytes of history sent to other nodes."})
 	for _, s := range o.Sources {
-		c.copiers = append(c.copiers, newCopier(&c.o, s, m))
+		c.copiers = append(c.copiers, newCopier(&c.o, s, sent))
 	}
 	f.NewGaugeFunc(prometheus.GaugeOpts{Name: "belfry_history_uncopied_bytes", Help: "Bytes of history that only this node has. 0 in a cluster of one."},
 		func() float64 { return float64(c.Health().UncopiedBytes) })

@@ -222,7 +222,7 @@ func (c *copier) send(ctx context.Context, p *peer, s segment) (int, error) {
 	}
 	switch {
 	case r.Refusal == "":
-		c.metrics.sent.Add(float64(len(chunk.Data)))
+		c.sentBytes.Add(float64(len(chunk.Data)))
 	case r.Later:
 		p.refused = time.Now().Add(reportEvery)
 	default:

@@ -455,7 +455,7 @@ func TestCatchUp_afterwards(t *testing.T) {
 			t.Errorf("sent %+v", c.sent)
 		}
 		id := first[0].Copies[0].Target.DeliveryID
-		if made, ok := timeInID(id); !ok || !made.Equal(first[0].AcceptedAt) {
+		if made, ok := TimeInID(id); !ok || !made.Equal(first[0].AcceptedAt) {
 			t.Errorf("the id %s has the time %v", id, made)
 		}
 		if _, err := c.Resend(t.Context(), "a", id, first[0].Event.ID); err != nil {

@@ -38,7 +38,7 @@ func (s *Service) DeadLetters(ctx context.Context, account string, f event.DeadF
 // catches up and is read again.
 func (s *Service) DeadLetter(ctx context.Context, account, deliveryID string) (event.DeadLetter, error) {
 	d, _, err := s.o.Outbox.DeadLetter(account, deliveryID)
-	_, isID := timeInID(deliveryID) // a search asks with any text
+	_, isID := TimeInID(deliveryID) // a search asks with any text
 	if model.CodeOf(err) == model.CodeNotFound && isID && s.replicasCurrent(ctx, account, catchUpTime) {
 		d, _, err = s.o.Outbox.DeadLetter(account, deliveryID)
 	}
@@ -54,7 +54,7 @@ func (s *Service) DeadLetter(ctx context.Context, account, deliveryID string) (e
 // judge sets d.Unwanted to the reason why a replay would not send d, if there is one. It returns CodeNotFound
 // if the event is being erased.
 func (s *Service) judge(ctx context.Context, d *event.DeadLetter) (err error) {
-	if hidden, err := s.hidden(&d.Event, d.AcceptedAt); hidden || err != nil {
+	if hidden, err := s.o.Outbox.Hidden(&d.Event, d.AcceptedAt); hidden || err != nil {
 		return cmp.Or(err, noDeadLetter(d.DeliveryID))
 	}
 	held := heldAs(d)

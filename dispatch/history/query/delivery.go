@@ -62,7 +62,7 @@ func (q *inquiry) locate(ctx context.Context, account, deliveryID string) (event
 	if held, ok, err := q.s.o.Outbox.Delivery(account, deliveryID); ok || err != nil {
 		return held.Event.ID, err
 	}
-	made, ok := timeInID(deliveryID)
+	made, ok := TimeInID(deliveryID)
 	if !ok {
 		return "", nil
 	}
@@ -79,7 +79,8 @@ func (q *inquiry) locate(ctx context.Context, account, deliveryID string) (event
 	return eventID, nil
 }
 
-func timeInID(deliveryID string) (time.Time, bool) {
+// TimeInID returns the time with which the id of a delivery begins, and false if the id has none.
+func TimeInID(deliveryID string) (time.Time, bool) {
 	id, err := uuid.Parse(deliveryID)
 	made := time.UnixMilli(int64(binary.BigEndian.Uint64(id[:]) >> 16))
 	return made, err == nil && (id.Version() == 7 || id.Version() == catchUpVersion) && made.Year() < 9999 // later ones have no JSON
@@ -89,9 +90,9 @@ func timeInID(deliveryID string) (time.Time, bool) {
 // used again after the idempotency window. The history then has the deliveries of both
 // events under one payload, and only the times in their ids tell them apart.
 func hasPayloadOf(rec *event.Record, d *event.Delivery) bool {
-	made, ok := timeInID(d.DeliveryID)
+	made, ok := TimeInID(d.DeliveryID)
 	return !ok || made.Sub(rec.ReceivedAt).Abs() <= reuseAfter || !slices.ContainsFunc(rec.Deliveries, func(other event.Delivery) bool {
-		at, ok := timeInID(other.DeliveryID)
+		at, ok := TimeInID(other.DeliveryID)
 		return ok && at.Sub(rec.ReceivedAt).Abs() < made.Sub(rec.ReceivedAt).Abs()-reuseAfter
 	})
 }

@@ -14,7 +14,7 @@ func TestHasPayloadOf_reusedEventID(t *testing.T) {
 		{DeliveryID: "019ab5c0-0002-7000-8000-000000000001"},
 		{DeliveryID: "019abfff-0000-7000-8000-000000000001"}, // two days later
 	}}
-	made, _ := timeInID(rec.Deliveries[0].DeliveryID)
+	made, _ := TimeInID(rec.Deliveries[0].DeliveryID)
 	rec.ReceivedAt = made.Add(-time.Minute) // by another clock
 	for i, want := range []bool{true, true, false} {
 		if got := hasPayloadOf(&rec, &rec.Deliveries[i]); got != want {

@@ -66,7 +66,7 @@ func (s *Service) Missed(account, profileID string, since time.Time) event.Misse
 }
 
 // haltNote says what becomes of an event that matches a profile; empty: it is delivered.
-func (s *Service) haltNote(p *model.Profile) string {
+func haltNote(p *model.Profile) string {
 	switch {
 	case p.Paused:
 		return "the endpoint is paused: the event stays pending until it is resumed"

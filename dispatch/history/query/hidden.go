@@ -1,29 +1,22 @@
 package query
 
 import (
-	"time"
-
 	"example.com/belfry/dispatch/event"
 )
 
 // hide erases the contents of a record if a running erasure selects its event. Both the node that has the record
 // and the node that asks for it call hide, because either may be behind.
+//
+// INV query-erased-not-shown: such an event is shown as erased, and judge hides its dead letters.
 func (s *Service) hide(rec *event.Record) error {
 	if rec.Channel == "" {
 		return nil
 	}
-	hidden, err := s.hidden(&rec.Event, rec.AcceptedAt)
+	hidden, err := s.o.Outbox.Hidden(&rec.Event, rec.AcceptedAt)
 	if hidden {
 		erase(rec)
 	}
 	return err
-}
-
-// hidden reports whether a running erasure selects an event.
-//
-// INV query-erased-not-shown: such an event is shown as erased, and its dead letters are not shown.
-func (s *Service) hidden(e *event.Event, acceptedAt time.Time) (bool, error) {
-	return s.o.Outbox.Hidden(e, acceptedAt)
 }
 
 func erase(rec *event.Record) {

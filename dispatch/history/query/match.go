@@ -28,7 +28,7 @@ func (s *Service) Match(ctx context.Context, e *event.Event) (r event.MatchRepor
 		}
 		note := ""
 		if p, err := s.o.Config.Profile(e.Account, t.ProfileID); err == nil {
-			note = s.haltNote(&p)
+			note = haltNote(&p)
 		}
 		for _, id := range t.SubscriptionIDs {
 			matched[id] = true

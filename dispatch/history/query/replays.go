@@ -111,7 +111,7 @@ func (s *Service) Replays(ctx context.Context, account string) ([]event.ReplayJo
 // ReplayJob reads a replay job from this node's replicas. If they lack it, they catch up and are read again.
 func (s *Service) ReplayJob(ctx context.Context, account, id string) (event.ReplayJob, error) {
 	jobs, named := s.jobs(account), func(j event.ReplayJob) bool { return j.ID == id }
-	_, isID := timeInID(id) // a search asks with any text
+	_, isID := TimeInID(id) // a search asks with any text
 	if isID && !slices.ContainsFunc(jobs, named) && s.replicasCurrent(ctx, account, catchUpTime) {
 		jobs = s.jobs(account)
 	}

@@ -41,7 +41,7 @@ func (q *inquiry) listedAt(ctx context.Context, all *event.Record, at event.Ref)
 // mayMix reports whether all, the record of an id, may have data of another event than the one at the position at.
 func mayMix(all *event.Record, at event.Ref) bool {
 	return !all.AcceptedAt.Equal(at.AcceptedAt) || slices.ContainsFunc(all.Deliveries, func(d event.Delivery) bool {
-		made, ok := timeInID(d.DeliveryID)
+		made, ok := TimeInID(d.DeliveryID)
 		return ok && made.Sub(all.ReceivedAt).Abs() > reuseAfter
 	})
 }
@@ -65,7 +65,7 @@ func (q *inquiry) eventAt(ctx context.Context, all *event.Record, at event.Ref) 
 // eventOf returns the event to which a delivery in all, the record of a reused id, belongs. It returns all if no
 // node knows that event.
 func (q *inquiry) eventOf(ctx context.Context, all *event.Record, deliveryID string) (event.Record, error) {
-	made, _ := timeInID(deliveryID)
+	made, _ := TimeInID(deliveryID)
 	span := locateSpans[len(locateSpans)-1]
 	refs, err := q.positionsOf(ctx, scanQuery{Account: all.Account, Filter: event.Filter{EventID: all.ID, From: made.Add(-span), To: made.Add(span)}, Limit: walkPage})
 	if refs = slices.DeleteFunc(refs, func(r event.Ref) bool { return r.EventID != all.ID }); len(refs) == 0 || err != nil {

@@ -187,7 +187,7 @@ func (w *walk) placeOf(rec *event.Record) event.Ref {
 	first := ""
 	for i := range rec.Deliveries {
 		id := rec.Deliveries[i].DeliveryID
-		if _, rises := timeInID(id); rises && !caughtUp(id) && (first == "" || id < first) {
+		if _, rises := TimeInID(id); rises && !caughtUp(id) && (first == "" || id < first) {
 			first = id
 		}
 	}

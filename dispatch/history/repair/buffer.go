@@ -9,13 +9,11 @@ package repair
 
 import (
 	"context"
-	"encoding/binary"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/google/uuid"
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/belfry/dispatch/event"
@@ -409,11 +407,10 @@ func (c *check) checkEnds(ctx context.Context, r *endList) (recorded, lost int, 
 // lossOf covers the event of a delivery, of which only the id tells when it was accepted.
 func lossOf(e *outbox.Ended) history.Loss {
 	gap := event.Gap{Reason: event.GapLost, To: e.At.UTC()}
-	if id, err := uuid.Parse(e.ID); err == nil && (id.Version() == 7 || id.Version() == 8) { // 8 is of a catch-up
-		made := time.UnixMilli(int64(binary.BigEndian.Uint64(id[:]) >> 16)).UTC()
-		gap.From = made.Add(-idSkew)
+	if made, ok := query.TimeInID(e.ID); ok {
+		gap.From = made.Add(-idSkew).UTC()
 		if made.Add(idSkew).Before(gap.To) {
-			gap.To = made.Add(idSkew)
+			gap.To = made.Add(idSkew).UTC()
 		}
 	}
 	return history.Loss{Account: e.Account, Gap: gap}
