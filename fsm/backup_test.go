@@ -58,12 +58,8 @@ func TestStore_backup(t *testing.T) {
 	if err := other.Restore(io.NopCloser(bytes.NewReader(b.Bytes()))); err != nil {
 		t.Fatal(err)
 	}
-	want, err := s.Digest()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got, err := other.Digest(); err != nil || got != want || other.AppliedIndex() != index {
-		t.Errorf("restored: %x at %d, want %x, %v", got, other.AppliedIndex(), want, err)
+	if got, want := digest(t, other), digest(t, s); got != want || other.AppliedIndex() != index {
+		t.Errorf("restored: %x at %d, want %x", got, other.AppliedIndex(), want)
 	}
 	cause := errors.New("it takes too long")
 	ctx, cancel := context.WithCancelCause(t.Context())

@@ -16,10 +16,8 @@ func TestStore_digestAt(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want, err := s.Digest()
-	if err != nil {
-		t.Fatal(err)
-	}
+	stream := snapshotOf(t, s)
+	want := [32]byte(stream[len(stream)-len(sum):]) // a snapshot ends with its digest
 	if sum != want || index != s.AppliedIndex() || index == 0 {
 		t.Errorf("the digest at %d of %d is %x, want %x", index, s.AppliedIndex(), sum, want)
 	}

@@ -98,7 +98,7 @@ func answerError(tb testing.TB, a any) error {
 
 func digest(tb testing.TB, s *Store) [32]byte {
 	tb.Helper()
-	d, err := s.Digest()
+	_, d, err := s.DigestAt(tb.Context())
 	if err != nil {
 		tb.Fatal(err)
 	}

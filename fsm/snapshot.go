@@ -3,6 +3,7 @@ package fsm
 import (
 	"bufio"
 	"bytes"
+	"context"
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
@@ -74,14 +75,16 @@ func (p *snapshot) Release() {
 	p.tx = nil
 }
 
-// Digest is the SHA-256 of the snapshot stream: equal on all nodes at an equal
-// applied index, however the log was cut into batches (INV fsm-equal-digest).
-func (s *Store) Digest() (sum [32]byte, err error) {
+// DigestAt returns the applied index and the SHA-256 of the snapshot stream, which is equal on all
+// nodes at an equal index, however the log was cut into batches (INV fsm-equal-digest). It reads the
+// whole state and holds up nothing; it ends with the cause when ctx does.
+func (s *Store) DigestAt(ctx context.Context) (index uint64, sum [32]byte, err error) {
 	err = s.view(func(tx *bbolt.Tx) error {
-		sum, err = writeState(io.Discard, tx)
+		index = readUint(tx.Bucket(bMeta).Get(kApplied))
+		sum, err = writeState(whileAlive{ctx, io.Discard}, tx)
 		return err
 	})
-	return sum, err
+	return index, sum, err
 }
 
 func writeState(w io.Writer, tx *bbolt.Tx) (sum [32]byte, err error) {

@@ -48,7 +48,7 @@ func openAll(t *testing.T, tn *nodetest.Node) (is whatIsStored, err error) {
 		return is, err
 	}
 	is.configIndex, is.outboxIndex = nd.Store().AppliedIndex(), nd.Outboxes().Store(0).AppliedIndex()
-	if is.config, err = nd.Store().Digest(); err != nil {
+	if _, is.config, err = nd.Store().DigestAt(context.Background()); err != nil {
 		t.Errorf("digest of the config: %v", err)
 	}
 	if is.outbox, err = nd.Outboxes().Store(0).Digest(); err != nil {

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"fmt"
 	"strconv"
 	"time"
@@ -237,7 +238,10 @@ func (s *sim) sameState(a, b *simNode) {
 		digest func(n *simNode) ([32]byte, error)
 	}
 	states := []state{
-		{"config", func(n *simNode) uint64 { return n.store.AppliedIndex() }, func(n *simNode) ([32]byte, error) { return n.store.Digest() }},
+		{"config", func(n *simNode) uint64 { return n.store.AppliedIndex() }, func(n *simNode) ([32]byte, error) {
+			_, sum, err := n.store.DigestAt(context.Background())
+			return sum, err
+		}},
 	}
 	for g := range min(len(a.outboxes.Stores()), len(b.outboxes.Stores())) {
 		states = append(states, state{

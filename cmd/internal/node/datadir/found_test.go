@@ -1,6 +1,7 @@
 package datadir
 
 import (
+	"context"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -240,14 +241,14 @@ func sameStates(tb testing.TB, old, young states) {
 		tb.Fatal(err)
 	}
 	old.config.Apply(&raft.Log{Type: raft.LogCommand, Index: young.config.AppliedIndex(), Data: b})
-	for name, digests := range map[string][2]func() ([32]byte, error){
-		"configuration": {old.config.Digest, young.config.Digest}, "outbox": {old.outboxes.Store(0).Digest, young.outboxes.Store(0).Digest},
+	for name, digests := range map[string][2]func(context.Context) (uint64, [32]byte, error){
+		"configuration": {old.config.DigestAt, young.config.DigestAt}, "outbox": {old.outboxes.Store(0).DigestAt, young.outboxes.Store(0).DigestAt},
 	} {
-		want, err := digests[0]()
+		_, want, err := digests[0](tb.Context())
 		if err != nil {
 			tb.Fatal(err)
 		}
-		if got, err := digests[1](); err != nil || got != want {
+		if _, got, err := digests[1](tb.Context()); err != nil || got != want {
 			tb.Errorf("%s: %x, want %x, %v", name, got, want, err)
 		}
 	}
