@@ -133,19 +133,18 @@ func (c AuditSigning) apply(t *txn) (any, error) {
 	return nil, t.account(c.Account)
 }
 
-// RotateSigning gives a profile, or with an empty id the account, the next signing
-// secret. The one that it replaces signs too until previousUntil; zero: not at all.
-// CodeConflict: the one before that still signs.
-func (w *Writer) RotateSigning(ctx context.Context, by model.Actor, account, profileID string, previousUntil time.Time) (model.Signing, error) {
-	return ask[model.Signing](ctx, w, RotateSigning{w.head(by), account, profileID, previousUntil.UTC().Truncate(time.Millisecond)})
-}
-
-// RotateSigningTo is RotateSigning with the next secret.
-func (w *Writer) RotateSigningTo(ctx context.Context, by model.Actor, account, profileID string, next model.SuppliedSecret, previousUntil time.Time) (_ model.Signing, err error) {
+// RotateSigning gives a profile, or with an empty id the account, the next signing secret: next, or a
+// derived one if that is zero. The one that it replaces signs too until previousUntil; zero: not at
+// all. CodeConflict: the one before that still signs.
+func (w *Writer) RotateSigning(ctx context.Context, by model.Actor, account, profileID string, next model.SuppliedSecret, previousUntil time.Time) (_ model.Signing, err error) {
 	if next, err = w.sealSigning(ctx, account, profileID, next); err != nil {
 		return model.Signing{}, err
 	}
-	return ask[model.Signing](ctx, w, SupplySigning{RotateSigning{w.head(by), account, profileID, previousUntil.UTC().Truncate(time.Millisecond)}, next})
+	c := RotateSigning{w.head(by), account, profileID, previousUntil.UTC().Truncate(time.Millisecond)}
+	if next.IsZero() {
+		return ask[model.Signing](ctx, w, c)
+	}
+	return ask[model.Signing](ctx, w, SupplySigning{c, next})
 }
 
 // sealSigning seals a supplied signing secret, if there is one.

@@ -39,7 +39,7 @@ func TestWriter_signing(t *testing.T) {
 	first := secrets("p") // there is one already
 	for _, profileID := range []string{"p", ""} {
 		before, until := secrets(profileID), epoch.Add(24*time.Hour)
-		got, err := w.RotateSigning(ctx, by, "a", profileID, until)
+		got, err := w.RotateSigning(ctx, by, "a", profileID, model.SuppliedSecret{}, until)
 		if err != nil || got.Generation != 1 || !got.PreviousUntil.Equal(until) {
 			t.Fatalf("rotated to %+v, %v", got, err)
 		}
@@ -110,7 +110,7 @@ func TestWriter_signingAfterRestore(t *testing.T) {
 		rotate := func(w *Writer, at, until time.Time) model.SigningSecrets {
 			t.Helper()
 			w.o.Now = func() time.Time { return at }
-			s, err := w.RotateSigning(t.Context(), actor, "default", "", until)
+			s, err := w.RotateSigning(t.Context(), actor, "default", "", model.SuppliedSecret{}, until)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -178,7 +178,7 @@ func TestWriter_suppliedSigningSecret(t *testing.T) {
 	p := testProfile("a", "p")
 	p.SigningSecret = supplied("canary 1")
 	ok(w.CreateProfile(ctx, by, model.ProfileDraft{Profile: p}))
-	ok(w.RotateSigningTo(ctx, by, "a", "p", supplied("canary 2"), epoch.Add(time.Hour)))
+	ok(w.RotateSigning(ctx, by, "a", "p", supplied("canary 2"), epoch.Add(time.Hour)))
 	has("canary 2", "canary 1")
 	ok(w.UpdateProfile(ctx, by, "a", "p", model.ProfilePatch{SigningSecret: model.Some(supplied("canary 2")), URL: model.Some("https://elsewhere.example/")}))
 	has("canary 2", "canary 1")

@@ -35,13 +35,8 @@ func (f *FakeConfig) AuditSigning(_ context.Context, by model.Actor, account, pr
 	return f.change(by, account, "signing.reveal", profileID, func(model.Meta) error { return nil })
 }
 
-// RotateSigningTo keeps no secret.
-func (f *FakeConfig) RotateSigningTo(ctx context.Context, by model.Actor, account, profileID string, _ model.SuppliedSecret, until time.Time) (model.Signing, error) {
-	return f.RotateSigning(ctx, by, account, profileID, until)
-}
-
-// RotateSigning implements rest.SigningSecrets.
-func (f *FakeConfig) RotateSigning(_ context.Context, by model.Actor, account, profileID string, until time.Time) (model.Signing, error) {
+// RotateSigning implements rest.SigningSecrets. It keeps no secret.
+func (f *FakeConfig) RotateSigning(_ context.Context, by model.Actor, account, profileID string, _ model.SuppliedSecret, until time.Time) (model.Signing, error) {
 	o, err := f.signingOwner(account, profileID)
 	if err != nil {
 		return model.Signing{}, err

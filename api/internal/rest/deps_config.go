@@ -164,9 +164,7 @@ type SigningSecrets interface {
 	SigningSecrets(account, profileID string) (model.SigningSecrets, error)
 	// AuditSigning returns when the record that by saw them is committed.
 	AuditSigning(ctx context.Context, by model.Actor, account, profileID string) error
-	// RotateSigning replaces the secret. The one before signs too until then; the zero
-	// time: not at all. CodeConflict: that is the case already.
-	RotateSigning(ctx context.Context, by model.Actor, account, profileID string, previousUntil time.Time) (model.Signing, error)
-	// RotateSigningTo is RotateSigning with the next secret.
-	RotateSigningTo(ctx context.Context, by model.Actor, account, profileID string, next model.SuppliedSecret, previousUntil time.Time) (model.Signing, error)
+	// RotateSigning replaces the secret with next, or with a derived one if that is zero. The one
+	// before signs too until then; the zero time: not at all. CodeConflict: that is the case already.
+	RotateSigning(ctx context.Context, by model.Actor, account, profileID string, next model.SuppliedSecret, previousUntil time.Time) (model.Signing, error)
 }

@@ -1,7 +1,6 @@
 package subscriptions
 
 import (
-	"context"
 	"errors"
 	"net/http"
 	"slices"
@@ -106,7 +105,7 @@ func (h *signingHandler) rotateSigning(r *rest.Request) error {
 	}
 	ctx, cancel := r.WriteContext()
 	defer cancel()
-	now, err := h.rotate(ctx, r, next, until)
+	now, err := h.secrets.RotateSigning(ctx, r.Caller.Actor, r.Caller.Account, r.Param("profileId"), next, until)
 	if err != nil {
 		return err
 	}
@@ -115,13 +114,6 @@ func (h *signingHandler) rotateSigning(r *rest.Request) error {
 		out.PreviousUntil = &now.PreviousUntil
 	}
 	return r.JSON(http.StatusOK, out)
-}
-
-func (h *signingHandler) rotate(ctx context.Context, r *rest.Request, next model.SuppliedSecret, until time.Time) (model.Signing, error) {
-	if next.IsZero() {
-		return h.secrets.RotateSigning(ctx, r.Caller.Actor, r.Caller.Account, r.Param("profileId"), until)
-	}
-	return h.secrets.RotateSigningTo(ctx, r.Caller.Actor, r.Caller.Account, r.Param("profileId"), next, until)
 }
 
 // signingMembers puts the field signing of a profile into p. Only a secret that is given changes
