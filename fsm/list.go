@@ -300,15 +300,12 @@ func fitsSecurity(tx *bbolt.Tx, account string, f model.SecurityFilter) func([]b
 }
 
 // ListCertificates lists from the newest to the oldest, or by id.
-func (s *Store) ListCertificates(account string, f model.CertificateFilter, page, size int) (out model.Page[model.Certificate], err error) {
+func (s *Store) ListCertificates(account string, f model.CertificateFilter, page, size int) (model.Page[model.Certificate], error) {
 	pre := prefix(account)
 	if f.Search == "" && !f.SortByID && f.ExpiresBefore.IsZero() && !f.InUse {
 		return newest(s, certificates, pre, page, size)
 	}
-	err = s.view(func(tx *bbolt.Tx) error {
-		if err := checkPage(page, size); err != nil {
-			return err
-		}
+	return readPage(s, page, size, func(tx *bbolt.Tx) model.Page[model.Certificate] {
 		walk, bucket := scanBack, bCertificateSeq
 		if f.SortByID {
 			bucket = bCertificate
@@ -316,21 +313,15 @@ func (s *Store) ListCertificates(account string, f model.CertificateFilter, page
 				walk = scan
 			}
 		}
-		search := needleOf(f.Search)
+		fits := fitsCertificate(tx, account, f)
 		p := newPager[model.Certificate](page, size, math.MaxInt)
 		p.page.Total = 0 // counted below
 		for k, v := range walk(tx, bucket, pre) {
 			if !f.SortByID {
 				k = v
 			}
-			id := bytes.TrimPrefix(k, pre)
-			if !search.in(id) || f.InUse && !certificateInUse(tx, account, string(id)) {
+			if !fits(k[len(pre):]) {
 				continue
-			}
-			if !f.ExpiresBefore.IsZero() {
-				if c, _ := certificates.get(tx, k); !c.ValidUntil.Before(f.ExpiresBefore) {
-					continue
-				}
 			}
 			p.page.Total++
 			if p.wants() {
@@ -338,8 +329,19 @@ func (s *Store) ListCertificates(account string, f model.CertificateFilter, page
 				p.page.Items = append(p.page.Items, c)
 			}
 		}
-		out = p.page
-		return nil
+		return p.page
 	})
-	return out, err
+}
+
+// fitsCertificate judges by the id as far as it can, because the rows are large.
+func fitsCertificate(tx *bbolt.Tx, account string, f model.CertificateFilter) func(id []byte) bool {
+	search := needleOf(f.Search)
+	return func(id []byte) bool {
+		fits := search.in(id) && (!f.InUse || certificateInUse(tx, account, string(id)))
+		if !fits || f.ExpiresBefore.IsZero() {
+			return fits
+		}
+		c, _ := certificates.get(tx, key(account, string(id)))
+		return c.ValidUntil.Before(f.ExpiresBefore)
+	}
 }

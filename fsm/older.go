@@ -216,16 +216,9 @@ func (s *Store) CertificatesBefore(account string, f model.CertificateFilter, be
 	if before == 0 {
 		return certificates.first(s.ListCertificates(account, f, 0, size))
 	}
-	search := needleOf(f.Search)
 	return readPage(s, 0, size, func(tx *bbolt.Tx) model.Part[model.Certificate] {
-		fits := func(row []byte) (created place, ok bool) {
-			if search.any() && f.ExpiresBefore.IsZero() && !f.InUse {
-				return 0, true
-			}
-			c := decodeRow[model.Certificate](bCertificate, row)
-			return createdAt(&c.Meta), search.in([]byte(c.ID)) && (f.ExpiresBefore.IsZero() || c.ValidUntil.Before(f.ExpiresBefore)) &&
-				(!f.InUse || certificateInUse(tx, account, c.ID))
-		}
+		fitsID := fitsCertificate(tx, account, f)
+		fits := func(row []byte) (place, bool) { return 0, fitsID(textMember(row, "id")) } // the sequence has the place
 		return certificates.older(certificates.inOrder(tx, [][]byte{prefix(account)}, place(before)), fits, size)
 	})
 }
