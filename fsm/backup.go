@@ -83,7 +83,7 @@ func ReadBackup(r io.Reader, dir string, see func(model.View) error) (index uint
 		return 0, fmt.Errorf("check the backup: %w", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(tmp)) }()
-	db, err := openFile(Options{NoSync: true}, filepath.Join(tmp, "state.db"), 0) // nobody reads while it grows
+	db, err := openFile(Options{NoSync: true, Offline: true}, filepath.Join(tmp, "state.db"))
 	if err != nil {
 		return 0, err
 	}

@@ -139,9 +139,7 @@ func closedEnd(tx *bbolt.Tx, id string) place {
 }
 
 // openRecords counts the records of an id behind closedEnd.
-func openRecords(tx *bbolt.Tx, id string) int {
-	return int(readUint(tx.Bucket(bCount).Get(countKey("audit", prefix(id))))) //nolint:gosec // bounded by the limit
-}
+func openRecords(tx *bbolt.Tx, id string) int { return counter(tx, "audit", prefix(id)) }
 
 // ListDeletedAccounts lists those whose audit logs are kept, the one that was closed last first.
 func (s *Store) ListDeletedAccounts(page, size int) (model.Page[model.DeletedAccount], error) {

@@ -236,9 +236,9 @@ func (e *channelEdit) write(t *txn) {
 }
 
 // counted is a number with its noun.
-func counted[N int | uint64](n N, noun string) string {
+func counted(n int, noun string) string {
 	if n != 1 {
 		noun += "s"
 	}
-	return grouped(int(n)) + " " + noun
+	return grouped(n) + " " + noun
 }

@@ -74,10 +74,6 @@ func (c StartErasure) record() (account, action, object string) {
 
 func (AdvanceErasures) record() (account, action, object string) { return "", "", "" }
 
-func counter(tx *bbolt.Tx, name string, scope []byte) int {
-	return int(readUint(tx.Bucket(bCount).Get(countKey(name, scope)))) //nolint:gosec // far below the largest int
-}
-
 func (c StartErasure) apply(t *txn) (any, error) {
 	x := c.Erasure
 	a, err := accounts.need(t.tx, x.Account)

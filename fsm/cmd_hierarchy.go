@@ -268,7 +268,7 @@ func (t *txn) insertProfile(np NewProfile) string {
 	p.Defaults = recordedDefaults(readDefaults(t.tx))
 	if np.Security != nil {
 		p.SecurityID = np.Security.ID
-		t.insertSecurity(*np.Security)
+		insert(t, securities, new(*np.Security))
 	} else {
 		t.sends(p)
 	}

@@ -93,7 +93,7 @@ func (c CreateSecurity) apply(t *txn) (any, error) {
 	if err := t.checkNewSecurity(c.Security, ""); err != nil {
 		return nil, err
 	}
-	t.insertSecurity(c.Security)
+	insert(t, securities, &c.Security)
 	return model.Refs{SecurityID: c.Security.ID}, nil
 }
 
@@ -102,10 +102,6 @@ func (t *txn) checkNewSecurity(s model.Security, path string) error {
 		return &model.Error{Code: model.CodeExists, Field: at(path, "authId"), Message: "authentication settings with this id already exist: to reuse them, send only their id"}
 	}
 	return t.room(s.Account, model.QuotaSecurity, at(path, "authId"))
-}
-
-func (t *txn) insertSecurity(s model.Security) {
-	insert(t, securities, &s)
 }
 
 func (c UpdateSecurity) apply(t *txn) (any, error) {

@@ -109,7 +109,7 @@ func (c RevokeToken) apply(t *txn) (any, error) {
 		}
 		old = append(old, slices.Clone(k))
 	}
-	if n := int(readUint(t.tx.Bucket(bCount).Get(countKey("token", nil)))); n-len(old) >= t.limits.tokens { //nolint:gosec // bounded
+	if counter(t.tx, "token", nil)-len(old) >= t.limits.tokens {
 		return nil, model.Errorf(model.CodeQuota, "at most %d tokens can be revoked before they expire: try again later", t.limits.tokens)
 	}
 	for _, k := range old {

@@ -251,8 +251,10 @@ func (t table[T]) all(tx *bbolt.Tx, pre []byte) iter.Seq[T] {
 	}
 }
 
-func (t table[T]) count(tx *bbolt.Tx, scope []byte) int {
-	return int(readUint(tx.Bucket(bCount).Get(countKey(t.name, scope)))) //nolint:gosec // far below the largest int
+func (t table[T]) count(tx *bbolt.Tx, scope []byte) int { return counter(tx, t.name, scope) }
+
+func counter(tx *bbolt.Tx, name string, scope []byte) int {
+	return int(readUint(tx.Bucket(bCount).Get(countKey(name, scope)))) //nolint:gosec // far below the largest int
 }
 
 func countKey(name string, scope []byte) []byte { return append(prefix(name), scope...) }

@@ -139,7 +139,7 @@ func (s *Store) Restore(r io.ReadCloser) (err error) {
 	}
 	o := s.o
 	o.NoSync = true // one sync at the end is enough for a file that is new
-	db, err := openFile(o, tmp, o.mmap())
+	db, err := openFile(o, tmp)
 	if err != nil {
 		return fmt.Errorf("restore: %w", err)
 	}

@@ -50,23 +50,6 @@ type Options struct {
 	Offline bool
 }
 
-func (o *Options) mmap() int {
-	if o.Offline {
-		return 0
-	}
-	return initialMmap
-}
-
-func (o *Options) validate() error {
-	if o.Path == "" {
-		return errors.New("fsm: Options.Path is required")
-	}
-	if o.Logger == nil {
-		o.Logger = hclog.NewNullLogger()
-	}
-	return nil
-}
-
 // Store is the state machine. Raft calls Apply, ApplyBatch, Snapshot and
 // Restore from one goroutine; everything else may be called from any.
 type Store struct {
@@ -107,13 +90,16 @@ type file struct {
 // Open opens or creates the state file. When it finds state it calls Restored
 // on the observers before it returns. A file of another format is refused.
 func Open(o Options) (*Store, error) {
-	if err := o.validate(); err != nil {
-		return nil, err
+	if o.Path == "" {
+		return nil, errors.New("fsm: Options.Path is required")
+	}
+	if o.Logger == nil {
+		o.Logger = hclog.NewNullLogger()
 	}
 	if err := os.Remove(o.Path + restoreSuffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("remove an unfinished restore: %w", err)
 	}
-	db, err := openFile(o, o.Path, o.mmap())
+	db, err := openFile(o, o.Path)
 	if err != nil {
 		return nil, err
 	}
@@ -147,7 +133,11 @@ func Open(o Options) (*Store, error) {
 // more than a million accounts fit into, and 256 MiB where addresses have 32 bits.
 const initialMmap = 256 << 20 << (^uint(0) >> 63 * 6)
 
-func openFile(o Options, path string, mmap int) (*bbolt.DB, error) {
+func openFile(o Options, path string) (*bbolt.DB, error) {
+	mmap := initialMmap
+	if o.Offline {
+		mmap = 0
+	}
 	db, err := bbolt.Open(path, 0o600, &bbolt.Options{
 		Timeout: lockTimeout, NoSync: o.NoSync, NoGrowSync: o.NoSync, NoFreelistSync: true, FreelistType: bbolt.FreelistMapType,
 		//mutant:state-waits-for-snapshot

@@ -21,9 +21,7 @@ const countUses = "uses"
 const maxNamedTypes = 10
 
 // uses counts the subscriptions that name an event type, or with "" those of an own channel.
-func (t *txn) uses(channel, event string) uint64 {
-	return readUint(t.tx.Bucket(bCount).Get(countKey(countUses, key(channel, event))))
-}
+func (t *txn) uses(channel, event string) int { return counter(t.tx, countUses, key(channel, event)) }
 
 // unnamed refuses to remove event types that subscriptions name.
 func (t *txn) unnamed(channel string, events []string) error {
