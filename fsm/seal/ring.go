@@ -4,7 +4,6 @@
 package seal
 
 import (
-	"bufio"
 	"bytes"
 	"crypto/aes"
 	"crypto/cipher"
@@ -106,10 +105,8 @@ func ParseRing(b []byte) (*Ring, error) {
 	}
 	var r Ring
 	header := false
-	sc := bufio.NewScanner(bytes.NewReader(model.PlainText(b)))
-	sc.Buffer(make([]byte, 0, 1024), MaxRingSize+1)
-	for line := 1; sc.Scan(); line++ {
-		text := strings.TrimSpace(sc.Text())
+	for i, text := range strings.Split(string(model.PlainText(b)), "\n") {
+		line, text := i+1, strings.TrimSpace(text)
 		if text == "" || strings.HasPrefix(text, "#") {
 			continue
 		}
@@ -135,9 +132,6 @@ func ParseRing(b []byte) (*Ring, error) {
 		} else {
 			r.keys = append(r.keys, k)
 		}
-	}
-	if err := sc.Err(); err != nil {
-		return nil, errors.New("a line of the key ring is too long")
 	}
 	if len(r.keys) == 0 {
 		return nil, errors.New("the key ring holds no key")
@@ -248,18 +242,9 @@ func WriteRing(path string, r *Ring) error {
 	return nil
 }
 
-// MaxDerived is how many bytes Derive can make.
-const MaxDerived = 255 * sha256.Size
-
-// Derive makes n bytes (1 to MaxDerived) that depend on the oldest key of the
-// ring and on label. Every node with the same ring derives the same, and
-// adding a key changes nothing. It panics when n is out of range.
-func (r *Ring) Derive(label string, n int) []byte {
-	if n < 1 || n > MaxDerived {
-		panic("seal: Derive makes 1 to " + strconv.Itoa(MaxDerived) + " bytes")
-	}
-	return r.keys[0].derive(label, n)
-}
+// Derive makes n bytes that depend on the oldest key of the ring and on label. Every node with the
+// same ring derives the same, and adding a key changes nothing.
+func (r *Ring) Derive(label string, n int) []byte { return r.keys[0].derive(label, n) }
 
 func (k ringKey) derive(label string, n int) []byte {
 	b, err := hkdf.Key(sha256.New, k.key, []byte("belfry derive v1"), label, n)
