@@ -236,21 +236,17 @@ func (s *source) race(ctx context.Context, host string, addrs []netip.AddrPort, 
 			if started == ended && started == len(addrs) {
 				return dialed{err: firstErr, refusal: refusal}
 			}
-			if started == len(addrs) {
-				continue
-			}
 		case <-timer.C:
-			if started == len(addrs) {
-				continue
-			}
 		case <-ctx.Done():
 			if errors.Is(firstErr, errProxyDown) {
 				return dialed{err: firstErr}
 			}
 			return dialed{err: context.Cause(ctx)}
 		}
-		start()
-		timer.Reset(fallbackDelay)
+		if started < len(addrs) {
+			start()
+			timer.Reset(fallbackDelay)
+		}
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 
+	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
 
@@ -246,7 +247,7 @@ func addEscaped(forms map[string]struct{}, s string) {
 	shown := html.EscapeString(s)
 	forms[shown] = struct{}{}
 	forms[strings.ReplaceAll(shown, "&#34;", "&quot;")] = struct{}{}
-	inJSON, inScript := jsonText(s, false), jsonText(s, true)
+	inJSON, inScript := jsonText(s, event.Marshal), jsonText(s, json.Marshal)
 	for _, f := range [...]string{inJSON, inScript, asciiText(inJSON), asciiText(inScript)} {
 		forms[f] = struct{}{}
 		forms[strings.ReplaceAll(f, "/", `\/`)] = struct{}{}
@@ -266,12 +267,9 @@ func lowerEscapes(s string) string {
 }
 
 // jsonText is s within the quotes of a JSON string.
-func jsonText(s string, escapeHTML bool) string {
-	var b bytes.Buffer
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(escapeHTML)
-	_ = e.Encode(s) // a string always can
-	return strings.TrimSuffix(strings.TrimPrefix(strings.TrimSuffix(b.String(), "\n"), `"`), `"`)
+func jsonText(s string, marshal func(any) ([]byte, error)) string {
+	b, _ := marshal(s) // a string always encodes
+	return string(b[1 : len(b)-1])
 }
 
 // asciiText escapes what is beyond ASCII too, as many JSON encoders do.

@@ -81,6 +81,9 @@ func parseToken(a answer) (tokenReply, *failure) {
 // readToken takes JSON, whatever the content type says, and forms, which some
 // servers answer with.
 func readToken(a answer) (r tokenAnswer, ok bool) {
+	if len(a.body) > maxTokenBody {
+		return r, false
+	}
 	body := bytes.TrimPrefix(a.body, []byte("\xef\xbb\xbf"))
 	if err := json.Unmarshal(body, &r); err == nil {
 		return r, true
@@ -102,9 +105,6 @@ func readToken(a answer) (r tokenAnswer, ok bool) {
 
 // tokenError is the code of an error answer, if it is a known one.
 func tokenError(a answer) string {
-	if len(a.body) > maxTokenBody {
-		return ""
-	}
 	r, _ := readToken(a)
 	if code := text(r.Error); slices.Contains(tokenErrors, code) {
 		return code
@@ -136,9 +136,7 @@ func mayRefuseCredentials(a answer) bool {
 // text is the string that raw holds, or "".
 func text(raw json.RawMessage) string {
 	var s string
-	if err := json.Unmarshal(raw, &s); err != nil {
-		return ""
-	}
+	_ = json.Unmarshal(raw, &s) // anything else leaves it empty
 	return strings.TrimSpace(s)
 }
 

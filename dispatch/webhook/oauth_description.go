@@ -43,9 +43,6 @@ func requestSecrets(a *Auth, to *url.URL, sent http.Header, refresh model.Secret
 //
 // INV webhook-secrets-masked.
 func description(a answer, secrets []string) string {
-	if len(a.body) > maxTokenBody {
-		return ""
-	}
 	r, _ := readToken(a)
 	s := text(r.Description)
 	if s == "" {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -79,16 +80,10 @@ func splitName(a string) (host string, port uint16, ok bool) {
 
 // Run looks the names up until ctx ends.
 func (o *OwnAddresses) Run(ctx context.Context) error {
-	tick := time.NewTicker(ownInterval)
-	defer tick.Stop()
-	for {
+	return job.Every(ctx, ownInterval, func() error {
 		o.refresh(ctx)
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return nil
-		}
-	}
+		return nil
+	})
 }
 
 // refresh looks every name up once. One that cannot be looked up keeps what it

@@ -43,16 +43,15 @@ func (s *Sender) target(raw string) (*target, *failure) {
 // when they are dialled.
 func (s *Sender) permitted(raw string) (*url.URL, *failure) {
 	u, msg := s.opts.Guard.parse(raw)
-	switch msg {
-	case "":
+	if msg == "" {
 		return escaped(u), nil
-	case msgAddress, msgPort, msgIPv4:
-		s.metrics.blocked.Inc()
-		return nil, errBlocked
-	case msgHTTPS:
-		s.metrics.blocked.Inc()
-		return nil, errPlainHTTP
 	}
 	s.metrics.blocked.Inc()
+	switch msg {
+	case msgAddress, msgPort, msgIPv4:
+		return nil, errBlocked
+	case msgHTTPS:
+		return nil, errPlainHTTP
+	}
 	return nil, &failure{ClassBlocked, ErrorBlocked, "destination is not permitted: its URL " + msg, hintURL}
 }
