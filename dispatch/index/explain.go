@@ -31,23 +31,13 @@ func (f *Filters) Explain(s *model.Subscription, e *event.Event) (reasons []stri
 	if s.Channel != e.Channel {
 		reasons = append(reasons, "channel: expected "+s.Channel+"; got "+e.Channel)
 	}
-	if r := explainPlatform(s, e); r != "" {
-		reasons = append(reasons, r)
-	}
-	if r := explainEvents(s, e.Name); r != "" {
-		reasons = append(reasons, r)
-	}
-	if r := explainCriteria(s.Criteria, e); r != "" {
-		reasons = append(reasons, r)
-	}
-	if r := explainResources(s.Resources, e.Resource); r != "" {
-		reasons = append(reasons, r)
-	}
-	if r := explainList("users", s.Users, e.User); r != "" {
-		reasons = append(reasons, r)
-	}
-	if r := explainKeywords(s, e); r != "" {
-		reasons = append(reasons, r)
+	for _, r := range []string{
+		explainPlatform(s, e), explainEvents(s, e.Name), explainCriteria(s.Criteria, e),
+		explainResources(s.Resources, e.Resource), explainList("users", s.Users, e.User), explainKeywords(s, e),
+	} {
+		if r != "" {
+			reasons = append(reasons, r)
+		}
 	}
 	if len(reasons) == 0 && s.Filter != "" { // as in a table, only after all else has matched
 		if why := expr.NewFilter(s.Filter).Explain(f.Work.Input(e)); why != "" {

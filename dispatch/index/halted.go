@@ -15,8 +15,6 @@ type halted struct {
 	gone        time.Time // when belfry disabled it; zero: it did not
 }
 
-func (t *Table) profileHash(account, id string) uint32 { return t.shardKey(account, id) }
-
 // intake is what becomes of new events for a profile.
 func (t *Table) intake(account, id string) model.Intake {
 	if ref, ok := t.haltedRef(account, id); ok {
@@ -35,7 +33,7 @@ func (t *Table) haltedRef(account, id string) (ref uint32, ok bool) {
 	if t.off == 0 {
 		return 0, false
 	}
-	hash := t.profileHash(account, id)
+	hash := t.shardKey(account, id)
 	for _, e := range t.halted.find(hash) {
 		if e.hash != hash {
 			continue
@@ -81,7 +79,7 @@ func (t *Table) Switches() uint64 { return t.switches }
 
 // switched records whether a profile is disabled or paused. p is zero for one that was deleted.
 func (u *update) switched(account, id string, p *model.Profile) {
-	hash := u.t.profileHash(account, id)
+	hash := u.t.shardKey(account, id)
 	if ref, is := u.t.haltedRef(account, id); is {
 		u.t.profiles.drop(u.edit, ref)
 		u.t.halted.remove(u.edit, entry{hash, ref})

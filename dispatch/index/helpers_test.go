@@ -281,6 +281,16 @@ func (r source) change(c *config) model.Change {
 
 type profileKey struct{ account, id string }
 
+// Len is how many subscriptions the table holds.
+func (t *Table) Len() (n int) {
+	for ref := range t.shards.size {
+		if s := t.shards.at(ref); s != nil {
+			n += s.size
+		}
+	}
+	return n
+}
+
 // only returns a table that has nothing but one subscription, whose profile takes events.
 func only(s *model.Subscription) *Table {
 	u := New().update(nil)

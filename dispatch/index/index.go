@@ -187,7 +187,6 @@ func (u *update) add(sh *shard, rec filtered) {
 	}
 	sh.count(&u.x.packer, ref, 1)
 	sh.size++
-	u.t.size++
 }
 
 // take removes a record with everything that points to it.
@@ -202,7 +201,6 @@ func (u *update) take(sh *shard, rec record, ref uint32) {
 	sh.entries.remove(u.edit, entry{u.t.hash.idKey(rec.id()), ref})
 	sh.records.drop(u.edit, ref)
 	sh.size--
-	u.t.size--
 }
 
 // count adds (n is 1) or subtracts (n is -1) a subscription's prefixes, keywords and filter in the shard's

@@ -276,7 +276,7 @@ func compare(t *testing.T, table *Table, e *event.Event, want []Target) {
 // order of updates. It checks that each record has its postings and no others.
 func contents(t *testing.T, table *Table) map[string]any {
 	t.Helper()
-	out := map[string]any{"index": table.index, "size": table.size, "off": table.off}
+	out := map[string]any{"index": table.index, "size": table.Len(), "off": table.off}
 	table.directory.root.walk(func(e entry) {
 		s := table.shards.at(e.ref)
 		var p packer

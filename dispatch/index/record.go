@@ -1,8 +1,10 @@
 package index
 
 import (
+	"cmp"
 	"encoding/binary"
 	"slices"
+	"strings"
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
@@ -191,22 +193,7 @@ func (p *packer) normalize(s *model.Subscription) {
 }
 
 func compareCriteria(a, b model.Criterion) int {
-	switch {
-	case a == b:
-		return 0
-	case a.ApplicationID != b.ApplicationID:
-		return less(a.ApplicationID < b.ApplicationID)
-	case a.EntityID != b.EntityID:
-		return less(a.EntityID < b.EntityID)
-	}
-	return less(a.CallsConfigurationID < b.CallsConfigurationID)
-}
-
-func less(is bool) int {
-	if is {
-		return -1
-	}
-	return 1
+	return cmp.Or(strings.Compare(a.ApplicationID, b.ApplicationID), strings.Compare(a.EntityID, b.EntityID), strings.Compare(a.CallsConfigurationID, b.CallsConfigurationID))
 }
 
 func sorted(s []string) []string {

@@ -38,10 +38,13 @@ func (s selector) covers(name string) bool {
 // covered are the names that a prefix replaced, which still count for the rank.
 func disjoint(all []selector) (kept, covered []selector) {
 	slices.SortFunc(all, func(a, b selector) int {
-		if a.text == b.text && a.prefix != b.prefix {
-			return less(a.prefix)
+		switch {
+		case a.text != b.text || a.prefix == b.prefix:
+			return strings.Compare(a.text, b.text)
+		case a.prefix:
+			return -1
 		}
-		return strings.Compare(a.text, b.text)
+		return 1
 	})
 	kept = all[:0]
 	for _, s := range slices.Compact(all) {

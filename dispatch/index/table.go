@@ -33,7 +33,6 @@ type Target struct {
 type Table struct {
 	hash  hasher
 	index uint64
-	size  int // subscriptions
 
 	directory trie // of shards, by account and channel
 	shards    wide[*shard]
@@ -62,9 +61,6 @@ type shard struct {
 
 // ConfigIndex is the index of the config state that the table shows.
 func (t *Table) ConfigIndex() uint64 { return t.index }
-
-// Len is how many subscriptions the table holds.
-func (t *Table) Len() int { return t.size }
 
 func (t *Table) shardKey(account, channel string) uint32 {
 	return folded(mix(mix(mixer, t.hash.text(account)), t.hash.text(channel)))

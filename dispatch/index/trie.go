@@ -1,5 +1,7 @@
 package index
 
+import "slices"
+
 // The trie is a persistent multimap from 32-bit hashes to refs: branches of
 // 16, four bits of the hash per level, lowest bits first. Leaves lie in the
 // slots of their branch, so that a lookup follows one pointer per level.
@@ -106,12 +108,7 @@ func (s *slot) full(hash uint32) bool {
 	case len(s.leaf) > maxLeaf:
 		return s.leaf[0].hash != hash
 	}
-	for _, e := range s.leaf {
-		if e.hash != hash {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(s.leaf, func(e entry) bool { return e.hash != hash })
 }
 
 func (s *slot) split(ed *edit, mine bool, shift uint) {
@@ -138,13 +135,10 @@ func (s *slot) remove(ed *edit, mine bool, shift uint, e entry) {
 		if !mine {
 			s.leaf = append(make([]entry, 0, len(s.leaf)), s.leaf...)
 		}
-		for i, have := range s.leaf {
-			if have == e {
-				last := len(s.leaf) - 1
-				s.leaf[i] = s.leaf[last]
-				s.leaf = s.leaf[:last]
-				break
-			}
+		if i := slices.Index(s.leaf, e); i >= 0 {
+			last := len(s.leaf) - 1
+			s.leaf[i] = s.leaf[last]
+			s.leaf = s.leaf[:last]
 		}
 		if len(s.leaf) == 0 {
 			s.leaf = nil
