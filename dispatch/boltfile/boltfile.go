@@ -137,6 +137,15 @@ func (s *Sweeper) sweep(f *os.File, last int, until time.Time) (all bool, err er
 // span is some free pages side by side.
 type span struct{ first, pages uint64 }
 
+// appendPage adds a page to the last span, if it follows that, or else begins another.
+func appendPage(spans []span, id uint64) []span {
+	if last := len(spans) - 1; last >= 0 && spans[last].first+spans[last].pages == id {
+		spans[last].pages++
+		return spans
+	}
+	return append(spans, span{id, 1})
+}
+
 // free reads the list of free pages.
 func (m Meta) free(f io.ReaderAt) ([]span, error) {
 	if m.Freelist == NoFreelist {
@@ -168,11 +177,7 @@ func (m Meta) free(f io.ReaderAt) ([]span, error) {
 		if id < 2 || id >= m.Pages {
 			return nil, fmt.Errorf("page %d is said to be free", id)
 		}
-		if last := len(out) - 1; last >= 0 && out[last].first+out[last].pages == id {
-			out[last].pages++
-			continue
-		}
-		out = append(out, span{id, 1})
+		out = appendPage(out, id)
 	}
 	return out, nil
 }

@@ -62,12 +62,8 @@ func (m Meta) unused(f *os.File, flags int) (free []span, err error) {
 			return err
 		}
 		for id := uint64(2); id < m.Pages; id++ {
-			switch n := len(free); {
-			case c.used[id]:
-			case n > 0 && free[n-1].first+free[n-1].pages == id:
-				free[n-1].pages++
-			default:
-				free = append(free, span{id, 1})
+			if !c.used[id] {
+				free = appendPage(free, id)
 			}
 		}
 		return nil

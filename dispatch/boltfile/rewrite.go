@@ -125,7 +125,7 @@ func rewrite(f *os.File, limit int64) error {
 		if err != nil && !errors.Is(err, io.EOF) {
 			return nil // see above
 		}
-		if err := rewriteBlocks(f, buf[:n], at); err != nil {
+		if err := replaceBlocks(f, buf[:n], buf[:n], at); err != nil {
 			return err
 		}
 		at += int64(n)
@@ -136,8 +136,9 @@ func rewrite(f *os.File, limit int64) error {
 	return f.Sync()
 }
 
-// rewriteBlocks writes b at its place again, neighbours at once.
-func rewriteBlocks(f *os.File, b []byte, at int64) error {
+// replaceBlocks writes with in the place of b, which the file has at that offset, neighbours at once. It leaves
+// out the blocks of b that have only zeros.
+func replaceBlocks(f *os.File, b, with []byte, at int64) error {
 	var zeros [rewriteBlock]byte
 	for i := 0; i < len(b); {
 		end := i
@@ -152,7 +153,7 @@ func rewriteBlocks(f *os.File, b []byte, at int64) error {
 			i += rewriteBlock
 			continue
 		}
-		if _, err := f.WriteAt(b[i:end], at+int64(i)); err != nil {
+		if _, err := f.WriteAt(with[i:end], at+int64(i)); err != nil {
 			return err
 		}
 		i = end

@@ -1,7 +1,6 @@
 package boltfile
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"io"
@@ -99,15 +98,5 @@ func overwrite(f *os.File, at, n int64) error {
 	if _, err := f.ReadAt(buf, at); err != nil && !errors.Is(err, io.EOF) {
 		return err
 	}
-	var zeros [rewriteBlock]byte
-	for len(buf) > 0 {
-		blank := zeros[:min(rewriteBlock, len(buf))]
-		if !bytes.HasPrefix(buf, blank) {
-			if _, err := f.WriteAt(blank, at); err != nil {
-				return err
-			}
-		}
-		buf, at = buf[len(blank):], at+int64(len(blank))
-	}
-	return nil
+	return replaceBlocks(f, buf, make([]byte, n), at)
 }
