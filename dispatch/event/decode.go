@@ -321,9 +321,7 @@ const maxShownName = 64
 
 // shownName makes a client's member name fit for a pointer in an answer.
 func shownName(n string) string {
-	if len(n) > maxShownName {
-		n = n[:maxShownName]
-	}
+	n = n[:min(len(n), maxShownName)]
 	n = strings.Map(func(r rune) rune {
 		if r < 0x20 || r >= 0x7f {
 			return '?'

@@ -128,18 +128,6 @@ func (x *Erasure) ByTerm() []*Erasure {
 	return xs
 }
 
-// lazyIndex returns a function that builds, on its first call, the index of the terms of xs[i] for each i
-// in some.
-func lazyIndex(xs []*Erasure, some []int) func() *mention.Index {
-	return sync.OnceValue(func() *mention.Index {
-		var ix mention.Index
-		for _, i := range some {
-			ix.Add(i, xs[i].terms)
-		}
-		return &ix
-	})
-}
-
 // reaches reports whether an event meets the erasure's conditions on time and EventID.
 func (x *Erasure) reaches(e *Event, acceptedAt time.Time) bool {
 	return acceptedAt.Before(x.Before) && (x.EventID == "" || x.EventID == e.ID || x.EventID == e.postedID())
@@ -198,7 +186,13 @@ func NewErasureSet(xs []*Erasure) *ErasureSet {
 		}
 	}
 	for _, a := range s.accounts {
-		a.index = lazyIndex(s.xs, a.byTerm)
+		a.index = sync.OnceValue(func() *mention.Index {
+			var ix mention.Index
+			for _, i := range a.byTerm {
+				ix.Add(i, s.xs[i].terms)
+			}
+			return &ix
+		})
 	}
 	return s
 }

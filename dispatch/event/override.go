@@ -38,8 +38,7 @@ func (e *Event) takeWebhook(v []byte, where string) *Error {
 			if v[0] != 't' && v[0] != 'f' {
 				return true, &Error{Pointer: at, Reason: "must be true or false"}
 			}
-			notify := v[0] == 't'
-			w.Notify = &notify
+			w.Notify = new(v[0] == 't')
 			return true, nil
 		default:
 			return false, nil

@@ -120,10 +120,8 @@ func (r *Recorder) Attempt(account, profileID, class string, took time.Duration)
 }
 
 func classIndex(class string) int {
-	for i, c := range classes {
-		if c == class {
-			return i
-		}
+	if i := slices.Index(classes[:], class); i >= 0 {
+		return i
 	}
 	return len(classes) - 1
 }

@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"encoding/xml"
 	"errors"
+	"fmt"
 	"io"
 	"strconv"
 	"strings"
@@ -139,11 +140,7 @@ func (w *writer) value(dec *json.Decoder, name string, t json.Token) {
 	case json.Number:
 		w.text(v.String())
 	case bool:
-		if v {
-			w.text("true")
-		} else {
-			w.text("false")
-		}
+		w.text(strconv.FormatBool(v))
 	case nil:
 	}
 	w.close(name)
@@ -196,11 +193,7 @@ func Name(key string) string {
 			b.WriteByte(byte(r)) //nolint:gosec // plain ones are ASCII
 			continue
 		}
-		b.WriteString("_x")
-		hex := strings.ToUpper(strconv.FormatInt(int64(r), 16))
-		b.WriteString(strings.Repeat("0", max(0, 4-len(hex))))
-		b.WriteString(hex)
-		b.WriteByte('_')
+		fmt.Fprintf(&b, "_x%04X_", r)
 	}
 	return b.String()
 }
