@@ -91,8 +91,5 @@ func (n *Node) admitsLevel(r joinRequest) error {
 		return model.Errorf(model.CodeInvalid,
 			"the cluster uses feature level %d, and the version of belfry on node %s supports only %d: start that node with the version that the others run", need, r.NodeID, r.Level)
 	}
-	if n.o.Identity().Drill && !r.Drills {
-		return model.Errorf(model.CodeInvalid, "the cluster is a drill, which the version of belfry on node %s does not support: start that node with the version that the others run", r.NodeID)
-	}
 	return nil
 }

@@ -40,7 +40,7 @@ type joinRequest struct {
 	Groups      []string `json:"groups"`
 	Hops        int      `json:"hops"`
 	Level       uint64   `json:"level,omitempty"`  // feature level of its build
-	Drills      bool     `json:"drills,omitempty"` // its build supports drills
+	Drills      bool     `json:"drills,omitempty"` // always true: a drill that release 0.5 leads admits no node without it
 }
 
 // join asks the nodes at its join addresses in turn until the cluster has admitted this

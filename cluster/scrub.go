@@ -28,7 +28,7 @@ const (
 )
 
 // Scrub returns when the log and the snapshots of this node hold nothing of the commands that it has
-// applied, except what the state still has. It needs a leader of feature level 3. Calls must not overlap.
+// applied, except what the state still has. Calls must not overlap.
 func (g *Group) Scrub(ctx context.Context, wipe raftstore.Wipe) error {
 	s := scrub{g, g.AppliedIndex()}
 	if s.index == 0 {

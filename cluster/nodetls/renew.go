@@ -106,7 +106,7 @@ func (r Renewer) StoreCA(ctx context.Context, w Writer, catchUp func(context.Con
 	}
 	err := catchUp(ctx)
 	if err == nil {
-		// A restored cluster may still be raising its feature level.
+		// A proposal may be lost with a leader, or be applied without a response.
 		err = job.Retry(ctx, storeRetry, func(ctx context.Context) error {
 			if _, err := r.Store.Authority(); model.CodeOf(err) != model.CodeNotFound {
 				return err

@@ -122,7 +122,7 @@ func history(h client.ClusterHealth) client.HistoryHealth {
 		worst = slices.Index(worse, client.HistoryWaiting)
 	}
 	for _, n := range h.Nodes {
-		worst = max(worst, slices.Index(worse, cmp.Or(n.History.State, client.HistoryNoCopies)))
+		worst = max(worst, slices.Index(worse, n.History.State))
 		all.UncopiedBytes += n.History.UncopiedBytes
 		all.WaitingFor = append(all.WaitingFor, n.History.WaitingFor...)
 	}

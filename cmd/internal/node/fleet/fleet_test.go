@@ -177,11 +177,11 @@ func TestHistory(t *testing.T) {
 		unreachable []string
 		want        health
 	}{
-		"all agree":                  {[]health{copied, copied}, nil, copied},
-		"one has not heard yet":      {[]health{copied, copying, copying}, nil, health{State: client.HistoryCopying, UncopiedBytes: 10}},
-		"a node has just died":       {[]health{copied, copied}, []string{"n3"}, waiting},
-		"a node has been away":       {[]health{waiting, waiting}, []string{"n3"}, waiting},
-		"a node of an earlier build": {[]health{copied, {}}, nil, health{State: client.HistoryNoCopies}},
+		"all agree":             {[]health{copied, copied}, nil, copied},
+		"one has not heard yet": {[]health{copied, copying, copying}, nil, health{State: client.HistoryCopying, UncopiedBytes: 10}},
+		"a node has just died":  {[]health{copied, copied}, []string{"n3"}, waiting},
+		"a node has been away":  {[]health{waiting, waiting}, []string{"n3"}, waiting},
+		"a node has no copies":  {[]health{copied, {State: client.HistoryNoCopies}}, nil, health{State: client.HistoryNoCopies}},
 	} {
 		h := client.ClusterHealth{Unreachable: tt.unreachable}
 		for _, n := range tt.nodes {
