@@ -80,9 +80,9 @@ func (n *Node) slowestStored(nodeID string) (index uint64) {
 	return index
 }
 
-// Staleness returns the age of the local state as Node.StateAge does, but does not grow while all
+// Staleness returns the age of the local state as StateAge does, but does not grow while all
 // nodes are applying a command, unless that takes more than a minute.
-func Staleness(n *Node) time.Duration {
+func (n *Node) Staleness() time.Duration {
 	age := n.StateAge()
 	if until := n.appliedLeaseUntil(); age <= maxApplying && !until.IsZero() {
 		return min(age, time.Since(until)+n.o.LeaseTTL)

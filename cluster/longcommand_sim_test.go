@@ -40,8 +40,8 @@ func TestSpread_longCommand(t *testing.T) {
 			for i := 0; i < 200 && !t.Failed(); i++ {
 				time.Sleep(30 * time.Millisecond)
 				for _, id := range s.Running() {
-					if n := s.Node(id); !n.Fresh() || cluster.Staleness(n) > cluster.DefaultLeaseTTL {
-						t.Errorf("%s of %d: fresh %t, staleness %s", id, nodes, n.Fresh(), cluster.Staleness(n))
+					if n := s.Node(id); !n.Fresh() || n.Staleness() > cluster.DefaultLeaseTTL {
+						t.Errorf("%s of %d: fresh %t, staleness %s", id, nodes, n.Fresh(), n.Staleness())
 					}
 				}
 			}
@@ -149,9 +149,9 @@ func TestStaleness_stuck(t *testing.T) {
 		time.Sleep(time.Second)
 		release, answered := s.applying("n1", "stuck")
 		time.Sleep(time.Minute - time.Second)
-		within := cluster.Staleness(s.Node("n1"))
+		within := s.Node("n1").Staleness()
 		time.Sleep(2 * time.Second)
-		if above := cluster.Staleness(s.Node("n1")); within > time.Second || above < time.Minute {
+		if above := s.Node("n1").Staleness(); within > time.Second || above < time.Minute {
 			t.Errorf("%s just within a minute, %s just above", within, above)
 		}
 		release["n1"]()

@@ -129,7 +129,7 @@ type Waker struct {
 	of atomic.Pointer[dispatch.Dispatcher]
 }
 
-// Attach sets the dispatcher once it exists, or nil once it has stopped.
+// Attach sets the dispatcher once it exists.
 func (w *Waker) Attach(d *dispatch.Dispatcher) { w.of.Store(d) }
 
 // Busy returns how many requests are in flight.

@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"errors"
-	"time"
 
 	"example.com/belfry/api"
 	"example.com/belfry/cluster"
@@ -75,11 +74,6 @@ func (c currentCluster) Refresh(ctx context.Context) (context.Context, error) {
 		return ctx, nil //nolint:nilerr // the publisher counts and returns it
 	}
 	return context.WithValue(ctx, refreshed{}, true), c.Node.Refresh(ctx)
-}
-
-// staleness returns publish.Options.Staleness, which lets events in while a large change is applied.
-func staleness(c *cluster.Node) func() time.Duration {
-	return func() time.Duration { return cluster.Staleness(c) }
 }
 
 // refreshed marks the context of a request for which the leader was asked.

@@ -7,6 +7,7 @@ import (
 
 	"example.com/belfry/cluster"
 	"example.com/belfry/cluster/nodetls"
+	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/cmd/internal/node/upkeep"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch"
@@ -48,7 +49,7 @@ func (n *Node) Admit(ctx context.Context, request []byte) ([]byte, error) {
 
 // Snapshot has every group take a snapshot now.
 func (n *Node) Snapshot() error {
-	for _, g := range []string{groupConfig, groupEvents} {
+	for _, g := range []string{groupConfig, datadir.GroupEvents} {
 		if err := n.cluster.Group(g).Snapshot(); err != nil {
 			return err
 		}

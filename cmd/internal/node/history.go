@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"slices"
 
 	"example.com/belfry/dispatch"
 	"example.com/belfry/dispatch/event"
@@ -45,8 +44,7 @@ func (n *Node) recoverHistory(ctx context.Context) error {
 		if err := n.publisher.Begun(ctx); err != nil {
 			return err
 		}
-		down := n.members.down()
-		query.AnnounceStart(ctx, n.cluster.Caller(), slices.DeleteFunc(n.members.others(), func(id string) bool { return slices.Contains(down, id) }))
+		query.AnnounceStart(ctx, n.cluster.Caller(), n.members.notDown())
 		return nil
 	})
 	<-ctx.Done()

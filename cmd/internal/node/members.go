@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"math"
+	"slices"
 	"time"
 
 	"example.com/belfry/api"
@@ -114,6 +115,12 @@ func (m members) down() []string {
 		return nil
 	}
 	return ids
+}
+
+// notDown returns the ids of the other members, without those that are known to be down.
+func (m members) notDown() []string {
+	down := m.down()
+	return slices.DeleteFunc(m.others(), func(id string) bool { return slices.Contains(down, id) })
 }
 
 // catchUpEvents returns once local reads of an event group are current.

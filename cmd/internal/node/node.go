@@ -145,11 +145,8 @@ type machine struct {
 	freeDisk    func() int64 // nil: the system's
 }
 
-// groupConfig and groupEvents are the raft groups that every node has.
-const (
-	groupConfig = datadir.GroupConfig
-	groupEvents = datadir.GroupEvents
-)
+// groupConfig is the raft group of the configuration.
+const groupConfig = datadir.GroupConfig
 
 // New checks the options. It opens nothing.
 func New(o Options) (*Node, error) {

@@ -5,7 +5,6 @@ import (
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/cmd/internal/node/datadir"
-	"example.com/belfry/cmd/internal/node/diskguard"
 	"example.com/belfry/dispatch/history/copies"
 )
 
@@ -14,8 +13,8 @@ func (n *Node) newCopies() *copies.Copies {
 	c := copies.New(copies.Options{
 		NodeID: n.cfg.NodeID, Caller: n.cluster.Caller(), Members: members{cluster: n.cluster}.holders,
 		Sources: []copies.Source{
-			{Name: "attempts", Log: n.attempts, StatePath: filepath.Join(n.cfg.DataDir, diskguard.AttemptsFile+datadir.HoldersSuffix)},
-			{Name: "unmatched", Log: n.unmatched, StatePath: filepath.Join(n.cfg.DataDir, diskguard.UnmatchedFile+datadir.HoldersSuffix)},
+			{Name: "attempts", Log: n.attempts, StatePath: filepath.Join(n.cfg.DataDir, datadir.AttemptsFile+datadir.HoldersSuffix)},
+			{Name: "unmatched", Log: n.unmatched, StatePath: filepath.Join(n.cfg.DataDir, datadir.UnmatchedFile+datadir.HoldersSuffix)},
 		},
 		Now: n.time.Now, Agreed: n.time.Agreed, Logger: n.log.Named("copies"), Registerer: n.reg,
 	})

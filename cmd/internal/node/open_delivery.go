@@ -115,7 +115,7 @@ func (n *Node) openDelivery() (err error) {
 	querying := n.openQueries(limits)
 	if n.publisher, err = publish.New(publish.Options{
 		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Index: n.index, Groups: n.outboxes, IdempotencyWindow: n.cfg.IdempotencyWindow,
-		Staleness: staleness(n.cluster), Refresh: refreshOnce(n.cluster), Tail: n.tail, History: n.attempts, Figures: n.stats, OnNotice: n.notices.Notify, First: n.questions.Event, Unmatched: n.keepUnmatched,
+		Staleness: n.cluster.Staleness, Refresh: refreshOnce(n.cluster), Tail: n.tail, History: n.attempts, Figures: n.stats, OnNotice: n.notices.Notify, First: n.questions.Event, Unmatched: n.keepUnmatched,
 		Censors: n.attempts.Censors, ErasedOnRequest: querying.ErasedOnRequest, Processors: n.processors, Admission: limits, Registerer: n.reg, Logger: n.log,
 	}); err != nil {
 		return err

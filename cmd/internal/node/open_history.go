@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"example.com/belfry/cmd/internal/node/diskguard"
+	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/dispatch/boltfile"
 	"example.com/belfry/dispatch/capacity"
 	"example.com/belfry/dispatch/history"
@@ -23,7 +23,7 @@ func (n *Node) openHistory() (err error) {
 		return nil
 	}
 	if n.attempts, err = history.Open(history.Options{
-		Path: filepath.Join(n.cfg.DataDir, diskguard.AttemptsFile), MaxAge: n.cfg.AttemptLogAge, MaxBytes: int64(n.cfg.AttemptLogBytes), Check: boltfile.Check,
+		Path: filepath.Join(n.cfg.DataDir, datadir.AttemptsFile), MaxAge: n.cfg.AttemptLogAge, MaxBytes: int64(n.cfg.AttemptLogBytes), Check: boltfile.Check,
 		NodeID: n.cfg.NodeID, Retention: fsm.Shared{Store: n.store}.PayloadRetention, Logger: n.log.Named("attempts"), Reg: n.reg,
 		GoneBy: fsm.Shared{Store: n.store}.PayloadsGoneBy, Held: n.outboxes.Held, Now: n.time.Now, Agreed: n.time.Agreed,
 	}); err != nil {
@@ -33,7 +33,7 @@ func (n *Node) openHistory() (err error) {
 
 	// It is opened even if no events are to be kept, so that earlier ones are removed.
 	if n.unmatched, err = history.OpenUnmatched(history.Options{
-		Path: filepath.Join(n.cfg.DataDir, diskguard.UnmatchedFile), MaxBytes: max(1, int64(n.cfg.UnmatchedBytes)), Check: boltfile.Check,
+		Path: filepath.Join(n.cfg.DataDir, datadir.UnmatchedFile), MaxBytes: max(1, int64(n.cfg.UnmatchedBytes)), Check: boltfile.Check,
 		NodeID: n.cfg.NodeID, Retention: fsm.Shared{Store: n.store}.PayloadRetention, Logger: n.log.Named("unmatched"), Reg: n.reg,
 		GoneBy: fsm.Shared{Store: n.store}.PayloadsGoneBy, Now: n.time.Now, Agreed: n.time.Agreed,
 	}); err != nil {

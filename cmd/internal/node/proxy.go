@@ -21,9 +21,7 @@ type makeWayRequest struct {
 // askToMakeWay implements webhook.ProxyOptions.AskPeers. A node that does not know the call counts as having freed
 // no tunnel.
 func (m members) askToMakeWay(ctx context.Context, refused bool) (made bool) {
-	down := m.down()
-	live := slices.DeleteFunc(m.others(), func(id string) bool { return slices.Contains(down, id) })
-	query.Gather(ctx, m.cluster.Caller(), live, methodMakeWay, makeWayRequest{refused}, func(one bool) { made = made || one })
+	query.Gather(ctx, m.cluster.Caller(), m.notDown(), methodMakeWay, makeWayRequest{refused}, func(one bool) { made = made || one })
 	return made
 }
 

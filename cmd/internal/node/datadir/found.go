@@ -14,6 +14,7 @@ import (
 	"example.com/belfry/cluster"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -38,9 +39,6 @@ const (
 	GroupConfig = "config"
 	GroupEvents = "events-0"
 )
-
-// system is the actor of what nobody asked for.
-var system = model.Actor{Name: "system"}
 
 // Contents says what a backup has, or a data directory that was made of another
 // cluster's state.
@@ -164,7 +162,7 @@ func (s states) found(o founding) (err error) {
 	if err != nil {
 		return err
 	}
-	c := fsm.SetPartitions{Header: fsm.Header{At: o.now.UTC().Truncate(time.Millisecond), By: system}}
+	c := fsm.SetPartitions{Header: fsm.Header{At: o.now.UTC().Truncate(time.Millisecond), By: job.System}}
 	if err := s.config.View(func(v model.View) error { c.Table = v.Partitions(); return nil }); err != nil {
 		return err
 	}

@@ -18,6 +18,7 @@ import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -103,7 +104,7 @@ func (h *pastNode) step() {
 	h.tb.Helper()
 	h.n++
 	h.now = h.now.Add(time.Second)
-	head := fsm.Header{At: h.now, By: system}
+	head := fsm.Header{At: h.now, By: job.System}
 	account := fmt.Sprint("a", h.r.IntN(8))
 	var c fsm.Command
 	if h.n == h.raised {

@@ -38,8 +38,7 @@ func (t Tester) TestConnectionAs(ctx context.Context, p model.Profile) (api.Conn
 	if d.Certificate, err = clientCertificate(t.Resolver.Secrets, c); err != nil {
 		return api.ConnectionTest{}, model.Errorf(model.CodeInternal, "the stored certificate cannot be used").WithCause(err)
 	}
-	got := t.Sender.TestConnection(ctx, d)
-	return api.ConnectionTest{Success: got.Success, FailReasons: got.FailReasons, Hint: got.Hint}, nil
+	return api.ConnectionTest(t.Sender.TestConnection(ctx, d)), nil
 }
 
 // TestTokenAs asks for the access token of a delivery of p.
@@ -52,6 +51,5 @@ func (t Tester) TestTokenAs(ctx context.Context, p model.Profile) (api.Connectio
 	if err != nil {
 		return api.ConnectionTest{}, err
 	}
-	got := t.Sender.TestToken(ctx, d)
-	return api.ConnectionTest{Success: got.Success, FailReasons: got.FailReasons, Hint: got.Hint}, nil
+	return api.ConnectionTest(t.Sender.TestToken(ctx, d)), nil
 }

@@ -7,14 +7,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/sys/unix"
 
-	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/config"
-)
-
-// The files in the data directory that hold history. They give way first when space runs out.
-const (
-	AttemptsFile  = datadir.AttemptsFile
-	UnmatchedFile = datadir.UnmatchedFile
 )
 
 // Dir is the data directory of a node, and the space that is to stay free in it.

@@ -28,9 +28,9 @@ func (d Dir) DropHistoryIfFull() {
 	if err != nil || v.free >= startBytes {
 		return
 	}
-	d.removeHistory("the log of unmatched events", UnmatchedFile, v.free)
-	d.removeHistory("the attempt log", AttemptsFile, v.free)
-	for _, file := range []string{UnmatchedFile, AttemptsFile} {
+	d.removeHistory("the log of unmatched events", datadir.UnmatchedFile, v.free)
+	d.removeHistory("the attempt log", datadir.AttemptsFile, v.free)
+	for _, file := range []string{datadir.UnmatchedFile, datadir.AttemptsFile} {
 		if v, err = d.stat(); err != nil || v.free >= startBytes {
 			return
 		}

@@ -11,6 +11,7 @@ import (
 	"go.etcd.io/bbolt"
 	"golang.org/x/sys/unix"
 
+	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch/boltfile"
 )
@@ -24,7 +25,7 @@ func tempDir(t *testing.T, reserve config.Bytes) Dir {
 func TestDropHistoryIfFull(t *testing.T) {
 	t.Parallel()
 	d := tempDir(t, 0)
-	path := filepath.Join(d.Path, AttemptsFile)
+	path := filepath.Join(d.Path, datadir.AttemptsFile)
 	full, room := (&fakeVolume{volume: volume{free: startBytes - 1}}).dir(0), (&fakeVolume{volume: volume{free: startBytes}}).dir(0)
 	full.Path, room.Path = d.Path, d.Path
 	full.DropHistoryIfFull() // there is no log

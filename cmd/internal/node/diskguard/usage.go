@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/cmd/internal/node/datadir"
 )
 
 const (
@@ -100,7 +101,7 @@ func (u *Usage) part(d *client.DiskHealth, path string) *int64 {
 		return &d.ConfigBytes
 	case strings.HasPrefix(first, "outbox.db"), strings.HasPrefix(first, "outbox-"):
 		return &d.OutboxBytes
-	case strings.HasPrefix(first, AttemptsFile), strings.HasPrefix(first, UnmatchedFile):
+	case strings.HasPrefix(first, datadir.AttemptsFile), strings.HasPrefix(first, datadir.UnmatchedFile):
 		return &d.AttemptsBytes
 	}
 	return &d.OtherBytes
