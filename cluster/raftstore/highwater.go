@@ -1,6 +1,7 @@
 package raftstore
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -70,14 +71,7 @@ func openHighWater(dir string) (*highWater, error) {
 }
 
 // empty reports whether a power failure took what was written.
-func empty(b []byte) bool {
-	for _, x := range b {
-		if x != 0 {
-			return false
-		}
-	}
-	return true
-}
+func empty(b []byte) bool { return bytes.Count(b, []byte{0}) == len(b) }
 
 func (m marks) encode() []byte {
 	b := append(make([]byte, 0, highWaterBytes), highWaterMagic...)

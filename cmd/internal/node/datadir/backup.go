@@ -99,11 +99,10 @@ var _ raft.SnapshotSink = (*partWriter)(nil)
 
 // Write implements io.Writer.
 func (p *partWriter) Write(b []byte) (n int, err error) {
-	for n < len(b) {
+	for piece := range slices.Chunk(b, maxPiece) {
 		if p.ctx.Err() != nil {
 			return n, context.Cause(p.ctx)
 		}
-		piece := b[n:min(len(b), n+maxPiece)]
 		if err := p.piece(piece); err != nil {
 			return n, err
 		}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/report"
@@ -56,18 +57,14 @@ type Notices struct {
 
 // NewNotices returns an empty queue of notices. reg may be nil.
 func NewNotices(now func() time.Time, log hclog.Logger, reg prometheus.Registerer) *Notices {
-	n := &Notices{
+	return &Notices{
 		now: now, log: log.Named("notices"), begun: make(chan report.Notice, maxAllNotices), waiting: map[string][]report.Notice{},
 		seldom: model.Seldom[string]{Pause: time.Minute},
-		dropped: prometheus.NewCounter(prometheus.CounterOpts{
+		dropped: promauto.With(reg).NewCounter(prometheus.CounterOpts{
 			Name: "belfry_notices_dropped_total",
 			Help: "Events of channel BELFRY dropped because too many were waiting or the event group accepted none for a minute.",
 		}),
 	}
-	if reg != nil {
-		reg.MustRegister(n.dropped)
-	}
-	return n
 }
 
 // Notify queues a notice. It does not block.

@@ -239,12 +239,10 @@ func (p *Platform) forgetDeleted(ctx context.Context, group int) error {
 			gone = append(gone, s)
 		}
 	}
-	for len(gone) > 0 {
-		n := min(len(gone), outbox.MaxOutageStep)
-		if err := p.propose(ctx, group, outbox.OutageChange{Forget: gone[:n]}); err != nil {
+	for some := range slices.Chunk(gone, outbox.MaxOutageStep) {
+		if err := p.propose(ctx, group, outbox.OutageChange{Forget: some}); err != nil {
 			return err
 		}
-		gone = gone[n:]
 	}
 	return nil
 }
