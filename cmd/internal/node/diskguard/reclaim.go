@@ -63,7 +63,7 @@ type Reclaimer struct {
 	// Attempts may take up to MaxAttempts bytes while there is space.
 	Attempts    History
 	MaxAttempts int64
-	// Unmatched has the events without deliveries, within MaxUnmatched bytes; nil: none.
+	// Unmatched has the events without deliveries, within MaxUnmatched bytes.
 	Unmatched    History
 	MaxUnmatched int64
 	// KeepEntries sets how many entries the logs of the event groups keep; 0: the default.
@@ -118,9 +118,8 @@ func (r *Reclaimer) reclaim(now time.Time) {
 		floor = reserve / historyShare
 	}
 	r.limit("attempt log", r.Attempts, func(has int64) int64 { return min(r.MaxAttempts, max(floor, has+v.free-low)) })
-	if r.Unmatched != nil { // they have no part of the reserve, and leave the attempt log as much as they take
-		r.limit("unmatched events", r.Unmatched, func(has int64) int64 { return min(r.MaxUnmatched, (has+v.free-low)/2) })
-	}
+	// Unmatched events have no part of the reserve, and leave the attempt log as much as they take.
+	r.limit("unmatched events", r.Unmatched, func(has int64) int64 { return min(r.MaxUnmatched, (has+v.free-low)/2) })
 	r.truncateLogs(now, v.free, reserve)
 }
 

@@ -64,6 +64,7 @@ func (f *fakeDisk) KeepEntries(n uint64) error {
 func reclaimerOf(f *fakeDisk) *Reclaimer {
 	return &Reclaimer{
 		Dir: f.dir(512 * mib), Outbox: fakeOutbox{f}, Attempts: fakeHistory{f}, MaxAttempts: 1024 * mib, KeepEntries: f.KeepEntries,
+		Unmatched: fakeHistory{&fakeDisk{}},
 	}
 }
 
