@@ -76,12 +76,3 @@ func (l *FailStopLog) StoreLogs(es []*raft.Log) error {
 func (l *FailStopLog) DeleteRange(from, to uint64) error {
 	return l.write(func() error { return l.LogStore.DeleteRange(from, to) })
 }
-
-// IsMonotonic implements raft.MonotonicLogStore for logs that do.
-func (l *FailStopLog) IsMonotonic() bool { return Monotonic(l.LogStore) }
-
-// Monotonic reports whether a log says that it is monotonic, which means that it takes no gaps.
-func Monotonic(l raft.LogStore) bool {
-	m, ok := l.(raft.MonotonicLogStore)
-	return ok && m.IsMonotonic()
-}

@@ -62,17 +62,3 @@ func TestFailStopLog(t *testing.T) {
 		}
 	}
 }
-
-func TestFailStopLog_monotonic(t *testing.T) {
-	t.Parallel()
-	if (&FailStopLog{LogStore: raft.NewInmemStore()}).IsMonotonic() {
-		t.Error("a log that does not say so is taken for monotonic")
-	}
-	cache, err := raft.NewLogCache(1, raft.NewInmemStore())
-	if err != nil {
-		t.Fatal(err)
-	}
-	if (&FailStopLog{LogStore: cache}).IsMonotonic() != cache.IsMonotonic() {
-		t.Error("what the log says is not passed on")
-	}
-}
