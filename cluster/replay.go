@@ -26,7 +26,6 @@ const (
 // ReplayOptions say which node's part of a raft group is read.
 type ReplayOptions struct {
 	NodeID, DataDir string
-	Logger          hclog.Logger // nil: none
 	// Added: the group is one of AddedGroups, so the node may have stopped before it
 	// had opened or joined it.
 	Added bool
@@ -47,9 +46,6 @@ type Replayed struct {
 // a copy. It refuses a directory that is damaged, belongs to another node, or to one
 // that was removed from its cluster. It returns the cause when ctx ends.
 func Replay(ctx context.Context, o ReplayOptions, group string, fsm raft.FSM) (r Replayed, err error) {
-	if o.Logger == nil {
-		o.Logger = hclog.NewNullLogger()
-	}
 	d, ok := fsm.(durable)
 	if !ok {
 		return r, fmt.Errorf("raft group %s: a durable state machine needs AppliedIndex() uint64", group)
@@ -72,7 +68,7 @@ func Replay(ctx context.Context, o ReplayOptions, group string, fsm raft.FSM) (r
 	if err != nil {
 		return r, err
 	}
-	stores, err := raftstore.Open(raftstore.Options{Dir: dir, Log: kind, Logger: o.Logger})
+	stores, err := raftstore.Open(raftstore.Options{Dir: dir, Log: kind, Logger: hclog.NewNullLogger()})
 	if err != nil {
 		return r, fmt.Errorf("raft group %s: %w", group, err)
 	}

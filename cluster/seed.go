@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -29,9 +28,6 @@ type SeedOptions struct {
 	// the address that other nodes will dial. The data directory has no raft
 	// group of these names.
 	NodeID, DataDir, PeerAddress string
-	// Log is GroupSpec.Log of the group; empty: raftstore.LogBolt.
-	Log    string
-	Logger hclog.Logger // nil: none
 }
 
 // Seed creates a raft group in a data directory, with the node as its only member and
@@ -50,9 +46,6 @@ func SeedMark(o SeedOptions, group string, index uint64) error {
 }
 
 func seed(o SeedOptions, group string, index uint64, magic [8]byte, write func(io.Writer) error) (err error) {
-	if o.Logger == nil {
-		o.Logger = hclog.NewNullLogger()
-	}
 	if !nodeIDPattern.MatchString(o.NodeID) || o.PeerAddress == "" {
 		return fmt.Errorf("node id %q or peer address %q is not valid", o.NodeID, o.PeerAddress)
 	}
@@ -60,7 +53,7 @@ func seed(o SeedOptions, group string, index uint64, magic [8]byte, write func(i
 	if err != nil {
 		return err
 	}
-	stores, err := raftstore.Open(raftstore.Options{Dir: filepath.Join(o.DataDir, "raft", group), Log: cmp.Or(o.Log, raftstore.LogBolt), Logger: o.Logger})
+	stores, err := raftstore.Open(raftstore.Options{Dir: filepath.Join(o.DataDir, "raft", group), Log: raftstore.LogBolt, Logger: hclog.NewNullLogger()})
 	if err != nil {
 		return err
 	}

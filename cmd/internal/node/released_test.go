@@ -15,8 +15,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
-
 	"example.com/belfry/cmd/internal/node"
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/cmd/internal/node/nodetest"
@@ -151,7 +149,7 @@ func TestReleased_backup(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "n1")
 	c, err := datadir.Restore(datadir.RestoreOptions{
-		Backup: filepath.Join(releasedFolder, "backup.belfry"), NodeID: "n1", DataDir: dir, PeerAddress: "127.0.0.1:1", Logger: hclog.NewNullLogger(),
+		Backup: filepath.Join(releasedFolder, "backup.belfry"), NodeID: "n1", DataDir: dir, PeerAddress: "127.0.0.1:1",
 	})
 	if err != nil || c.ConfigIndex == 0 || c.EventsIndex > 0 {
 		t.Fatalf("restored %+v, %v", c, err)

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
 	"example.com/belfry/dispatch/outbox"
@@ -193,8 +192,8 @@ func openBackup(path string) (f *os.File, groups int, err error) {
 
 // restoreStates makes the state files in dir, which has none, of a backup with
 // the events of so many groups. r is behind its head.
-func restoreStates(r io.Reader, groups int, dir string, log hclog.Logger) (s states, err error) {
-	if s, err = openStates(dir, log); err != nil {
+func restoreStates(r io.Reader, groups int, dir string) (s states, err error) {
+	if s, err = openStates(dir); err != nil {
 		return s, err
 	}
 	if groups == 0 {

@@ -85,7 +85,7 @@ func TestBackupEvents(t *testing.T) {
 	if got, err := Restore(RestoreOptions{Backup: path, NodeID: "n1", DataDir: dir, PeerAddress: "127.0.0.1:1"}); err != nil || got != want {
 		t.Fatalf("restored %+v, %v, want %+v", got, err, want)
 	}
-	old, err := restoreStates(bytes.NewReader(whole[len(backupHead):]), 1, t.TempDir(), nil)
+	old, err := restoreStates(bytes.NewReader(whole[len(backupHead):]), 1, t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -111,7 +111,7 @@ func flipped(b []byte, at int) []byte {
 // A backup that cannot go on leaves nothing that looks whole.
 func TestBackupEvents_breaks(t *testing.T) {
 	t.Parallel()
-	s, err := openStates(t.TempDir(), nil)
+	s, err := openStates(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -132,7 +132,7 @@ func TestRecover_refused(t *testing.T) {
 			replace(t, o.DataDir, OutboxFile, strings.Repeat("x", 1<<16))
 		}, "recover another remaining node, or restore a backup"},
 		"in use": {func(o *RecoverOptions) {
-			s, err := openStates(o.DataDir, nil)
+			s, err := openStates(o.DataDir)
 			if err != nil {
 				t.Fatal(err)
 			}

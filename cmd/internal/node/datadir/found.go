@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
 	"example.com/belfry/cluster"
@@ -74,11 +73,11 @@ type states struct {
 
 // openStates opens them in dir, or makes empty ones. Of the outboxes it opens the
 // first; see addOutboxes.
-func openStates(dir string, log hclog.Logger) (s states, err error) {
-	if s.config, err = fsm.Open(fsm.Options{Path: filepath.Join(dir, ConfigFile), Logger: log}); err != nil {
+func openStates(dir string) (s states, err error) {
+	if s.config, err = fsm.Open(fsm.Options{Path: filepath.Join(dir, ConfigFile)}); err != nil {
 		return s, err
 	}
-	first, err := outbox.Open(outbox.Options{Path: filepath.Join(dir, OutboxFile), Logger: log})
+	first, err := outbox.Open(outbox.Options{Path: filepath.Join(dir, OutboxFile)})
 	if err != nil {
 		return s, errors.Join(err, s.config.Close())
 	}

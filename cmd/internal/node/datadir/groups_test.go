@@ -26,7 +26,7 @@ func TestRecover_fenceAheadOfConfig(t *testing.T) {
 	if r, err := Recover(t.Context(), RecoverOptions{NodeID: "n1", DataDir: dir, PeerAddress: "127.0.0.1:1"}); err != nil || r.MissingGroups != 3 {
 		t.Fatalf("recovered %+v, %v", r, err)
 	}
-	s, err := openStates(dir, nil)
+	s, err := openStates(dir)
 	if err != nil {
 		t.Fatal(err)
 	}

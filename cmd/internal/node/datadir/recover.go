@@ -13,7 +13,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
 	"golang.org/x/sys/unix"
 
 	"example.com/belfry/cluster"
@@ -42,9 +41,8 @@ type RecoverOptions struct {
 	NodeID, DataDir, PeerAddress string
 	// Agree is asked before anything of the old data directory changes, and told
 	// what the node holds. Its error ends the recovery. nil: it agrees.
-	Agree  func(Contents) error
-	Now    func() time.Time // nil: time.Now
-	Logger hclog.Logger     // nil: none
+	Agree func(Contents) error
+	Now   func() time.Time // nil: time.Now
 
 	moved func() error // after each step of the exchange, for tests
 }
@@ -64,9 +62,6 @@ type Recovered struct {
 // A recovery that was interrupted while they did is ended by the next call. ctx
 // ends one that has not come so far.
 func Recover(ctx context.Context, o RecoverOptions) (r Recovered, err error) {
-	if o.Logger == nil {
-		o.Logger = hclog.NewNullLogger()
-	}
 	if o.Now == nil {
 		o.Now = time.Now
 	}
@@ -139,7 +134,7 @@ func (o *RecoverOptions) build(ctx context.Context, dir string) (c Contents, err
 			return c, damaged(filepath.Join(o.DataDir, name), err)
 		}
 	}
-	s, err := openStates(dir, o.Logger)
+	s, err := openStates(dir)
 	if err != nil {
 		return c, err
 	}
@@ -149,7 +144,7 @@ func (o *RecoverOptions) build(ctx context.Context, dir string) (c Contents, err
 			err = errors.Join(err, s.close())
 		}
 	}()
-	from := cluster.ReplayOptions{NodeID: o.NodeID, DataDir: o.DataDir, Logger: o.Logger}
+	from := cluster.ReplayOptions{NodeID: o.NodeID, DataDir: o.DataDir}
 	conf, err := cluster.Replay(ctx, from, GroupConfig, s.config)
 	if err != nil {
 		return c, err
@@ -163,7 +158,7 @@ func (o *RecoverOptions) build(ctx context.Context, dir string) (c Contents, err
 	}
 	c.MissingGroups, founded = events.missing, true
 	if err := s.found(founding{
-		seed:        cluster.SeedOptions{NodeID: o.NodeID, DataDir: dir, PeerAddress: o.PeerAddress, Logger: o.Logger},
+		seed:        cluster.SeedOptions{NodeID: o.NodeID, DataDir: dir, PeerAddress: o.PeerAddress},
 		configIndex: conf.Index, eventsIndex: events.index, now: o.Now(),
 	}); err != nil {
 		return c, err

@@ -12,8 +12,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
-
 	"example.com/belfry/cluster"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/history"
@@ -35,8 +33,7 @@ type RestoreOptions struct {
 	// MasterKeyFile, unless it is empty, must open the secrets of the backup.
 	MasterKeyFile string
 	// Drill restores a drill: a cluster that sends nothing. The backup of a drill is always restored as a drill.
-	Drill  bool
-	Logger hclog.Logger // nil: none
+	Drill bool
 }
 
 // Restore makes an empty data directory one of the first node of a new cluster
@@ -77,7 +74,7 @@ func Restore(o RestoreOptions) (c Contents, err error) {
 	if err := os.MkdirAll(o.DataDir, 0o700); err != nil {
 		return Contents{}, fmt.Errorf("--data-dir: %w", err)
 	}
-	seed := cluster.SeedOptions{NodeID: o.NodeID, DataDir: o.DataDir, PeerAddress: o.PeerAddress, Logger: o.Logger}
+	seed := cluster.SeedOptions{NodeID: o.NodeID, DataDir: o.DataDir, PeerAddress: o.PeerAddress}
 	if err := errors.Join(o.fill(seed, c, several), o.noteNoHistory()); err != nil {
 		err = fmt.Errorf("%w; before the next try, delete what this one has written to %s, which is all but %s", backupError{err}, o.DataDir, seal.RingFile)
 		return Contents{}, withRemedy(err, "--data-dir", o.DataDir, "try again")
@@ -121,7 +118,7 @@ func (o *RestoreOptions) fill(seed cluster.SeedOptions, c Contents, several bool
 	defer func() { err = errors.Join(err, f.Close()) }()
 	id := fsm.Identity{ID: rand.Text(), RestoredAt: time.Now(), Drill: o.Drill}
 	if groups > 0 || several {
-		s, err := restoreStates(f, groups, o.DataDir, o.Logger)
+		s, err := restoreStates(f, groups, o.DataDir)
 		if err != nil {
 			return err
 		}
@@ -130,7 +127,7 @@ func (o *RestoreOptions) fill(seed cluster.SeedOptions, c Contents, several bool
 		}
 		return s.found(founding{seed: seed, now: id.RestoredAt})
 	}
-	store, err := fsm.Open(fsm.Options{Path: filepath.Join(o.DataDir, ConfigFile), Offline: true, Logger: o.Logger})
+	store, err := fsm.Open(fsm.Options{Path: filepath.Join(o.DataDir, ConfigFile), Offline: true})
 	if err != nil {
 		return err
 	}

@@ -29,7 +29,7 @@ func TestRestore_identity(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s, err := openStates(dir, nil)
+		s, err := openStates(dir)
 		if err != nil {
 			t.Fatal(err)
 		}
