@@ -120,8 +120,8 @@ func TraceSent(ctx context.Context) (context.Context, func() bool) {
 }
 
 func (t *Transport) do(ctx context.Context, rt http.RoundTripper, to peer, method string, body []byte) ([]byte, error) {
-	if int64(len(body)) > t.o.MaxBody {
-		return nil, model.Errorf(model.CodeTooLarge, "a call of %d bytes to a peer is over the limit of %d", len(body), t.o.MaxBody)
+	if len(body) > MaxBody {
+		return nil, model.Errorf(model.CodeTooLarge, "a call of %d bytes to a peer is over the limit of %d", len(body), MaxBody)
 	}
 	if _, ok := ctx.Deadline(); !ok {
 		var cancel context.CancelFunc
@@ -145,12 +145,12 @@ func (t *Transport) do(ctx context.Context, rt http.RoundTripper, to peer, metho
 		return nil, t.lost(ctx, sent(), to.addr, responses, err)
 	}
 	defer resp.Body.Close()
-	reply, err := t.readAll(io.LimitReader(resp.Body, t.o.MaxBody+1), resp.ContentLength)
+	reply, err := readAll(io.LimitReader(resp.Body, MaxBody+1), resp.ContentLength)
 	if err != nil {
 		return nil, t.lost(ctx, true, to.addr, responses, err)
 	}
-	if int64(len(reply)) > t.o.MaxBody {
-		return nil, model.Errorf(model.CodeUnknownOutcome, "the reply of a peer is over the limit of %d bytes", t.o.MaxBody)
+	if len(reply) > MaxBody {
+		return nil, model.Errorf(model.CodeUnknownOutcome, "the reply of a peer is over the limit of %d bytes", MaxBody)
 	}
 	switch resp.StatusCode {
 	case http.StatusOK:
@@ -167,8 +167,8 @@ func (t *Transport) do(ctx context.Context, rt http.RoundTripper, to peer, metho
 }
 
 // readAll reads a body, with one allocation if its length is known and allowed.
-func (t *Transport) readAll(body io.Reader, length int64) ([]byte, error) {
-	if length < 0 || length > t.o.MaxBody {
+func readAll(body io.Reader, length int64) ([]byte, error) {
+	if length < 0 || length > MaxBody {
 		return io.ReadAll(body)
 	}
 	b := make([]byte, length)
@@ -220,14 +220,14 @@ func (t *Transport) serve(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	arrived := t.arriving(r.Header.Get(headerFrom), method)
-	body, err := t.readAll(http.MaxBytesReader(w, r.Body, t.o.MaxBody), r.ContentLength)
+	body, err := readAll(http.MaxBytesReader(w, r.Body, MaxBody), r.ContentLength)
 	arrived()
 	if err != nil {
 		code := model.CodeUnavailable
 		if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 			code = model.CodeTooLarge
 		}
-		t.fail(w, model.Errorf(code, "the call of a peer could not be read; the limit is %d bytes", t.o.MaxBody))
+		t.fail(w, model.Errorf(code, "the call of a peer could not be read; the limit is %d bytes", MaxBody))
 		return
 	}
 	reply, err := h(r.Context(), r.Header.Get(headerFrom), body)

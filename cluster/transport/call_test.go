@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -247,12 +248,10 @@ func TestTransport_restart(t *testing.T) {
 // TestTransport_bodyLimit: the limit and one above, in both directions.
 func TestTransport_bodyLimit(t *testing.T) {
 	t.Parallel()
-	const limit = 1 << 10
+	const limit = MaxBody
 	b := newBook()
-	small := func(o *Options) { o.MaxBody = limit }
-	server := b.open(t, "server", small)
-	client := b.open(t, "client", small)
-	big := b.open(t, "big") // with the default limit
+	server := b.open(t, "server")
+	client := b.open(t, "client")
 	calls := 0
 	server.Handle("size", func(_ context.Context, _ string, body []byte) ([]byte, error) {
 		calls++
@@ -267,8 +266,20 @@ func TestTransport_bodyLimit(t *testing.T) {
 	}
 	_, err = client.Call(t.Context(), "server", "size", make([]byte, limit+1))
 	wantCode(t, "one byte above, refused by the caller", err, model.CodeTooLarge)
-	_, err = big.Call(t.Context(), "server", "size", make([]byte, limit+1))
-	wantCode(t, "one byte above, refused by the peer", err, model.CodeTooLarge)
+	unchecked, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://"+server.Addr()+pathPrefix+"size", bytes.NewReader(make([]byte, limit+1)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	resp, err := client.pooled.of(server.Addr()).RoundTrip(unchecked)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer resp.Body.Close()
+	refusal := new(model.Error)
+	if err := json.NewDecoder(resp.Body).Decode(refusal); err != nil || resp.StatusCode != statusError {
+		t.Fatalf("one byte above, sent to the peer: status %d, %v", resp.StatusCode, err)
+	}
+	wantCode(t, "one byte above, refused by the peer", refusal, model.CodeTooLarge)
 	if calls != 1 {
 		t.Errorf("the handler ran %d times", calls)
 	}
@@ -277,9 +288,6 @@ func TestTransport_bodyLimit(t *testing.T) {
 	}
 	_, err = client.Call(t.Context(), "server", "make", []byte("x"))
 	wantCode(t, "a reply one byte above", err, model.CodeUnknownOutcome)
-	if o := (Options{NodeID: "n", Listen: "l", Resolve: b.resolve}); o.validate() != nil || o.MaxBody != MaxBody {
-		t.Errorf("the default limit is %d", o.MaxBody)
-	}
 }
 
 // TestTransport_Call_timeout: a call without a deadline ends after CallTimeout,

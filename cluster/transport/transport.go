@@ -1,7 +1,7 @@
 // Package transport carries all traffic between nodes, both raft streams and peer calls (RPCs),
 // over one TCP port per node.
 //
-// [Open] returns a [Transport] on a [Network]: [TCP], or [Mem] in tests. The package knows
+// [Open] returns a [Transport] on a [Network]: [TCP], or memnet in tests. The package knows
 // neither leaders nor members; the caller supplies an address lookup. See DESIGN.md.
 package transport
 
@@ -28,7 +28,7 @@ import (
 
 // The limits of the peer port.
 const (
-	// MaxBody is how many bytes a call or its reply may have, by default.
+	// MaxBody is how many bytes a call or its reply may have.
 	MaxBody = 16 << 20
 	// MaxGroupName is how long the name of a raft group may be.
 	MaxGroupName = 64
@@ -108,8 +108,6 @@ type Options struct {
 	Resolve func(nodeID string) (addr string, ok bool)
 	// Network defaults to TCP.
 	Network Network
-	// MaxBody defaults to MaxBody bytes.
-	MaxBody int64
 	Logger  hclog.Logger
 	// Observe, when set, is told the outcome of every call.
 	Observe func(code model.Code)
@@ -129,9 +127,6 @@ func (o *Options) validate() error {
 	}
 	if o.Network == nil {
 		o.Network = TCP{}
-	}
-	if o.MaxBody == 0 {
-		o.MaxBody = MaxBody
 	}
 	if o.Logger == nil {
 		o.Logger = hclog.NewNullLogger()
