@@ -91,13 +91,6 @@ func (t *Transport) query(ctx context.Context, to peer, method string, body []by
 	return reply, t.count(err)
 }
 
-func (t *Transport) cluster() string {
-	if t.o.Cluster == nil {
-		return ""
-	}
-	return t.o.Cluster()
-}
-
 func (t *Transport) count(err error) error {
 	t.o.Observe(model.CodeOf(err))
 	return err
@@ -137,7 +130,7 @@ func (t *Transport) do(ctx context.Context, rt http.RoundTripper, to peer, metho
 	req.Header.Set(headerFrom, t.o.NodeID)
 	if to.node != "" {
 		req.Header.Set(headerTo, to.node)
-		req.Header.Set(headerCluster, t.cluster())
+		req.Header.Set(headerCluster, t.o.Cluster())
 	}
 	responses := t.pooled.of(to.addr).responses.Load()
 	resp, err := rt.RoundTrip(req)
@@ -211,7 +204,7 @@ func (t *Transport) serve(w http.ResponseWriter, r *http.Request) {
 		t.fail(w, model.Errorf(model.CodeUnavailable, "a call for node %s reached node %s instead", to, t.o.NodeID))
 		return
 	}
-	if theirs, own := r.Header.Get(headerCluster), t.cluster(); theirs != "" && own != "" && theirs != own {
+	if theirs, own := r.Header.Get(headerCluster), t.o.Cluster(); theirs != "" && own != "" && theirs != own {
 		t.fail(w, model.Errorf(model.CodeUnavailable, "a call for node %s reached a node of that name in another cluster", t.o.NodeID))
 		return
 	}

@@ -412,9 +412,6 @@ func TestTransport_Close(t *testing.T) {
 
 func TestOptions_validate(t *testing.T) {
 	t.Parallel()
-	ok := func() Options {
-		return Options{NodeID: "n", Listen: "127.0.0.1:0", Resolve: newBook().resolve, Groups: []string{"g"}}
-	}
 	long := func(n int) string { return string(bytes.Repeat([]byte("x"), n)) }
 	for name, c := range map[string]struct {
 		change func(*Options)
@@ -435,7 +432,7 @@ func TestOptions_validate(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			o := ok()
+			o := newBook().options("n")
 			c.change(&o)
 			tr, err := Open(o)
 			if (err != nil) != c.bad {

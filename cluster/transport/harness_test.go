@@ -31,10 +31,18 @@ func (b *book) set(id, addr string) {
 	b.addrs[id] = addr
 }
 
+// options are those of a node of the book on loopback, which does not know its cluster.
+func (b *book) options(id string) Options {
+	return Options{
+		NodeID: id, ServerID: id + ".0", Listen: "127.0.0.1:0", Groups: []string{"g"}, Resolve: b.resolve, Network: TCP{},
+		Cluster: func() string { return "" }, Misdirected: func(string, net.Conn) {}, Unproven: func() {}, Observe: func(model.Code) {},
+	}
+}
+
 // open opens a node of the book on loopback, or where change says.
 func (b *book) open(t *testing.T, id string, change ...func(*Options)) *Transport {
 	t.Helper()
-	o := Options{NodeID: id, ServerID: id + ".0", Listen: "127.0.0.1:0", Groups: []string{"g"}, Resolve: b.resolve}
+	o := b.options(id)
 	for _, f := range change {
 		f(&o)
 	}

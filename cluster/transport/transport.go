@@ -78,20 +78,20 @@ type Caller interface {
 	Call(ctx context.Context, nodeID, method string, body []byte) (reply []byte, err error)
 }
 
-// Options configures a Transport. NodeID, Listen and Resolve are required.
+// Options configures a Transport. All fields are required, unless they say otherwise.
 type Options struct {
 	NodeID string
 	// ServerID is the raft identity of this node. Raft streams that are meant
 	// for another one are refused.
 	ServerID string
-	// Cluster, when set, returns the id of this node's cluster, or "" while that is not known.
+	// Cluster returns the id of this node's cluster, or "" while that is not known.
 	// Calls for a node of the same name in another cluster are refused.
 	Cluster func() string
-	// Misdirected, when set, is called with every raft stream that is meant for
+	// Misdirected is called with every raft stream that is meant for
 	// another server, and may read what it begins with. It must not take longer
 	// than HandshakeTimeout; the stream is closed when it returns.
 	Misdirected func(serverID string, c net.Conn)
-	// Unproven, when set, is called when a caller could not authenticate itself:
+	// Unproven is called when a caller could not authenticate itself:
 	// one of the two does not accept the other's certificate. It must not block.
 	Unproven func()
 	// Newcomer, when it is set, answers callers without a certificate; TLS must be set.
@@ -106,10 +106,9 @@ type Options struct {
 	TLS *TLS
 	// Resolve gives the peer address of a node. It must not block.
 	Resolve func(nodeID string) (addr string, ok bool)
-	// Network defaults to TCP.
 	Network Network
-	Logger  hclog.Logger
-	// Observe, when set, is told the outcome of every call.
+	Logger  hclog.Logger // nil: none
+	// Observe is told the outcome of every call.
 	Observe func(code model.Code)
 }
 
@@ -125,14 +124,8 @@ func (o *Options) validate() error {
 	if len(o.ServerID) > MaxServerID {
 		return fmt.Errorf("transport: server id %q is longer than %d bytes", o.ServerID, MaxServerID)
 	}
-	if o.Network == nil {
-		o.Network = TCP{}
-	}
 	if o.Logger == nil {
 		o.Logger = hclog.NewNullLogger()
-	}
-	if o.Observe == nil {
-		o.Observe = func(model.Code) {}
 	}
 	return nil
 }
@@ -289,7 +282,7 @@ func (t *Transport) route(raw net.Conn) {
 		tc := tls.Server(c, cfg.server)
 		if err := tc.HandshakeContext(ctx); err != nil {
 			t.log.Warn("rejected a peer connection", "remote", c.RemoteAddr().String(), "err", err)
-			if t.o.Unproven != nil && overCertificates(err) {
+			if overCertificates(err) {
 				t.o.Unproven()
 			}
 			return
@@ -318,9 +311,7 @@ func (t *Transport) route(raw net.Conn) {
 		// that lost its disk must not be taken for what it was before.
 		if target != t.o.ServerID {
 			t.log.Debug("a peer asked for another server at this address", "group", group, "want", target, "have", t.o.ServerID)
-			if t.o.Misdirected != nil {
-				t.o.Misdirected(target, conn)
-			}
+			t.o.Misdirected(target, conn)
 			return
 		}
 	}
