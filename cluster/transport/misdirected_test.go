@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"io"
 	"net"
 	"testing"
 	"time"
@@ -20,7 +21,7 @@ func TestMisdirected(t *testing.T) {
 			server := b.open(t, "server", network("server"), func(o *Options) {
 				o.Misdirected = func(id string, c net.Conn) {
 					var said [5]byte
-					if err := readFull(c, said[:]); err != nil {
+					if _, err := io.ReadFull(c, said[:]); err != nil {
 						t.Error(err)
 					}
 					got <- id + " " + string(said[:])

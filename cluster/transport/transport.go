@@ -10,6 +10,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"net"
 	"net/http"
@@ -320,9 +321,9 @@ func (t *Transport) route(raw net.Conn) {
 
 // readPrefix reads what a connection is for: the kind, and for raft the name
 // of the group and the id of the server it is meant for, each after its length.
-func readPrefix(c net.Conn) (kind byte, group, target string, err error) {
+func readPrefix(c io.Reader) (kind byte, group, target string, err error) {
 	var b [1]byte
-	if err = readFull(c, b[:]); err != nil {
+	if _, err = io.ReadFull(c, b[:]); err != nil {
 		return 0, "", "", err
 	}
 	switch kind = b[0]; kind {
@@ -341,28 +342,17 @@ func readPrefix(c net.Conn) (kind byte, group, target string, err error) {
 	}
 }
 
-func readString(c net.Conn, limit int) (string, error) {
+func readString(c io.Reader, limit int) (string, error) {
 	var n [1]byte
-	if err := readFull(c, n[:]); err != nil {
+	if _, err := io.ReadFull(c, n[:]); err != nil {
 		return "", err
 	}
 	if int(n[0]) > limit {
 		return "", fmt.Errorf("%d bytes are over the limit of %d", n[0], limit)
 	}
 	b := make([]byte, n[0])
-	err := readFull(c, b)
+	_, err := io.ReadFull(c, b)
 	return string(b), err
-}
-
-// readFull is io.ReadFull without its io.ErrUnexpectedEOF.
-func readFull(c net.Conn, b []byte) error {
-	for n := 0; n < len(b); {
-		m, err := c.Read(b[n:])
-		if n += m; n < len(b) && err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // dial connects to addr and says what the connection is for.

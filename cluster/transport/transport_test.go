@@ -22,14 +22,6 @@ func prefix(group, target string) []byte {
 	return append(append(b, byte(len(target))), target...)
 }
 
-// reader is a net.Conn of bytes.
-type reader struct {
-	net.Conn
-	io.Reader
-}
-
-func (r reader) Read(b []byte) (int, error) { return r.Reader.Read(b) }
-
 func TestReadPrefix(t *testing.T) {
 	t.Parallel()
 	long := func(n int) string { return strings.Repeat("x", n) }
@@ -61,7 +53,7 @@ func TestReadPrefix(t *testing.T) {
 			if !c.bad {
 				r = bytes.NewReader(append(bytes.Clone(c.in), "rest"...))
 			}
-			kind, group, target, err := readPrefix(reader{Reader: r})
+			kind, group, target, err := readPrefix(r)
 			if (err != nil) != c.bad {
 				t.Fatalf("got %v", err)
 			}
@@ -84,7 +76,7 @@ func FuzzReadPrefix(f *testing.F) {
 	f.Add([]byte{kindRaft, 0, 129})
 	f.Fuzz(func(t *testing.T, in []byte) {
 		r := bytes.NewReader(in)
-		kind, group, target, err := readPrefix(reader{Reader: r})
+		kind, group, target, err := readPrefix(r)
 		if err != nil {
 			if kind != 0 || group != "" || target != "" {
 				t.Errorf("%d %q %q beside the error %v", kind, group, target, err)
