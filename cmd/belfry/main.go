@@ -17,6 +17,7 @@ import (
 	"example.com/belfry/cmd/internal/cli/cmdutil"
 	"example.com/belfry/cmd/internal/node"
 	"example.com/belfry/cmd/internal/node/datadir"
+	"example.com/belfry/cmd/internal/node/upkeep"
 )
 
 func main() {
@@ -44,7 +45,7 @@ func run() int {
 		NewNode:             newNode,
 		CheckBackup:         checkBackup,
 		Restore:             restore,
-		RequestAdminKey:     node.RequestAdminKey,
+		RequestAdminKey:     upkeep.RequestAdminKey,
 		CheckCertificates:   node.CheckCertificates,
 		CheckMachine:        node.CheckMachine,
 		ConfigurationSchema: node.ConfigurationSchema,
@@ -86,7 +87,7 @@ func newNode(o cmdutil.NodeOptions) (cmdutil.Node, error) {
 }
 
 func checkBackup(path string) (cmdutil.Contents, error) {
-	c, err := datadir.CheckBackup(path)
+	c, err := datadir.CheckBackup(context.Background(), path, os.TempDir())
 	return cmdutil.Contents(c), err
 }
 

@@ -8,7 +8,6 @@ import (
 	"example.com/belfry/api"
 	"example.com/belfry/cluster/nodetls"
 	"example.com/belfry/cmd/internal/node/lifecycle"
-	"example.com/belfry/cmd/internal/node/upkeep"
 	"example.com/belfry/config"
 )
 
@@ -34,11 +33,6 @@ func CheckCertificates(c config.Config) (warnings []string, err error) {
 	}
 	_, err = c.ProxyCredentials()
 	return warnings, errors.Join(append(errs, err)...)
-}
-
-// RequestAdminKey asks the node of a data directory for an admin key, see upkeep.RequestAdminKey.
-func RequestAdminKey(dataDir string) (key string, done func() bool, err error) {
-	return upkeep.RequestAdminKey(dataDir)
 }
 
 // ConfigurationSchema returns the JSON schema of configuration files.

@@ -33,7 +33,7 @@ func (n *Node) openBackups() error {
 	job := autobackup.Job{
 		Place: place, Keep: n.cfg.BackupKeep, Scratch: scratch, Spare: n.dataDir().Spare, Write: n.writeBackup, Now: n.cluster.Now, Logger: log,
 		Check: func(ctx context.Context, path, dir string) (time.Time, error) {
-			c, err := datadir.CheckBackupIn(ctx, path, dir)
+			c, err := datadir.CheckBackup(ctx, path, dir)
 			return c.Founded, err
 		},
 	}

@@ -231,13 +231,8 @@ func atEnd(r io.Reader) error {
 }
 
 // CheckBackup verifies a whole backup and describes its contents. It needs as much disk space for temporary files
-// as the backup has.
-func CheckBackup(path string) (Contents, error) {
-	return CheckBackupIn(context.Background(), path, os.TempDir())
-}
-
-// CheckBackupIn is CheckBackup with its temporary files in dir. It ends when ctx does.
-func CheckBackupIn(ctx context.Context, path, dir string) (Contents, error) {
+// in dir as the backup has, and ends when ctx does.
+func CheckBackup(ctx context.Context, path, dir string) (Contents, error) {
 	return readBackup(ctx, path, dir, nil)
 }
 
@@ -264,7 +259,7 @@ type configView interface {
 	Identity() fsm.Identity
 }
 
-// readBackup implements CheckBackupIn. If the backup is intact and see is not nil, it calls see with the backup's
+// readBackup implements CheckBackup. If the backup is intact and see is not nil, it calls see with the backup's
 // configuration.
 func readBackup(ctx context.Context, path, dir string, see func(model.WideView) error) (c Contents, err error) {
 	f, groups, err := openBackup(path)

@@ -50,7 +50,7 @@ func TestBackupEvents(t *testing.T) {
 	h := openHistory(t, rand.New(rand.NewPCG(3, 3)), filepath.Join(t.TempDir(), "live"), raftstore.LogBolt)
 	defer h.close()
 	path, whole := eventsBackup(t, h)
-	want, err := CheckBackup(path)
+	want, err := CheckBackup(t.Context(), path, t.TempDir())
 	if err != nil || want.Owed == 0 || want.EventsIndex == 0 || want.EventsIndex >= h.s.outboxes.Store(0).AppliedIndex() || want.ConfigIndex != h.s.config.AppliedIndex() {
 		t.Fatalf("it has %+v, %v", want, err)
 	}

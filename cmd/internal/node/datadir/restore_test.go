@@ -50,7 +50,7 @@ func TestRestore_identity(t *testing.T) {
 		if step.drill {
 			founded = id.RestoredAt
 		}
-		if c, err := CheckBackup(path); err != nil || c.Drill != step.drill || !c.Taken.Equal(taken) || !c.Founded.Equal(founded) {
+		if c, err := CheckBackup(t.Context(), path, t.TempDir()); err != nil || c.Drill != step.drill || !c.Taken.Equal(taken) || !c.Founded.Equal(founded) {
 			t.Errorf("%+v: its backup has %+v, %v", step, c, err)
 		}
 	}

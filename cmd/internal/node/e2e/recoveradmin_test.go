@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"example.com/belfry/cmd/internal/node"
 	"example.com/belfry/cmd/internal/node/nodetest"
+	"example.com/belfry/cmd/internal/node/upkeep"
 	"example.com/belfry/fsm/model"
 )
 
@@ -21,10 +21,10 @@ func TestRecoverAdmin(t *testing.T) {
 	c := nodetest.NewCluster(t, 2)
 	const adminRequestFile = "admin-key.request"
 	dir := c.Nodes[1].Config.DataDir
-	if _, _, err := node.RequestAdminKey(dir); err != nil { // replaced by the next one
+	if _, _, err := upkeep.RequestAdminKey(dir); err != nil { // replaced by the next one
 		t.Fatal(err)
 	}
-	key, answered, err := node.RequestAdminKey(dir)
+	key, answered, err := upkeep.RequestAdminKey(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,7 +51,7 @@ func TestRecoverAdmin(t *testing.T) {
 	if left, err := filepath.Glob(filepath.Join(dir, adminRequestFile+"*")); err != nil || len(left) > 0 {
 		t.Errorf("left behind: %v, %v", left, err)
 	}
-	if _, _, err := node.RequestAdminKey(t.TempDir()); err == nil || !strings.Contains(err.Error(), "is not the data directory of a node") {
+	if _, _, err := upkeep.RequestAdminKey(t.TempDir()); err == nil || !strings.Contains(err.Error(), "is not the data directory of a node") {
 		t.Errorf("asked in another directory: %v", err)
 	}
 }
@@ -66,7 +66,7 @@ func TestRecoverAdmin_disabledAccount(t *testing.T) {
 	c.Must(tn, http.MethodPost, "/accounts/1/accounts", map[string]any{"accountId": "ops"})
 	c.Must(tn, http.MethodPost, "/accounts/1/accounts/ops/keys", map[string]any{"scopes": []string{string(model.ScopeAdminAccounts)}})
 	c.Must(tn, http.MethodPut, "/accounts/1/accounts/default", map[string]any{"disabled": true})
-	key, answered, err := node.RequestAdminKey(tn.Config.DataDir)
+	key, answered, err := upkeep.RequestAdminKey(tn.Config.DataDir)
 	if err != nil {
 		t.Fatal(err)
 	}
