@@ -74,10 +74,19 @@ func readTimedRow(tx *bbolt.Tx, k []byte) (at time.Time, rest []byte) {
 	return time.UnixMilli(int64(readUint(row[:8]))).UTC(), row[8:] //nolint:gosec // timedRow converted it from an int64
 }
 
+// BackupView is the configuration in a backup, with what that says about itself.
+type BackupView interface {
+	model.WideView
+	FeatureLevel() uint64
+	HasAuthority() bool
+	Taken() time.Time
+	Identity() Identity
+}
+
 // ReadBackup reads a backup to its end and returns its index. It needs as much room in dir as
 // the backup has. The error of one that is damaged, cut short or of another version says so. If
 // it is whole, see is called with its contents, unless it is nil.
-func ReadBackup(r io.Reader, dir string, see func(model.View) error) (index uint64, err error) {
+func ReadBackup(r io.Reader, dir string, see func(BackupView) error) (index uint64, err error) {
 	tmp, err := os.MkdirTemp(dir, "backup-*")
 	if err != nil {
 		return 0, fmt.Errorf("check the backup: %w", err)

@@ -30,7 +30,7 @@ func TestStore_backup(t *testing.T) {
 		t.Errorf("checked: %d, %v", got, err)
 	}
 	seen := errors.New("seen")
-	if _, err := ReadBackup(bytes.NewReader(b.Bytes()), dir, func(v model.View) error {
+	if _, err := ReadBackup(bytes.NewReader(b.Bytes()), dir, func(v BackupView) error {
 		if _, ok := v.Account("a"); !ok || v.Index() != index {
 			t.Errorf("the account is there: %t, at index %d", ok, v.Index())
 		}

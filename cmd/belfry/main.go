@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/term"
 
+	"example.com/belfry/cmd/internal/backup"
 	"example.com/belfry/cmd/internal/cli"
 	"example.com/belfry/cmd/internal/cli/cmdutil"
 	"example.com/belfry/cmd/internal/node"
@@ -44,7 +45,7 @@ func run() int {
 	return cli.Run(ctx, cli.Options{
 		NewNode:             newNode,
 		CheckBackup:         checkBackup,
-		Restore:             restore,
+		Restore:             datadir.Restore,
 		RequestAdminKey:     upkeep.RequestAdminKey,
 		CheckCertificates:   node.CheckCertificates,
 		CheckMachine:        node.CheckMachine,
@@ -86,20 +87,11 @@ func newNode(o cmdutil.NodeOptions) (cmdutil.Node, error) {
 	return n, nil
 }
 
-func checkBackup(path string) (cmdutil.Contents, error) {
-	c, err := datadir.CheckBackup(context.Background(), path, os.TempDir())
-	return cmdutil.Contents(c), err
-}
-
-func restore(o cmdutil.RestoreOptions) (cmdutil.Contents, error) {
-	c, err := datadir.Restore(datadir.RestoreOptions{Backup: o.Backup, NodeID: o.NodeID, DataDir: o.DataDir, PeerAddress: o.PeerAddress, MasterKeyFile: o.MasterKeyFile, Drill: o.Drill})
-	return cmdutil.Contents(c), err
+func checkBackup(path string) (backup.Contents, error) {
+	return datadir.CheckBackup(context.Background(), path, os.TempDir())
 }
 
 func recoverNode(ctx context.Context, o cmdutil.RecoverOptions) (kept string, err error) {
-	r, err := datadir.Recover(ctx, datadir.RecoverOptions{
-		NodeID: o.NodeID, DataDir: o.DataDir, PeerAddress: o.PeerAddress,
-		Agree: func(c datadir.Contents) error { return o.Agree(cmdutil.Contents(c)) },
-	})
+	r, err := datadir.Recover(ctx, datadir.RecoverOptions{NodeID: o.NodeID, DataDir: o.DataDir, PeerAddress: o.PeerAddress, Agree: o.Agree})
 	return r.Kept, err
 }

@@ -1,5 +1,6 @@
 // Package backup stores backups in a file, a folder or an S3 bucket, and finds them again.
-// The command line and the nodes' schedule share it. It does not know what a backup holds.
+// The command line and the nodes' schedule share it, and the types in which they speak of a restore.
+// It does not read what a backup holds.
 package backup
 
 import (

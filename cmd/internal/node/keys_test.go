@@ -16,6 +16,7 @@ import (
 
 	"example.com/belfry/api"
 	"example.com/belfry/api/client"
+	"example.com/belfry/cmd/internal/backup"
 	"example.com/belfry/cmd/internal/node"
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/cmd/internal/node/nodetest"
@@ -156,7 +157,7 @@ func TestKeys_wrongFileAtStart(t *testing.T) {
 	c.WaitVoters(1)
 
 	cfg.NodeID, cfg.DataDir, cfg.APIAddr, cfg.PeerAddr = "m1", filepath.Join(c.Root, "m1"), "127.0.0.1:0", dispatchtest.ReserveAddress(t)
-	o := datadir.RestoreOptions{Backup: file, NodeID: cfg.NodeID, DataDir: cfg.DataDir, PeerAddress: cfg.PeerAddr, MasterKeyFile: wrong}
+	o := backup.RestoreOptions{Backup: file, NodeID: cfg.NodeID, DataDir: cfg.DataDir, PeerAddress: cfg.PeerAddr, MasterKeyFile: wrong}
 	if _, err := datadir.Restore(o); err == nil || !strings.Contains(err.Error(), "--master-key-file "+wrong+" does not match the backup") {
 		t.Errorf("restored with %v", err)
 	} else if _, err := os.Stat(cfg.DataDir); !os.IsNotExist(err) {

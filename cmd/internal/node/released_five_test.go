@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/belfry/cmd/internal/backup"
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/cmd/internal/signature"
@@ -59,7 +60,7 @@ func TestReleased_fifthNode(t *testing.T) {
 			cfg.DeadLetterAge = 365 * 24 * time.Hour // as in the released node; it is the limit
 			if from == "backup" {
 				cfg.MasterKeyFile, cfg.DataDir = filepath.Join(cfg.DataDir, seal.RingFile), filepath.Join(t.TempDir(), "n1")
-				got, err := datadir.Restore(datadir.RestoreOptions{
+				got, err := datadir.Restore(backup.RestoreOptions{
 					Backup: filepath.Join(fifthFolder, "backup.belfry"), NodeID: "n1", DataDir: cfg.DataDir, PeerAddress: cfg.PeerAddr, MasterKeyFile: cfg.MasterKeyFile,
 				})
 				if err != nil || got.Owed != 109 || got.Level != model.LevelFive {

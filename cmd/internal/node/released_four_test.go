@@ -148,7 +148,7 @@ func restoreFourth(t *testing.T, cfg *config.Config) {
 	defer place.Close()
 	cfg.MasterKeyFile, cfg.DataDir = filepath.Join(cfg.DataDir, seal.RingFile), filepath.Join(t.TempDir(), "n1")
 	_, err = place.Read(t.Context(), nil, func(path string) error {
-		got, err := datadir.Restore(datadir.RestoreOptions{Backup: path, NodeID: "n1", DataDir: cfg.DataDir, PeerAddress: cfg.PeerAddr, MasterKeyFile: cfg.MasterKeyFile})
+		got, err := datadir.Restore(backup.RestoreOptions{Backup: path, NodeID: "n1", DataDir: cfg.DataDir, PeerAddress: cfg.PeerAddr, MasterKeyFile: cfg.MasterKeyFile})
 		if got.Owed != 5 || got.Level != model.LevelFour {
 			t.Errorf("restored %+v", got)
 		}

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/belfry/cmd/internal/backup"
 	"example.com/belfry/cmd/internal/node"
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/cmd/internal/node/nodetest"
@@ -148,7 +149,7 @@ func TestReleased_node(t *testing.T) {
 func TestReleased_backup(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "n1")
-	c, err := datadir.Restore(datadir.RestoreOptions{
+	c, err := datadir.Restore(backup.RestoreOptions{
 		Backup: filepath.Join(releasedFolder, "backup.belfry"), NodeID: "n1", DataDir: dir, PeerAddress: "127.0.0.1:1",
 	})
 	if err != nil || c.ConfigIndex == 0 || c.EventsIndex > 0 {

@@ -15,6 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/hashicorp/go-hclog"
 
+	"example.com/belfry/cmd/internal/backup"
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/config"
@@ -163,7 +164,7 @@ func TestReleased_thirdNode(t *testing.T) {
 			cfg := releasedSettings(t, thirdFolder)
 			if from == "backup" {
 				cfg.MasterKeyFile, cfg.DataDir = filepath.Join(cfg.DataDir, seal.RingFile), filepath.Join(t.TempDir(), "n1")
-				got, err := datadir.Restore(datadir.RestoreOptions{
+				got, err := datadir.Restore(backup.RestoreOptions{
 					Backup: filepath.Join(thirdFolder, "backup.belfry"), NodeID: "n1", DataDir: cfg.DataDir, PeerAddress: cfg.PeerAddr, MasterKeyFile: cfg.MasterKeyFile,
 				})
 				if err != nil || got.Owed != 8 || got.Level != model.LevelThree {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/belfry/cmd/internal/backup"
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/config"
@@ -73,7 +74,7 @@ func TestReleased_secondNode(t *testing.T) {
 			cfg.APIAddr, cfg.PeerAddr = dispatchtest.ReserveAddress(t), dispatchtest.ReserveAddress(t)
 			if from == "backup" {
 				cfg.MasterKeyFile, cfg.DataDir = filepath.Join(cfg.DataDir, seal.RingFile), filepath.Join(t.TempDir(), "n1")
-				got, err := datadir.Restore(datadir.RestoreOptions{
+				got, err := datadir.Restore(backup.RestoreOptions{
 					Backup: filepath.Join(secondFolder, "backup.belfry"), NodeID: "n1", DataDir: cfg.DataDir, PeerAddress: "127.0.0.1:1", MasterKeyFile: cfg.MasterKeyFile,
 				})
 				if err != nil || got.Owed != 40 || got.DeadLetters != 32 || got.Level != model.LevelTwo {

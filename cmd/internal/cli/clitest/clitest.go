@@ -13,6 +13,7 @@ import (
 	"sync"
 	"testing"
 
+	"example.com/belfry/cmd/internal/backup"
 	"example.com/belfry/cmd/internal/cli"
 	"example.com/belfry/cmd/internal/cli/cmdutil"
 	"example.com/belfry/config"
@@ -51,15 +52,15 @@ func Run(tb testing.TB, stdin string, environ []string, args ...string) Result {
 	var out, errOut Buffer
 	code := cli.Run(tb.Context(), cli.Options{
 		NewNode: func(cmdutil.NodeOptions) (cmdutil.Node, error) { return nil, errors.New("no node is expected here") },
-		CheckBackup: func(path string) (cmdutil.Contents, error) {
+		CheckBackup: func(path string) (backup.Contents, error) {
 			b, err := os.ReadFile(path) //nolint:gosec // the test names the file
 			if string(b) == "with events" {
-				return cmdutil.Contents{ConfigIndex: 7, EventsIndex: 50, Owed: 12, DeadLetters: 3}, nil
+				return backup.Contents{ConfigIndex: 7, EventsIndex: 50, Owed: 12, DeadLetters: 3}, nil
 			}
 			if err == nil && string(b) != "whole" {
 				err = errors.New("it is truncated")
 			}
-			return cmdutil.Contents{ConfigIndex: 7}, err
+			return backup.Contents{ConfigIndex: 7}, err
 		},
 		CheckCertificates: func(c config.Config) ([]string, error) {
 			switch c.PeerTLSCert {
@@ -71,17 +72,17 @@ func Run(tb testing.TB, stdin string, environ []string, args ...string) Result {
 			return nil, nil
 		},
 		CheckMachine: func(context.Context, config.Config) ([]string, error) { return nil, nil },
-		Restore: func(r cmdutil.RestoreOptions) (cmdutil.Contents, error) {
+		Restore: func(r backup.RestoreOptions) (backup.Contents, error) {
 			if r.DataDir == "tls" {
-				return cmdutil.Contents{AutoTLS: true}, nil
+				return backup.Contents{AutoTLS: true}, nil
 			}
 			if r.DataDir == "full" {
-				return cmdutil.Contents{}, errors.New("--data-dir full is not empty")
+				return backup.Contents{}, errors.New("--data-dir full is not empty")
 			}
-			if want := (cmdutil.RestoreOptions{Backup: "b", NodeID: "n1", DataDir: "d", PeerAddress: "h:1"}); r != want {
+			if want := (backup.RestoreOptions{Backup: "b", NodeID: "n1", DataDir: "d", PeerAddress: "h:1"}); r != want {
 				tb.Errorf("restore %+v, want %+v", r, want)
 			}
-			return cmdutil.Contents{ConfigIndex: 7}, nil
+			return backup.Contents{ConfigIndex: 7}, nil
 		},
 		RequestAdminKey: func(dir string) (string, func() bool, error) {
 			if dir == "none" {

@@ -12,6 +12,7 @@ import (
 	"runtime/debug"
 	"strings"
 
+	"example.com/belfry/cmd/internal/backup"
 	"example.com/belfry/config"
 )
 
@@ -23,7 +24,7 @@ type Options struct {
 	// ConfigurationSchema is the JSON schema of configuration files.
 	ConfigurationSchema func() ([]byte, error)
 	// CheckBackup reads a backup to its end and says what it has.
-	CheckBackup func(path string) (Contents, error)
+	CheckBackup func(path string) (backup.Contents, error)
 	// CheckCertificates reads the certificates that a configuration names. Its
 	// warnings are no reason not to use it.
 	CheckCertificates func(config.Config) (warnings []string, err error)
@@ -31,7 +32,7 @@ type Options struct {
 	// and changes nothing.
 	CheckMachine func(context.Context, config.Config) (warnings []string, err error)
 	// Restore makes a data directory of a backup.
-	Restore func(RestoreOptions) (Contents, error)
+	Restore func(backup.RestoreOptions) (backup.Contents, error)
 	// RequestAdminKey asks the node of a data directory for an admin key, and
 	// returns the key with a function that tells whether the node has made it.
 	RequestAdminKey func(dataDir string) (key string, answered func() bool, err error)

@@ -64,7 +64,7 @@ func saveCommand(o *cmdutil.Options) *cobra.Command {
 			if !events {
 				download = c.BackupWithoutEvents
 			}
-			var contents cmdutil.Contents
+			var contents backup.Contents
 			where, err := place.Save(cmd.Context(), backup.Source{
 				Write: func(w io.Writer) error {
 					ctx, cancel := context.WithTimeout(cmd.Context(), backupTime)
@@ -94,7 +94,7 @@ func saveCommand(o *cmdutil.Options) *cobra.Command {
 
 // readBackup calls use with the path of a local file that holds the backup at location. It returns which
 // backup was found there, and the contents that use has read.
-func readBackup(ctx context.Context, o *cmdutil.Options, setting, location string, use func(path string) (cmdutil.Contents, error)) (found backup.Found, c cmdutil.Contents, err error) {
+func readBackup(ctx context.Context, o *cmdutil.Options, setting, location string, use func(path string) (backup.Contents, error)) (found backup.Found, c backup.Contents, err error) {
 	place, err := backup.Open(setting, location)
 	if err != nil {
 		return found, c, cmdutil.Usagef("%v", err)
@@ -117,7 +117,7 @@ func readBackup(ctx context.Context, o *cmdutil.Options, setting, location strin
 
 // describeBackup returns lines that say when a backup was taken and whether it is of a drill, so that the
 // operator can tell whether it is the right one.
-func describeBackup(found backup.Found, c cmdutil.Contents, now time.Time) string {
+func describeBackup(found backup.Found, c backup.Contents, now time.Time) string {
 	text := "the backup does not say when it was taken"
 	if !c.Taken.IsZero() {
 		text = "the backup was taken at " + timeAndAge(c.Taken, now)
@@ -150,7 +150,7 @@ func checkCommand(o *cmdutil.Options) *cobra.Command {
 		Example: cmdutil.Examples("belfry backup verify belfry.backup", "belfry backup verify s3://my-bucket/belfry/"),
 		Args:    cmdutil.ExactArgs(1, "one file name"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			found, c, err := readBackup(cmd.Context(), o, "the backup", args[0], func(path string) (cmdutil.Contents, error) {
+			found, c, err := readBackup(cmd.Context(), o, "the backup", args[0], func(path string) (backup.Contents, error) {
 				c, err := o.CheckBackup(path)
 				if err != nil {
 					return c, fmt.Errorf("%s: %w", path, err)
@@ -167,7 +167,7 @@ func checkCommand(o *cmdutil.Options) *cobra.Command {
 }
 
 func restoreCommand(o *cmdutil.Options) *cobra.Command {
-	var r cmdutil.RestoreOptions
+	var r backup.RestoreOptions
 	var yes bool
 	cmd := &cobra.Command{
 		Use:   "restore",
@@ -192,7 +192,7 @@ func restoreCommand(o *cmdutil.Options) *cobra.Command {
 					return err
 				}
 			}
-			found, c, err := readBackup(cmd.Context(), o, "--file", r.Backup, func(path string) (cmdutil.Contents, error) {
+			found, c, err := readBackup(cmd.Context(), o, "--file", r.Backup, func(path string) (backup.Contents, error) {
 				local := r
 				local.Backup = path
 				return o.Restore(local)

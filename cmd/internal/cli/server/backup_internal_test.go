@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"example.com/belfry/cmd/internal/backup"
-	"example.com/belfry/cmd/internal/cli/cmdutil"
 )
 
 // A copy of a backup is as old as the backup.
@@ -16,7 +15,7 @@ func TestBackup_age(t *testing.T) {
 		47 * time.Hour: "47h0m0s ago", 48 * time.Hour: "2 days ago", -time.Minute: "1m0s in the future",
 	} {
 		now := taken.Add(age)
-		if got := describeBackup(backup.Found{Stored: now}, cmdutil.Contents{Taken: taken}, now); got != "the backup was taken at 2026-01-31T02:00:00Z ("+want+")" {
+		if got := describeBackup(backup.Found{Stored: now}, backup.Contents{Taken: taken}, now); got != "the backup was taken at 2026-01-31T02:00:00Z ("+want+")" {
 			t.Errorf("after %s: %s", age, got)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/belfry/cmd/internal/backup"
 	"example.com/belfry/cmd/internal/cli"
 	"example.com/belfry/cmd/internal/cli/clitest"
 	"example.com/belfry/cmd/internal/cli/cmdutil"
@@ -92,9 +93,9 @@ func TestBackup_restoreAsks(t *testing.T) {
 		{"--yes", "", false, true},
 	} {
 		restored := false
-		o := cli.Options{Terminal: true, Stdin: strings.NewReader(c.typed), Restore: func(cmdutil.RestoreOptions) (cmdutil.Contents, error) {
+		o := cli.Options{Terminal: true, Stdin: strings.NewReader(c.typed), Restore: func(backup.RestoreOptions) (backup.Contents, error) {
 			restored = true
-			return cmdutil.Contents{}, nil
+			return backup.Contents{}, nil
 		}}
 		got := clitest.RunIn(t, "", o, strings.Fields("backup restore --file b --node-id n1 --peer-addr h:1 --data-dir d "+c.flag)...)
 		if restored != c.restores || (got.Code == cli.ExitOK) != c.restores || strings.Contains(got.Err, "stopped for good?") != c.asks {

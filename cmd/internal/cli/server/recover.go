@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"example.com/belfry/cmd/internal/backup"
 	"example.com/belfry/cmd/internal/cli/cmdutil"
 )
 
@@ -40,7 +41,7 @@ func recoverCommand(o *cmdutil.Options) *cobra.Command {
 			if !yes && !o.Terminal {
 				return cmdutil.Usagef("cannot prompt for confirmation without a terminal: stop the other nodes and move their data directories aside, then use --yes")
 			}
-			r.Agree = func(c cmdutil.Contents) error {
+			r.Agree = func(c backup.Contents) error {
 				if err := tellContents(o, r.NodeID, c); err != nil || yes {
 					return err
 				}
@@ -64,7 +65,7 @@ func recoverCommand(o *cmdutil.Options) *cobra.Command {
 	return cmd
 }
 
-func tellContents(o *cmdutil.Options, id string, c cmdutil.Contents) error {
+func tellContents(o *cmdutil.Options, id string, c backup.Contents) error {
 	_, err := fmt.Fprintf(o.Stdout, "%s has %s.\n", id, c)
 	if err == nil && c.RefersTo > c.ConfigIndex {
 		_, err = fmt.Fprintln(o.Stdout, "Pending deliveries to webhooks created by the missing changes are dropped.")

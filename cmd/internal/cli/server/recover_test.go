@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/belfry/cmd/internal/backup"
 	"example.com/belfry/cmd/internal/cli"
 	"example.com/belfry/cmd/internal/cli/clitest"
 	"example.com/belfry/cmd/internal/cli/cmdutil"
@@ -13,7 +14,7 @@ import (
 )
 
 // recoverWith runs the command on a node that has some events.
-func recoverWith(t *testing.T, stdin string, terminal bool, c cmdutil.Contents, args ...string) clitest.Result {
+func recoverWith(t *testing.T, stdin string, terminal bool, c backup.Contents, args ...string) clitest.Result {
 	t.Helper()
 	var out, errOut clitest.Buffer
 	code := cli.Run(t.Context(), cli.Options{
@@ -31,7 +32,7 @@ func recoverWith(t *testing.T, stdin string, terminal bool, c cmdutil.Contents, 
 func TestRecover(t *testing.T) {
 	t.Parallel()
 	all := []string{"--node-id", "n3", "--data-dir", "d", "--peer-addr", "h:1"}
-	c := cmdutil.Contents{ConfigIndex: 70, EventsIndex: 500, Owed: 12, DeadLetters: 3, RefersTo: 70}
+	c := backup.Contents{ConfigIndex: 70, EventsIndex: 500, Owed: 12, DeadLetters: 3, RefersTo: 70}
 	const has = "n3 has the configuration after entry 70 and the events after entry 500 (12 deliveries pending, 3 dead letters).\n"
 	const done = "--join h:1. The old files are in d/kept: delete them when the new cluster works.\n"
 	got := recoverWith(t, "", false, c, append(all, "--yes")...)

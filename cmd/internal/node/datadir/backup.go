@@ -13,6 +13,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"example.com/belfry/cmd/internal/backup"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/model"
@@ -232,7 +233,7 @@ func atEnd(r io.Reader) error {
 
 // CheckBackup verifies a whole backup and describes its contents. It needs as much disk space for temporary files
 // in dir as the backup has, and ends when ctx does.
-func CheckBackup(ctx context.Context, path, dir string) (Contents, error) {
+func CheckBackup(ctx context.Context, path, dir string) (backup.Contents, error) {
 	return readBackup(ctx, path, dir, nil)
 }
 
@@ -250,40 +251,27 @@ func (c contextReader) Read(b []byte) (int, error) {
 	return c.r.Read(b)
 }
 
-// configView is the view that fsm gives of a backup.
-type configView interface {
-	model.WideView
-	FeatureLevel() uint64
-	HasAuthority() bool
-	Taken() time.Time
-	Identity() fsm.Identity
-}
-
 // readBackup implements CheckBackup. If the backup is intact and see is not nil, it calls see with the backup's
 // configuration.
-func readBackup(ctx context.Context, path, dir string, see func(model.WideView) error) (c Contents, err error) {
+func readBackup(ctx context.Context, path, dir string, see func(model.WideView) error) (c backup.Contents, err error) {
 	f, groups, err := openBackup(path)
 	if err != nil {
 		return c, err
 	}
-	look := func(v model.View) error {
-		wide, ok := v.(configView)
-		if !ok {
-			return fmt.Errorf("check the backup: a %T does not tell its feature level and event groups", v)
-		}
-		c.Level = wide.FeatureLevel()
-		if groups > wide.EventGroups().Count() {
+	look := func(v fsm.BackupView) error {
+		c.Level = v.FeatureLevel()
+		if groups > v.EventGroups().Count() {
 			return errPart
 		}
 		first, _ := v.Account(model.DefaultAccount) // as old as the cluster
-		c.Founded, c.Taken, c.AutoTLS = first.CreatedAt, wide.Taken(), wide.HasAuthority()
-		if id := wide.Identity(); id.Drill { // its backups must not pass for the newest of the original
+		c.Founded, c.Taken, c.AutoTLS = first.CreatedAt, v.Taken(), v.HasAuthority()
+		if id := v.Identity(); id.Drill { // its backups must not pass for the newest of the original
 			c.Founded, c.Drill = id.RestoredAt, true
 		}
 		if see == nil {
 			return nil
 		}
-		return see(wide)
+		return see(v)
 	}
 	again := "try again"
 	if dir == os.TempDir() {
@@ -314,7 +302,7 @@ func readBackup(ctx context.Context, path, dir string, see func(model.WideView) 
 
 // checkEvents restores the events of a group below dir, adds them to c and deletes them again.
 // So only one group is in memory at a time.
-func checkEvents(r io.ReadCloser, dir string, group int, c *Contents) (err error) {
+func checkEvents(r io.ReadCloser, dir string, group int, c *backup.Contents) (err error) {
 	tmp, err := os.MkdirTemp(dir, "backup-*")
 	if err != nil {
 		return fmt.Errorf("check the backup: %w", err)
@@ -328,5 +316,5 @@ func checkEvents(r io.ReadCloser, dir string, group int, c *Contents) (err error
 	if err := store.Restore(r); err != nil {
 		return err
 	}
-	return c.count(group, store)
+	return count(c, group, store)
 }

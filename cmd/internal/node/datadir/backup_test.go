@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"example.com/belfry/cluster/raftstore"
+	"example.com/belfry/cmd/internal/backup"
 	"example.com/belfry/fsm"
 )
 
@@ -73,7 +74,7 @@ func TestBackupEvents(t *testing.T) {
 			t.Fatal(err)
 		}
 		dir := filepath.Join(t.TempDir(), "data")
-		if c, err := Restore(RestoreOptions{Backup: file, NodeID: "n1", DataDir: dir, PeerAddress: "127.0.0.1:1"}); err == nil {
+		if c, err := Restore(backup.RestoreOptions{Backup: file, NodeID: "n1", DataDir: dir, PeerAddress: "127.0.0.1:1"}); err == nil {
 			t.Errorf("%s: restored %+v", name, c)
 		}
 		if _, err := os.Stat(dir); err == nil {
@@ -82,7 +83,7 @@ func TestBackupEvents(t *testing.T) {
 	}
 
 	dir := filepath.Join(t.TempDir(), "data")
-	if got, err := Restore(RestoreOptions{Backup: path, NodeID: "n1", DataDir: dir, PeerAddress: "127.0.0.1:1"}); err != nil || got != want {
+	if got, err := Restore(backup.RestoreOptions{Backup: path, NodeID: "n1", DataDir: dir, PeerAddress: "127.0.0.1:1"}); err != nil || got != want {
 		t.Fatalf("restored %+v, %v, want %+v", got, err, want)
 	}
 	old, err := restoreStates(bytes.NewReader(whole[len(backupHead):]), 1, t.TempDir())
@@ -172,11 +173,11 @@ func TestRestore_refused(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
 	file := filepath.Join(t.TempDir(), "file")
 	replace(t, "", file, strings.Repeat("x", 1000))
-	for name, o := range map[string]RestoreOptions{
+	for name, o := range map[string]backup.RestoreOptions{
 		"no backup": {Backup: file, NodeID: "n1", DataDir: dir, PeerAddress: "127.0.0.1:1"},
 		"no file":   {Backup: file + "x", NodeID: "n1", DataDir: dir, PeerAddress: "127.0.0.1:1"},
 	} {
-		if had, err := Restore(o); err == nil || had != (Contents{}) {
+		if had, err := Restore(o); err == nil || had != (backup.Contents{}) {
 			t.Errorf("%s: restored %+v", name, had)
 		}
 		if _, err := os.Stat(dir); err == nil {

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"example.com/belfry/cluster/raftstore"
+	"example.com/belfry/cmd/internal/backup"
 	"example.com/belfry/fsm/seal"
 )
 
@@ -40,8 +41,8 @@ func copyDir(tb testing.TB, dir string) string {
 var errAsked = errors.New("only asked")
 
 // look tells what a data directory has, without a change.
-func look(ctx context.Context, dir string) (c Contents, err error) {
-	_, err = Recover(ctx, RecoverOptions{NodeID: "n1", DataDir: dir, PeerAddress: "127.0.0.1:1", Agree: func(have Contents) error {
+func look(ctx context.Context, dir string) (c backup.Contents, err error) {
+	_, err = Recover(ctx, RecoverOptions{NodeID: "n1", DataDir: dir, PeerAddress: "127.0.0.1:1", Agree: func(have backup.Contents) error {
 		c = have
 		return errAsked
 	}})
@@ -123,7 +124,7 @@ func TestRecover_refused(t *testing.T) {
 		"any host":      {func(o *RecoverOptions) { o.PeerAddress = "0.0.0.0:8700" }, "is not an address that other nodes can dial"},
 		"no port":       {func(o *RecoverOptions) { o.PeerAddress = "n1" }, "must be HOST:PORT"},
 		"port 0":        {func(o *RecoverOptions) { o.PeerAddress = "n1:0" }, "is not an address that other nodes can dial"},
-		"not agreed":    {func(o *RecoverOptions) { o.Agree = func(Contents) error { return errAsked } }, errAsked.Error()},
+		"not agreed":    {func(o *RecoverOptions) { o.Agree = func(backup.Contents) error { return errAsked } }, errAsked.Error()},
 		"removed":       {func(o *RecoverOptions) { replace(t, o.DataDir, "removed", "") }, "was removed from the cluster"},
 		"no member":     {func(o *RecoverOptions) { replace(t, o.DataDir, incarnationName, "0123456789abcdef 2de12d44\n") }, "incarnation is damaged"},
 		"no raft group": {func(o *RecoverOptions) { remove(t, o.DataDir, "raft") }, "does not belong to a cluster"},

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"example.com/belfry/cluster"
+	"example.com/belfry/cmd/internal/backup"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/job"
@@ -38,32 +39,6 @@ const (
 	GroupConfig = "config"
 	GroupEvents = "events-0"
 )
-
-// Contents says what a backup has, or a data directory that was made of another
-// cluster's state.
-type Contents struct {
-	// ConfigIndex is the last entry of the configuration, and EventsIndex that of
-	// the first event group; 0: there are no events in it.
-	ConfigIndex uint64 `json:"configIndex"`
-	EventsIndex uint64 `json:"eventsIndex"`
-	Owed        int    `json:"owed"` // deliveries
-	DeadLetters int    `json:"deadLetters"`
-	// RefersTo is the newest configuration that an event was matched at. When it is
-	// above ConfigIndex, changes before it are missing.
-	RefersTo uint64 `json:"refersTo"`
-	// MissingGroups is how many event groups a recovered node had received nothing of.
-	MissingGroups int `json:"missingGroups,omitempty"`
-	// Level is the feature level that a backup needs.
-	Level uint64 `json:"level,omitempty"`
-	// Founded is when the cluster of a backup was created. A restore keeps it, except as a drill.
-	Founded time.Time `json:"founded,omitzero"`
-	// Taken is when a backup was taken. It is zero for backups of older versions.
-	Taken time.Time `json:"taken,omitzero"`
-	// Drill reports that a backup was taken of a drill cluster.
-	Drill bool `json:"drill,omitempty"`
-	// AutoTLS says that a backup has the certificate authority of --auto-tls.
-	AutoTLS bool `json:"autoTls,omitempty"`
-}
 
 // states are the state machines of a node that does not run.
 type states struct {
@@ -118,10 +93,10 @@ func (s states) missedGroups(h fsm.Header, seed cluster.SeedOptions) (missed []f
 func (s states) close() error { return errors.Join(s.outboxes.Close(), s.config.Close()) }
 
 // contents reads what the states hold.
-func (s states) contents() (Contents, error) {
-	c := Contents{ConfigIndex: s.config.AppliedIndex()}
+func (s states) contents() (backup.Contents, error) {
+	c := backup.Contents{ConfigIndex: s.config.AppliedIndex()}
 	for g, store := range s.outboxes.Stores() {
-		if err := c.count(g, store); err != nil {
+		if err := count(&c, g, store); err != nil {
 			return c, err
 		}
 	}
@@ -129,7 +104,7 @@ func (s states) contents() (Contents, error) {
 }
 
 // count adds the events of a group.
-func (c *Contents) count(group int, store *outbox.Store) error {
+func count(c *backup.Contents, group int, store *outbox.Store) error {
 	if group == 0 {
 		c.EventsIndex = store.AppliedIndex()
 	}

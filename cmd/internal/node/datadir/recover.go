@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.com/belfry/cluster"
+	"example.com/belfry/cmd/internal/backup"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch/boltfile"
 	"example.com/belfry/fsm/datafile"
@@ -41,7 +42,7 @@ type RecoverOptions struct {
 	NodeID, DataDir, PeerAddress string
 	// Agree is asked before anything of the old data directory changes, and told
 	// what the node holds. Its error ends the recovery. nil: it agrees.
-	Agree func(Contents) error
+	Agree func(backup.Contents) error
 	Now   func() time.Time // nil: time.Now
 
 	moved func() error // after each step of the exchange, for tests
@@ -49,7 +50,7 @@ type RecoverOptions struct {
 
 // Recovered says what became of a recovery.
 type Recovered struct {
-	Contents
+	backup.Contents
 
 	// Kept is the directory with the files of the old cluster.
 	Kept string `json:"kept"`
@@ -112,7 +113,7 @@ func Recover(ctx context.Context, o RecoverOptions) (r Recovered, err error) {
 }
 
 // build makes the new data directory and says what the old one had.
-func (o *RecoverOptions) build(ctx context.Context, dir string) (c Contents, err error) {
+func (o *RecoverOptions) build(ctx context.Context, dir string) (c backup.Contents, err error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return c, err
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"example.com/belfry/cluster"
+	"example.com/belfry/cmd/internal/backup"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/history"
 	"example.com/belfry/fsm"
@@ -23,24 +24,11 @@ import (
 // lostAndFound is the directory that a new file system has in its root.
 const lostAndFound = "lost+found"
 
-// RestoreOptions say what becomes of a backup: the first node of a new cluster.
-type RestoreOptions struct {
-	// Backup is the file.
-	Backup string
-	// NodeID, DataDir and PeerAddress are those that the node will be started
-	// with; the address is the one that other nodes dial.
-	NodeID, DataDir, PeerAddress string
-	// MasterKeyFile, unless it is empty, must open the secrets of the backup.
-	MasterKeyFile string
-	// Drill restores a drill: a cluster that sends nothing. The backup of a drill is always restored as a drill.
-	Drill bool
-}
-
 // Restore makes an empty data directory one of the first node of a new cluster
 // that has what is in a backup. The backup is checked first, and the directory is
 // left as it was when that fails. Without events in it, the node must be started
 // with --bootstrap, which makes their raft group.
-func Restore(o RestoreOptions) (c Contents, err error) {
+func Restore(o backup.RestoreOptions) (c backup.Contents, err error) {
 	var keys *seal.Ring
 	if o.MasterKeyFile != "" {
 		if keys, err = seal.LoadRing(o.MasterKeyFile); err != nil {
@@ -58,32 +46,32 @@ func Restore(o RestoreOptions) (c Contents, err error) {
 		}
 		return nil
 	}); err != nil {
-		return Contents{}, fmt.Errorf("%s: %w", o.Backup, err)
+		return backup.Contents{}, fmt.Errorf("%s: %w", o.Backup, err)
 	}
 	switch entries, err := os.ReadDir(o.DataDir); {
 	case errors.Is(err, fs.ErrNotExist):
 	case err != nil:
-		return Contents{}, fmt.Errorf("--data-dir: %w", err)
+		return backup.Contents{}, fmt.Errorf("--data-dir: %w", err)
 	default:
 		for _, e := range entries {
 			if e.Name() != seal.RingFile && e.Name() != lostAndFound {
-				return Contents{}, fmt.Errorf("--data-dir %s is not empty: a backup is restored to a new node only", o.DataDir)
+				return backup.Contents{}, fmt.Errorf("--data-dir %s is not empty: a backup is restored to a new node only", o.DataDir)
 			}
 		}
 	}
 	if err := os.MkdirAll(o.DataDir, 0o700); err != nil {
-		return Contents{}, fmt.Errorf("--data-dir: %w", err)
+		return backup.Contents{}, fmt.Errorf("--data-dir: %w", err)
 	}
 	seed := cluster.SeedOptions{NodeID: o.NodeID, DataDir: o.DataDir, PeerAddress: o.PeerAddress}
-	if err := errors.Join(o.fill(seed, c, several), o.noteNoHistory()); err != nil {
+	if err := errors.Join(fillRestored(o, seed, c, several), noteNoHistory(o)); err != nil {
 		err = fmt.Errorf("%w; before the next try, delete what this one has written to %s, which is all but %s", backupError{err}, o.DataDir, seal.RingFile)
-		return Contents{}, withRemedy(err, "--data-dir", o.DataDir, "try again")
+		return backup.Contents{}, withRemedy(err, "--data-dir", o.DataDir, "try again")
 	}
 	return c, nil
 }
 
 // noteNoHistory has answers about the time before the restore say that they are incomplete.
-func (o *RestoreOptions) noteNoHistory() error {
+func noteNoHistory(o backup.RestoreOptions) error {
 	for _, file := range []string{AttemptsFile, UnmatchedFile} {
 		l, err := history.Open(history.Options{Path: filepath.Join(o.DataDir, file)})
 		if err != nil {
@@ -108,9 +96,9 @@ func dataKeys(v model.View) iter.Seq2[string, model.Sealed] {
 	}
 }
 
-// fill makes the raft groups that the backup has. If its configuration has several
+// fillRestored makes the raft groups that the backup has. If its configuration has several
 // event groups, it makes them in any case: their founders were of the old cluster.
-func (o *RestoreOptions) fill(seed cluster.SeedOptions, c Contents, several bool) (err error) {
+func fillRestored(o backup.RestoreOptions, seed cluster.SeedOptions, c backup.Contents, several bool) (err error) {
 	f, groups, err := openBackup(o.Backup)
 	if err != nil {
 		return err

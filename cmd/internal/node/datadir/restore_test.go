@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.com/belfry/cluster/raftstore"
+	"example.com/belfry/cmd/internal/backup"
 	"example.com/belfry/fsm"
 )
 
@@ -25,7 +26,7 @@ func TestRestore_identity(t *testing.T) {
 		if err := os.Mkdir(filepath.Join(dir, lostAndFound), 0o700); err != nil {
 			t.Fatal(err)
 		}
-		before, err := Restore(RestoreOptions{Backup: path, NodeID: "n1", DataDir: dir, PeerAddress: "127.0.0.1:1", Drill: step.asked})
+		before, err := Restore(backup.RestoreOptions{Backup: path, NodeID: "n1", DataDir: dir, PeerAddress: "127.0.0.1:1", Drill: step.asked})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/belfry/cmd/internal/backup"
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/dispatch/dispatchtest"
@@ -75,14 +76,14 @@ func TestEventGroups(t *testing.T) {
 	}
 	whole()
 
-	restore := func(backup []byte) error {
+	restore := func(saved []byte) error {
 		c.Stop(c.Nodes[0])
 		cfg, file := n.Config, filepath.Join(t.TempDir(), "backup")
 		cfg.DataDir, cfg.MasterKeyFile = t.TempDir(), filepath.Join(n.Config.DataDir, seal.RingFile)
-		if err := os.WriteFile(file, backup, 0o600); err != nil {
+		if err := os.WriteFile(file, saved, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		_, err := datadir.Restore(datadir.RestoreOptions{Backup: file, NodeID: cfg.NodeID, DataDir: cfg.DataDir, PeerAddress: cfg.PeerAddr})
+		_, err := datadir.Restore(backup.RestoreOptions{Backup: file, NodeID: cfg.NodeID, DataDir: cfg.DataDir, PeerAddress: cfg.PeerAddr})
 		if err == nil {
 			c.Nodes[0] = c.Start(cfg)
 		}

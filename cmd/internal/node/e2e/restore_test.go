@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/cmd/internal/backup"
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/config"
@@ -47,11 +48,11 @@ func TestRestore(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(cfg.DataDir, seal.RingFile), key, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	had, err := datadir.Restore(datadir.RestoreOptions{Backup: file, NodeID: cfg.NodeID, DataDir: cfg.DataDir, PeerAddress: cfg.PeerAddr})
+	had, err := datadir.Restore(backup.RestoreOptions{Backup: file, NodeID: cfg.NodeID, DataDir: cfg.DataDir, PeerAddress: cfg.PeerAddr})
 	if err != nil || had.ConfigIndex == 0 || had.EventsIndex > 0 {
 		t.Fatalf("restored %+v, %v", had, err)
 	}
-	if _, err := datadir.Restore(datadir.RestoreOptions{Backup: file, NodeID: cfg.NodeID, DataDir: cfg.DataDir, PeerAddress: cfg.PeerAddr}); err == nil || !strings.Contains(err.Error(), "is not empty") {
+	if _, err := datadir.Restore(backup.RestoreOptions{Backup: file, NodeID: cfg.NodeID, DataDir: cfg.DataDir, PeerAddress: cfg.PeerAddr}); err == nil || !strings.Contains(err.Error(), "is not empty") {
 		t.Errorf("the second restore: %v", err)
 	}
 	n := c.Start(cfg)
@@ -116,7 +117,7 @@ func TestBackupEvents_node(t *testing.T) {
 	c.Stop(old)
 	cfg := old.Config
 	cfg.DataDir = filepath.Join(t.TempDir(), "n1")
-	had, err := datadir.Restore(datadir.RestoreOptions{Backup: file, NodeID: "n1", DataDir: cfg.DataDir, PeerAddress: cfg.PeerAddr})
+	had, err := datadir.Restore(backup.RestoreOptions{Backup: file, NodeID: "n1", DataDir: cfg.DataDir, PeerAddress: cfg.PeerAddr})
 	if err != nil || had.Owed != 5 {
 		t.Fatalf("restored %+v, %v", had, err)
 	}
