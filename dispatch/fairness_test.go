@@ -310,7 +310,8 @@ func TestDispatcher_retriesLeaveHalfOfTheDeliveries(t *testing.T) {
 		}
 		retries := time.Now().Add(25 * time.Second) // all first attempts are over
 		w.sender.script(func(ctx context.Context, _ int, r *webhook.Request) webhook.Result {
-			if n := bytes.Count(r.Body, []byte("{}")); time.Now().After(retries) {
+			if time.Now().After(retries) {
+				n := bytes.Count(r.Body, []byte("{}"))
 				add(n)
 				defer add(-n)
 			}

@@ -221,7 +221,8 @@ func (m *reference) resend(c *Resend) (vs []Verdict, _ model.Code) {
 // step moves a job by c, which has made some deliveries pending.
 func (m *reference) step(j *refReplay, c *Resend, made event.Recovery) {
 	s := &c.Step
-	if j.job.WaitReason = s.Wait; s.Wait != "" {
+	j.job.WaitReason = s.Wait
+	if s.Wait != "" {
 		return
 	}
 	switch {

@@ -127,7 +127,7 @@ var rules = []rule{
 	{part: "api/console", may: []string{"fsm/job", "fsm/model", "dispatch/event", "api/client", "api/certfile", "api/configfile", "api/forwarded", "api/internal/wire", "api/internal/advice"}, not: noStorage},
 	{part: "config", may: []string{"fsm/model", "fsm/datafile"}},
 	{part: "chaos", may: []string{"fsm/job", "api/client", "fsm/model", "dispatch/dispatchtest"}},
-	{part: "cmd/belfry", may: []string{"cmd/internal/cli", "cmd/internal/node"}},
+	{part: "cmd/belfry", may: []string{"cmd/internal/backup", "cmd/internal/cli", "cmd/internal/node"}},
 	{part: "cmd/internal/bucket", may: []string{"fsm/job", "config"}, why: "the node and the command line share it"},
 	{part: "cmd/internal/backup", may: []string{"fsm/job", "cmd/internal/bucket", "config", "fsm/datafile"}, why: "the node and the command line share it"},
 	{part: "cmd/internal/node", may: []string{"cmd/internal/backup", "cmd/internal/bucket", "fsm", "cluster", "dispatch", "api", "config"}},
