@@ -30,16 +30,21 @@ export CGO_ENABLED = 0
 BUILDFLAGS = -trimpath -gcflags=all=-dwarf=false
 export GOFLAGS := $(filter-out $(BUILDFLAGS),$(shell go env GOFLAGS)) $(BUILDFLAGS)
 GO_BUILD  = go build -ldflags '-s -w -X main.version=$(VERSION)'
-# Memory for time, mostly the compiler's and the linker's. Vet is a part of lint.
-GO_CHECK  = GOGC=300 go test -vet=off
+# The compiler and the linker collect no garbage below a limit, which saves a tenth of their time.
+NO_GC     = GOGC=off GOMEMLIMIT=768MiB
+# Vet is a part of lint.
+GO_CHECK  = $(NO_GC) go test -vet=off -exec 'env GOGC=300 GOMEMLIMIT=off'
 GO_TEST   = $(GO_CHECK) -shuffle=on -timeout 10m
 CHART     = deploy/kubernetes/Chart.yaml
 GENERATED = docs/reference/configuration.md $(CHART)
-# Packages that "make test" leaves to "make test-long": whole nodes in real time, and the tools of chaos.
-SLOW      = ./cmd/internal/node ./cmd/internal/node/e2e ./cmd/belfry ./chaos/...
+# Packages that "make test" leaves to "make test-long": whole nodes and clusters, the console's screens, and the
+# tools around belfry. Most of their time is that of compiling and linking, so marks on tests would not help.
+SCREENS   = $(addprefix ./api/console/internal/,access catalogue events health nodes portal setup)
+SLOW      = ./cmd/internal/node ./cmd/internal/node/e2e ./cmd/belfry ./cluster $(SCREENS) ./api/importer ./api/configfile/internal/openapi \
+            ./chaos/... ./cluster/clustertest ./cluster/transport/memnet ./dispatch/dispatchtest $(addprefix ./cmd/internal/,bench bucket demo gendocs released node/datadir)
 FAST      = $(filter-out $(shell go list $(SLOW)),$(shell go list ./...))
-# What it runs of them: the main job on whole nodes, and the data of every release.
-MAIN_JOB  = ^Test(Node_endToEnd|Cluster_anyNodeServesEverything|Released)
+# What it runs of them: the main job on whole nodes, the data of every release, and raft groups under faults.
+MAIN_JOB  = ^Test(Node_endToEnd|Released_(logs|\w*[sS]tate)|Group_|Nemesis)
 # The jobs of "make test", and the folder for their logs.
 TEST_JOBS = test-node test-go chaos-smoke
 TEST_LOGS := bin/.test-$(shell date +%Y%m%d-%H%M%S)
@@ -68,17 +73,17 @@ cluster: build ## the same with three nodes (PORT=8600)
 # It first compiles what the three jobs share, without linking. Tests of whole nodes and the
 # smoke run mostly wait, so they run beside the other packages.
 test: ## the quick tests, the main job on whole nodes, and failovers on three real ones; needs only Go
-	GOGC=off GOMEMLIMIT=1GiB go list -export ./... > /dev/null
+	$(NO_GC) go list -export ./cmd/belfry ./chaos/cmd/chaos > /dev/null
 	@$(MAKE) --no-print-directory -j3 $(TEST_JOBS:%=logged-%) TEST_LOGS=$(TEST_LOGS)
 	@.ci/failures $(TEST_LOGS) $(TEST_JOBS)
 logged-%:
 	@mkdir -p $(TEST_LOGS); { $(MAKE) $* 2>&1 && touch $(TEST_LOGS)/$*.passed; } | tee $(TEST_LOGS)/$*.log
 # .ci/long finds the tests that are marked //test:long.
 test-node:
-	long=$$(.ci/long pattern) && $(GO_TEST) -run '$(MAIN_JOB)' -skip "$$long" ./cmd/internal/node
+	long=$$(.ci/long pattern) && $(GO_TEST) -run '$(MAIN_JOB)' -skip "$$long" ./cmd/internal/node ./cluster
 test-go:
 	@long=$$(.ci/long pattern) && $(GO_TEST) -skip "$$long" -p 3 $(FAST)
-test-long: ## the tests marked //test:long, and all tests of whole nodes and of chaos (part of test-full)
+test-long: ## the tests marked //test:long, and all tests of whole nodes, clusters, screens and tools (part of test-full)
 	@$(MAKE) --no-print-directory -j2 test-marked test-slow
 test-marked:
 	@long=$$(.ci/long pattern) && $(GO_TEST) -run "$$long" $$(go list $$(.ci/long packages) | grep -Fx $(FAST:%=-e %))
@@ -143,13 +148,13 @@ lint: $(TOOLS)/golangci-lint-$(GOLANGCI_LINT_VERSION) $(TOOLS)/govulncheck-$(GOV
 	go mod tidy -diff && go -C deploy/tools mod tidy -diff && go -C deploy/tools vet -tags kube ./...
 	sha256sum $(GENERATED) > $(TOOLS)/generated && $(MAKE) generate && sha256sum --check --quiet $(TOOLS)/generated
 	GOGC=300 $(TOOLS)/golangci-lint-$(GOLANGCI_LINT_VERSION) run ./...
-	GOOS=darwin GOARCH=arm64 GOGC=300 go vet -gcflags='all=-N -l -dwarf=false' ./...
+	GOOS=darwin GOARCH=arm64 $(NO_GC) go vet -gcflags='all=-N -l -dwarf=false' ./...
 	$(TOOLS)/actionlint-$(ACTIONLINT_VERSION) -shellcheck= -pyflakes= .github/workflows/*.yml
 	.ci/lint-clients
 	.ci/vulncheck $(TOOLS)/govulncheck-$(GOVULNCHECK_VERSION)
 $(TOOLS)/golangci-lint-%:
-	GOBIN=$(TOOLS) GOGC=300 go install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$* && mv $(TOOLS)/golangci-lint $@
+	GOBIN=$(TOOLS) $(NO_GC) go install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$* && mv $(TOOLS)/golangci-lint $@
 $(TOOLS)/govulncheck-%:
-	GOBIN=$(TOOLS) GOGC=300 go install golang.org/x/vuln/cmd/govulncheck@$* && mv $(TOOLS)/govulncheck $@
+	GOBIN=$(TOOLS) $(NO_GC) go install golang.org/x/vuln/cmd/govulncheck@$* && mv $(TOOLS)/govulncheck $@
 $(TOOLS)/actionlint-%:
-	GOBIN=$(TOOLS) GOGC=300 go install github.com/rhysd/actionlint/cmd/actionlint@$* && mv $(TOOLS)/actionlint $@
+	GOBIN=$(TOOLS) $(NO_GC) go install github.com/rhysd/actionlint/cmd/actionlint@$* && mv $(TOOLS)/actionlint $@

@@ -88,6 +88,8 @@ func TestWriter_spentTokens(t *testing.T) {
 }
 
 // A dry run refuses what is too large to be proposed, whoever asks.
+//
+//test:long
 func TestWriter_Together_size(t *testing.T) {
 	t.Parallel()
 	w, _, _ := newWriter(t)

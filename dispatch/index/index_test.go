@@ -217,6 +217,8 @@ func TestConfigIndexMovesWithEveryBatch(t *testing.T) {
 
 // TestDifferential holds the index against a scan over random changes.
 // INV index-table-immutable, index-exact-match and index-update-equals-rebuild.
+//
+//test:long ..+
 func TestDifferential(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(40) {

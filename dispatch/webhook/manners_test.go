@@ -98,6 +98,8 @@ func tcpOf(c net.Conn) *net.TCPConn {
 
 // Receivers end connections in many ways, and answer in more than the standard
 // knows. None of it fails a request that they took.
+//
+//test:long
 func TestExchange_manners(t *testing.T) {
 	t.Parallel()
 	ca := dispatchtest.NewCA(t)

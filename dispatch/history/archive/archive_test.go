@@ -323,6 +323,8 @@ func fill(n *node, count, size int) {
 }
 
 // INV archive-loss-reported.
+//
+//test:long
 func TestArchive_losses(t *testing.T) {
 	t.Parallel()
 	const each, rounds = 20, 20
