@@ -25,7 +25,7 @@ func foundInFiles() []Mutant {
 		{
 			Name:    "state-waits-for-snapshot",
 			Bug:     "the state file is mapped without room to grow, so the write that makes it grow waits for a running snapshot",
-			Edits:   []Edit{{Part: "expr", New: "0"}},
+			Edits:   []Edit{{Part: "expr", New: "0 * $old"}},
 			Killers: []Killer{unit("./fsm", "TestStore_growsBesideSnapshot", `waits for the snapshot`)},
 		},
 		{
