@@ -239,6 +239,35 @@ func ownersFail(w *world, order model.Ordering, rnd *rand.Rand) {
 	}
 }
 
+// INV dispatch-webhook-id-stable: the partition returns to a node while outcomes of its earlier epoch wait.
+// They are refused, and their deliveries go alone again, however long the lane has had nothing else to do.
+func TestBundle_sentAloneInEarlierEpoch(t *testing.T) {
+	bubble(t, func(w *world) {
+		var stuck atomic.Bool
+		stuck.Store(true)
+		w.profile("p", nil)
+		w.group.Set(func(c outbox.Command) (bool, error) {
+			if _, ok := c.(*outbox.Settle); ok && stuck.Load() {
+				return false, model.Errorf(model.CodeUnknownOutcome, "lost")
+			}
+			return false, nil
+		})
+		w.start()
+		for n := range 3 { // the outcomes of the last two wait for one command
+			w.accept("p", numberedFrom(n, 1)...)
+			pass(time.Millisecond)
+		}
+		w.config.assign("n1", 3)
+		pass(time.Minute)
+		stuck.Store(false)
+		pass(time.Minute)
+		w.wantPending(0)
+		if sent := requestsByID(w.t, w.sender.requests()); len(sent) != 3 || len(w.sender.requests()) != 6 {
+			w.t.Errorf("requests by id: %v, want two for each delivery", sent)
+		}
+	})
+}
+
 // A request whose bundle is refused is not sent, and the lane does not spin.
 func TestBundle_refused(t *testing.T) {
 	bubble(t, func(w *world) {

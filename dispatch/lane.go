@@ -58,6 +58,15 @@ type previousOwner struct {
 	unknown outbox.GroupMask // where frontier has not been read yet
 	// frontier marks the deliveries that it may have sent, each alone, by event group.
 	frontier map[int]outbox.Frontier
+	// held has the ids of those whose outcomes this node has not settled yet, as from an earlier epoch of its own.
+	held map[string]bool
+}
+
+func (p *previousOwner) hold(id string) {
+	if p.held == nil {
+		p.held = map[string]bool{}
+	}
+	p.held[id] = true
 }
 
 // await queues the lane for a slot of p.

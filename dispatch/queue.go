@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"maps"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -71,6 +72,12 @@ func (s *scheduler) retire(l *lane, now time.Time) {
 	if l.sifted != nil && l.sifted.queued { // it is made ready afterwards
 		return
 	}
+	// Outcomes of an earlier epoch are refused. Their deliveries return then, and need the frontier to keep their webhook-ids.
+	maps.DeleteFunc(l.previous.held, func(id string, _ bool) bool { return s.have[id] == nil })
+	if len(l.previous.held) > 0 {
+		s.wakeLane(l, now.Add(time.Second))
+		return
+	}
 	if l.limiter != nil && l.limiter.TokensAt(now) < float64(l.limiter.Burst()) {
 		s.wakeLane(l, now.Add(time.Second))
 		return
@@ -98,6 +105,9 @@ func (s *scheduler) hold(l *lane, taken []outbox.Delivery) {
 	queue := taken[:0]
 	for _, d := range taken {
 		if _, known := s.have[d.ID]; known {
+			if l.previous.frontier[d.Group].Holds(&d) {
+				l.previous.hold(d.ID)
+			}
 			continue // the outcome of an earlier attempt is not committed yet
 		}
 		s.have[d.ID] = l
