@@ -5,13 +5,14 @@ import (
 	"errors"
 	"testing"
 	"testing/synctest"
+	"time"
 )
 
 func TestGate(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var g gate
-		if err := g.pass(t.Context()); err != nil {
+		if err := g.enter(t.Context()); err != nil {
 			t.Errorf("an open gate: %v", err)
 		}
 		open, mine := g.close()
@@ -19,7 +20,7 @@ func TestGate(t *testing.T) {
 			t.Errorf("shut by the first: %v, by the second: %v", mine, again)
 		}
 		passed := make(chan error, 1)
-		go func() { passed <- g.pass(t.Context()) }()
+		go func() { passed <- g.enter(t.Context()) }()
 		synctest.Wait()
 		select {
 		case err := <-passed:
@@ -28,7 +29,7 @@ func TestGate(t *testing.T) {
 		}
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
-		if err := g.pass(ctx); !errors.Is(err, context.Canceled) {
+		if err := g.enter(ctx); !errors.Is(err, context.Canceled) {
 			t.Errorf("at the end of the context: %v", err)
 		}
 		open()
@@ -37,6 +38,35 @@ func TestGate(t *testing.T) {
 		}
 		if _, mine = g.close(); !mine {
 			t.Error("it cannot be shut again")
+		}
+	})
+}
+
+func TestGate_awaitEmpty(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var g gate
+		waited := func() time.Duration {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			began := time.Now()
+			g.awaitEmpty(ctx)
+			return time.Since(began)
+		}
+		if d := waited(); d != 0 {
+			t.Errorf("with nobody inside it waited %s", d)
+		}
+		for _, stays := range []time.Duration{time.Second, time.Minute + time.Second} {
+			if err := g.enter(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			time.AfterFunc(stays, g.leave)
+		}
+		if d := waited(); d != time.Minute {
+			t.Errorf("it waited %s, want until the end of the context", d)
+		}
+		if d := waited(); d != time.Second {
+			t.Errorf("it waited %s, want until the last has left", d)
 		}
 	})
 }

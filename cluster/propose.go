@@ -137,9 +137,10 @@ func (g *Group) apply(ctx context.Context, cmd []byte) (outcome, error) {
 	if err := g.stampedWell(cmd); err != nil {
 		return outcome{}, err
 	}
-	if err := g.gate.pass(ctx); err != nil {
+	if err := g.gate.enter(ctx); err != nil {
 		return outcome{}, errNotLeader.WithCause(err)
 	}
+	defer g.gate.leave()
 	if g.leaderState.Resigned(g.Term()) { // raft would append an entry that is sent to nobody
 		return outcome{}, errNotLeader
 	}

@@ -76,6 +76,9 @@ func (g *Group) otherVoters() []raft.Server { return without(votersIn(g.servers(
 // INV cluster-transfer-with-term: the target must have the first entry of the term. Raft appends it
 // after it has announced this node as the leader; until then a voter that lacks it seems
 // to have the whole log, but would not be elected.
+//
+// INV cluster-transfer-after-answers: the proposals that have passed the gate are answered first, within
+// the same time. One that raft has not stored or committed yet would end with an unknown outcome.
 func (g *Group) target(term uint64, leads func() bool) (raft.Server, error) {
 	return g.targetAmong(g.otherVoters, term, leads)
 }
@@ -87,6 +90,7 @@ func (g *Group) targetAmong(voters func() []raft.Server, term uint64, leads func
 	if err := g.passBarrier(ctx, term); err != nil {
 		return raft.Server{}, err
 	}
+	g.gate.awaitEmpty(ctx)
 	for {
 		best, index, changed := g.acks.furthest(term, voters())
 		switch {

@@ -116,3 +116,29 @@ func TestTransfer_targetHasTheTerm(t *testing.T) {
 		s.Close()
 	})
 }
+
+// TestTransfer_answersProposals: INV cluster-transfer-after-answers. While a slow disk stores a proposal,
+// it is not in the leader's log yet, and every follower seems to have the whole log.
+func TestTransfer_answersProposals(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t, 3)
+		old := s.WaitLeader("config")
+		s.propose(old, "config", "before")
+		s.Disk(old).Lag("config", 30*time.Millisecond)
+		var proposals sync.WaitGroup
+		for _, id := range s.Running() {
+			proposals.Go(func() {
+				if _, _, err := s.config(id).Propose(t.Context(), []byte(id)); err != nil {
+					t.Errorf("the proposal at %s: %v", id, err)
+				}
+			})
+		}
+		synctest.Wait()
+		if err := s.Node(old).TransferLeadership(t.Context(), "config"); err != nil {
+			t.Error(err)
+		}
+		proposals.Wait()
+		s.Close()
+	})
+}
