@@ -94,7 +94,7 @@ func (n *Node) openGroup(spec GroupSpec, founders []model.Founder) (g *Group, er
 	g = &Group{
 		name: spec.Name, spec: spec, duties: slices.Clone(spec.Duties), late: n.wasReady.Load(),
 		n: n, log: log, self: n.self, acks: newAcks(), changed: make(chan struct{}), config: make(chan struct{}, 1), dialled: map[raft.ServerID]raft.ServerAddress{},
-		machine: newMachine(spec.FSM, spec.DurableFSM), metrics: n.metrics.group(spec.Name), stamp: spec.Stamp,
+		machine: newMachine(spec.FSM), metrics: n.metrics.group(spec.Name), stamp: spec.Stamp,
 	}
 	g.first = g
 	if len(n.groups) > 0 {
@@ -139,10 +139,8 @@ func (n *Node) openGroup(spec GroupSpec, founders []model.Founder) (g *Group, er
 	conf.Logger = raftLogger{log.Named("raft")}
 	conf.NoLegacyTelemetry = true
 	conf.ShutdownOnRemove = false // Run ends with ErrRemoved
-	if spec.DurableFSM {
-		if conf.NoSnapshotRestoreOnStart, err = skipRestore(spec.FSM.(durable), g.stores); err != nil { //nolint:forcetypeassert // Options.validate has checked it
-			return nil, err
-		}
+	if conf.NoSnapshotRestoreOnStart, err = skipRestore(spec.FSM, g.stores); err != nil {
+		return nil, err
 	}
 	g.machine.restored = func() {
 		if err := dropSuperseded(opened.stores.Log, opened.stores.Snapshots); err != nil {
@@ -165,8 +163,8 @@ func (n *Node) openGroup(spec GroupSpec, founders []model.Founder) (g *Group, er
 	g.inbox = newInbox(g, g.trans.Consumer())
 	trans := &ackTransport{g.trans, g.acks, g, g.inbox}
 	snapshots := g.stores.Snapshots
-	if spec.Marks {
-		g.machine.flush = spec.FSM.(flusher).Flush //nolint:forcetypeassert // Options.validate has checked it
+	if spec.Flush != nil {
+		g.machine.flush = spec.Flush
 		snapshots = &markStore{SnapshotStore: snapshots, whole: g.wholeSnapshot}
 	}
 	if g.raft, err = raft.NewRaft(conf, g.machine, g.stores.Log, remedyStable{g.stores.Stable, n.o.Remedy}, snapshots, trans); err != nil {

@@ -21,14 +21,14 @@ type slowApply struct {
 	hold chan struct{} // nil: not held up
 }
 
-func (s *slowApply) Apply(e *raft.Log) any {
+func (s *slowApply) ApplyBatch(entries []*raft.Log) []any {
 	s.mu.Lock()
 	hold := s.hold
 	s.mu.Unlock()
 	if hold != nil {
 		<-hold
 	}
-	return s.ledger.Apply(e)
+	return s.ledger.ApplyBatch(entries)
 }
 
 func (s *slowApply) Snapshot() (raft.FSMSnapshot, error) { return s.ledger.Snapshot() }

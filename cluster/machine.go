@@ -17,8 +17,14 @@ import (
 	"example.com/belfry/fsm/datafile"
 )
 
-// durable is implemented by state machines that keep their state on disk.
-type durable interface{ AppliedIndex() uint64 }
+// StateMachine is the state of a group, which it keeps on disk. It gets only commands, never
+// configuration entries, and its responses are nil, []byte or error.
+type StateMachine interface {
+	raft.BatchingFSM
+	// AppliedIndex is that of the last command in the state; entries up to it must be skipped. At
+	// start, the state is restored only from a snapshot that is newer.
+	AppliedIndex() uint64
+}
 
 // snapshotMagic begins every snapshot; the index of the last command follows.
 var snapshotMagic = [8]byte{'b', 'e', 'l', 'f', 's', 'n', 'p', '1'}
@@ -29,8 +35,7 @@ const snapshotHeader = len(snapshotMagic) + 8
 // tracks the index of the last one and wakes those who wait for it. Snapshots carry
 // that index, because raft's own also counts entries that no state machine sees.
 type machine struct {
-	inner   raft.FSM
-	batch   raft.BatchingFSM // inner, when it takes batches
+	inner   StateMachine
 	applied indexWaiter
 	// committed is called with every batch before it is applied: raft passes on only
 	// committed entries.
@@ -50,13 +55,8 @@ type machine struct {
 
 var _ raft.BatchingFSM = (*machine)(nil)
 
-func newMachine(inner raft.FSM, isDurable bool) *machine {
-	m := &machine{inner: inner, restored: func() {}}
-	m.batch, _ = inner.(raft.BatchingFSM)
-	if d, ok := inner.(durable); ok && isDurable {
-		m.applied.set(d.AppliedIndex())
-	}
-	return m
+func newMachine(inner StateMachine) *machine {
+	return &machine{inner: inner, applied: indexWaiter{at: inner.AppliedIndex()}, restored: func() {}}
 }
 
 // Apply applies one entry.
@@ -76,16 +76,9 @@ func (m *machine) ApplyBatch(ls []*raft.Log) []any {
 	last := commands[len(commands)-1]
 	m.committed(commands)
 	begin := time.Now()
-	var answers []any
-	if m.batch != nil {
-		answers = m.batch.ApplyBatch(commands)
-		if len(answers) != len(commands) {
-			panic(fmt.Sprintf("state machine gave %d answers for %d commands", len(answers), len(commands)))
-		}
-	} else {
-		for _, l := range commands {
-			answers = append(answers, m.inner.Apply(l))
-		}
+	answers := m.inner.ApplyBatch(commands)
+	if len(answers) != len(commands) {
+		panic(fmt.Sprintf("state machine gave %d answers for %d commands", len(answers), len(commands)))
 	}
 	if m.finished != nil {
 		m.finished(last.Index, time.Since(begin))
@@ -170,10 +163,10 @@ func readSnapshotHeader(r io.Reader) (snapshotHead, error) {
 	return snapshotHead{index: binary.BigEndian.Uint64(b[8:]), mark: magic == markMagic}, nil
 }
 
-// skipRestore decides whether a durable state machine keeps its state at start. It
+// skipRestore decides whether a state machine keeps its state at start. It
 // does unless the newest snapshot is ahead of it: then its file was lost or is old, and
 // the entries in between may be gone from the log.
-func skipRestore(fsm durable, s raftstore.Stores) (bool, error) {
+func skipRestore(fsm StateMachine, s raftstore.Stores) (bool, error) {
 	have := fsm.AppliedIndex()
 	last, err := s.Log.LastIndex()
 	if err != nil {

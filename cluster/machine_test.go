@@ -21,8 +21,10 @@ import (
 type tape struct {
 	got      []string
 	restored string
-	applied  uint64 // of tapeOnDisk
+	applied  uint64
 	fail     error
+	batches  int
+	short    bool // it leaves out an answer
 }
 
 func (f *tape) Apply(l *raft.Log) any {
@@ -52,15 +54,7 @@ func (s tapeSnapshot) Persist(sink raft.SnapshotSink) error {
 
 func (tapeSnapshot) Release() {}
 
-// batchTape takes batches.
-type batchTape struct {
-	tape
-
-	batches int
-	short   bool
-}
-
-func (f *batchTape) ApplyBatch(ls []*raft.Log) []any {
+func (f *tape) ApplyBatch(ls []*raft.Log) []any {
 	f.batches++
 	var out []any
 	for _, l := range ls {
@@ -72,10 +66,7 @@ func (f *batchTape) ApplyBatch(ls []*raft.Log) []any {
 	return out
 }
 
-// tapeOnDisk keeps its state.
-type tapeOnDisk struct{ tape }
-
-func (f *tapeOnDisk) AppliedIndex() uint64 { return f.applied }
+func (f *tape) AppliedIndex() uint64 { return f.applied }
 
 func quiet(m *machine) *machine {
 	m.committed = func([]*raft.Log) {}
@@ -108,40 +99,35 @@ func TestMachine_ApplyBatch(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			plain, batched := &tape{}, &batchTape{}
-			for _, inner := range []raft.FSM{plain, batched} {
-				m := newMachine(inner, false)
-				var told [][2]uint64
-				m.committed = func(commands []*raft.Log) {
-					index, term := commands[len(commands)-1].Index, commands[len(commands)-1].Term
-					if len(told) == 0 && m.applied.index() != 0 {
-						t.Error("told after it was applied")
-					}
-					told = append(told, [2]uint64{index, term})
+			inner := &tape{}
+			m := newMachine(inner)
+			var told [][2]uint64
+			m.committed = func(commands []*raft.Log) {
+				index, term := commands[len(commands)-1].Index, commands[len(commands)-1].Term
+				if len(told) == 0 && m.applied.index() != 0 {
+					t.Error("told after it was applied")
 				}
-				answers := m.ApplyBatch(entries(x.kinds...))
-				if diff := cmp.Diff(x.answers, answers); diff != "" {
-					t.Errorf("%T: answers (-want +got):\n%s", inner, diff)
-				}
-				if got := m.applied.index(); got != x.index {
-					t.Errorf("%T: index %d, want %d", inner, got, x.index)
-				}
-				var want [][2]uint64
-				if x.index > 0 {
-					want = [][2]uint64{{x.index, 3}}
-				}
-				if diff := cmp.Diff(want, told); diff != "" {
-					t.Errorf("%T: committed (-want +got):\n%s", inner, diff)
-				}
+				told = append(told, [2]uint64{index, term})
 			}
-			if diff := cmp.Diff(x.got, plain.got); diff != "" {
+			answers := m.ApplyBatch(entries(x.kinds...))
+			if diff := cmp.Diff(x.answers, answers); diff != "" {
+				t.Errorf("answers (-want +got):\n%s", diff)
+			}
+			if got := m.applied.index(); got != x.index {
+				t.Errorf("index %d, want %d", got, x.index)
+			}
+			var want [][2]uint64
+			if x.index > 0 {
+				want = [][2]uint64{{x.index, 3}}
+			}
+			if diff := cmp.Diff(want, told); diff != "" {
+				t.Errorf("committed (-want +got):\n%s", diff)
+			}
+			if diff := cmp.Diff(x.got, inner.got); diff != "" {
 				t.Errorf("applied (-want +got):\n%s", diff)
 			}
-			if diff := cmp.Diff(x.got, batched.got); diff != "" {
-				t.Errorf("applied in a batch (-want +got):\n%s", diff)
-			}
-			if want := min(1, len(x.got)); batched.batches != want {
-				t.Errorf("%d batches, want %d", batched.batches, want)
+			if want := min(1, len(x.got)); inner.batches != want {
+				t.Errorf("%d batches, want %d", inner.batches, want)
 			}
 		})
 	}
@@ -154,14 +140,14 @@ func TestMachine_ApplyBatch_answersMissing(t *testing.T) {
 			t.Errorf("recovered %s", r)
 		}
 	}()
-	quiet(newMachine(&batchTape{short: true}, false)).ApplyBatch(entries(raft.LogCommand, raft.LogCommand))
+	quiet(newMachine(&tape{short: true})).ApplyBatch(entries(raft.LogCommand, raft.LogCommand))
 }
 
 // TestMachine_snapshot: a snapshot carries the index of the last command, and
 // restoring it gives that index, also when it is lower.
 func TestMachine_snapshot(t *testing.T) {
 	t.Parallel()
-	m := quiet(newMachine(&tape{}, false))
+	m := quiet(newMachine(&tape{}))
 	m.ApplyBatch(entries(raft.LogCommand, raft.LogCommand, raft.LogNoop))
 	s, err := m.Snapshot()
 	if err != nil {
@@ -181,7 +167,7 @@ func TestMachine_snapshot(t *testing.T) {
 		t.Fatal(err)
 	}
 	inner := &tape{}
-	for _, m := range []*machine{m, quiet(newMachine(inner, false))} {
+	for _, m := range []*machine{m, quiet(newMachine(inner))} {
 		b, err := io.ReadAll(r)
 		if err != nil {
 			t.Fatal(err)
@@ -202,7 +188,7 @@ func TestMachine_snapshot(t *testing.T) {
 func TestMachine_snapshotFails(t *testing.T) {
 	t.Parallel()
 	boom := errors.New("boom")
-	m := quiet(newMachine(&tape{fail: boom}, false))
+	m := quiet(newMachine(&tape{fail: boom}))
 	if _, err := m.Snapshot(); !errors.Is(err, boom) {
 		t.Errorf("snapshot: %v", err)
 	}
@@ -306,7 +292,7 @@ func TestSkipRestore(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			skip, err := skipRestore(&tapeOnDisk{tape{applied: c.have}}, raftstore.Stores{Log: logs, Stable: logs, Snapshots: snaps})
+			skip, err := skipRestore(&tape{applied: c.have}, raftstore.Stores{Log: logs, Stable: logs, Snapshots: snaps})
 			if (err != nil) != c.bad || skip != c.skip {
 				t.Errorf("got %v, %v", skip, err)
 			}
@@ -315,11 +301,8 @@ func TestSkipRestore(t *testing.T) {
 			}
 		})
 	}
-	if m := newMachine(&tapeOnDisk{tape{applied: 7}}, true); m.applied.index() != 7 {
-		t.Errorf("a durable machine begins at %d", m.applied.index())
-	}
-	if m := newMachine(&tapeOnDisk{tape{applied: 7}}, false); m.applied.index() != 0 {
-		t.Errorf("one that is not durable begins at %d", m.applied.index())
+	if m := newMachine(&tape{applied: 7}); m.applied.index() != 7 {
+		t.Errorf("the machine begins at %d", m.applied.index())
 	}
 }
 

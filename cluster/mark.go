@@ -12,7 +12,7 @@ import (
 )
 
 // A state machine that keeps its state on disk needs no second copy there. Snapshots
-// of one with GroupSpec.Marks are therefore marks: they say up to which index its file
+// of one with GroupSpec.Flush are therefore marks: they say up to which index its file
 // is complete, so that raft can truncate the log. A full snapshot is taken only when a
 // follower needs it.
 //
@@ -22,9 +22,6 @@ import (
 // markMagic begins a mark; the index of the last command follows, and nothing
 // else.
 var markMagic = [8]byte{'b', 'e', 'l', 'f', 'm', 'r', 'k', '1'}
-
-// flusher is a durable state machine that can be told to write now.
-type flusher interface{ Flush() error }
 
 // mark is the FSMSnapshot of a mark.
 type mark struct{ index uint64 }

@@ -11,7 +11,7 @@ import (
 
 // flushTape is a tape whose file has what was flushed.
 type flushTape struct {
-	tapeOnDisk
+	tape
 
 	flushes int
 	broken  error
@@ -43,8 +43,8 @@ func take(t *testing.T, m *machine, s raft.SnapshotStore, index uint64) {
 // send gets a whole one.
 func TestMarkStore(t *testing.T) {
 	t.Parallel()
-	fsm := &flushTape{tapeOnDisk: tapeOnDisk{tape{applied: 7}}}
-	m := newMachine(fsm, true)
+	fsm := &flushTape{tape: tape{applied: 7}}
+	m := newMachine(fsm)
 	m.flush = fsm.Flush
 	files, err := raft.NewFileSnapshotStore(t.TempDir(), 2, io.Discard)
 	if err != nil {
@@ -91,7 +91,7 @@ func TestMarkStore(t *testing.T) {
 func TestMachine_markNeedsFlush(t *testing.T) {
 	t.Parallel()
 	fsm := &flushTape{broken: errors.New("disk full")}
-	m := newMachine(fsm, true)
+	m := newMachine(fsm)
 	m.flush = fsm.Flush
 	if _, err := m.Snapshot(); !errors.Is(err, fsm.broken) {
 		t.Errorf("the file cannot be written: got %v", err)
@@ -101,7 +101,7 @@ func TestMachine_markNeedsFlush(t *testing.T) {
 func TestMachine_restoresNoMark(t *testing.T) {
 	t.Parallel()
 	fsm := &flushTape{}
-	m := newMachine(fsm, true)
+	m := newMachine(fsm)
 	err := m.Restore(io.NopCloser(strings.NewReader(string(markMagic[:]) + "\x00\x00\x00\x00\x00\x00\x00\x09")))
 	if !errors.Is(err, errOnlyMark) || fsm.restored != "" {
 		t.Errorf("got %v, restored %q", err, fsm.restored)

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
-	"github.com/hashicorp/raft"
 	"github.com/prometheus/client_golang/prometheus"
 
 	"example.com/belfry/cluster/raftstore"
@@ -47,20 +46,12 @@ const (
 type GroupSpec struct {
 	// Name is the name on the wire and on disk; it never changes.
 	Name string
-	// FSM gets only commands, never configuration entries. Its responses are
-	// nil, []byte or error. A raft.BatchingFSM gets batches.
-	FSM raft.FSM
+	FSM  StateMachine
 	// Log is raftstore.LogBolt (default) or raftstore.LogWAL.
 	Log string
-	// DurableFSM says that the FSM keeps its state on disk and implements
-	// AppliedIndex() uint64. It is restored from a snapshot at start only when
-	// that is newer, and it must skip entries at or below its index.
-	DurableFSM bool
-	// Marks says that snapshots of a DurableFSM only record how far its file is
-	// complete; a full one is taken when a node needs it to catch up. The FSM must
-	// implement Flush() error, which returns when everything that was applied is on
-	// disk. Marks are cheap, so they may be frequent.
-	Marks bool
+	// Flush, if set, returns when all that FSM has applied is on disk. Snapshots are then marks, which only record
+	// how far its file is complete; a full one is taken when a node needs it. Marks are cheap, so they may be frequent.
+	Flush func() error
 	// Stamp returns the time in a command, if it has one. The leader refuses commands
 	// whose time is further than MaxClockSkew from the members' clocks. nil: no command
 	// has a time.
@@ -239,12 +230,6 @@ func (o *Options) validate() error {
 func (g *GroupSpec) validate() error {
 	if g.FSM == nil {
 		return fmt.Errorf("raft group %s has no state machine", g.Name)
-	}
-	if _, ok := g.FSM.(durable); g.DurableFSM && !ok {
-		return fmt.Errorf("raft group %s: a durable state machine needs AppliedIndex() uint64", g.Name)
-	}
-	if _, ok := g.FSM.(flusher); g.Marks && (!ok || !g.DurableFSM) {
-		return fmt.Errorf("raft group %s: marks need a durable state machine with Flush() error", g.Name)
 	}
 	g.Log = cmp.Or(g.Log, raftstore.LogBolt)
 	if g.Log != raftstore.LogBolt && g.Log != raftstore.LogWAL {

@@ -27,14 +27,13 @@ func TestOptions_validate(t *testing.T) {
 		change func(*Options)
 		want   string // part of the error; empty: none
 	}{
-		"good":                         {func(*Options) {}, ""},
-		"marks of what is not durable": {func(o *Options) { o.Groups[0].Marks = true }, "marks"},
-		"no node id":                   {func(o *Options) { o.NodeID = "" }, "node id"},
-		"longest node id":              {func(o *Options) { o.NodeID = strings.Repeat("n", 64) }, ""},
-		"node id one too long":         {func(o *Options) { o.NodeID = strings.Repeat("n", 65) }, "node id"},
-		"node id with a slash":         {func(o *Options) { o.NodeID = "a/b" }, "node id"},
-		"no address":                   {func(o *Options) { o.PeerListen = "" }, "peer address"},
-		"no directory":                 {func(o *Options) { o.DataDir = "" }, "data directory"},
+		"good":                 {func(*Options) {}, ""},
+		"no node id":           {func(o *Options) { o.NodeID = "" }, "node id"},
+		"longest node id":      {func(o *Options) { o.NodeID = strings.Repeat("n", 64) }, ""},
+		"node id one too long": {func(o *Options) { o.NodeID = strings.Repeat("n", 65) }, "node id"},
+		"node id with a slash": {func(o *Options) { o.NodeID = "a/b" }, "node id"},
+		"no address":           {func(o *Options) { o.PeerListen = "" }, "peer address"},
+		"no directory":         {func(o *Options) { o.DataDir = "" }, "data directory"},
 		"stores without incarnation": {func(o *Options) {
 			o.DataDir, o.Stores = "", func(string) (raftstore.Stores, error) { return raftstore.Stores{}, nil }
 		}, "data directory"},
@@ -42,18 +41,16 @@ func TestOptions_validate(t *testing.T) {
 			o.DataDir, o.Incarnation = "", "0"
 			o.Stores = func(string) (raftstore.Stores, error) { return raftstore.Stores{}, nil }
 		}, ""},
-		"no group":              {func(o *Options) { o.Groups = nil }, "raft groups"},
-		"most groups":           {func(o *Options) { o.Groups = groups(MaxGroups) }, ""},
-		"one group too many":    {func(o *Options) { o.Groups = groups(MaxGroups + 1) }, "raft groups"},
-		"group without name":    {func(o *Options) { o.Groups[0].Name = "" }, "group name"},
-		"group named dot":       {func(o *Options) { o.Groups[0].Name = "." }, "group name"},
-		"group named dots":      {func(o *Options) { o.Groups[0].Name = ".." }, "group name"},
-		"group twice":           {func(o *Options) { o.Groups = append(groups(1), groups(1)...) }, "group name"},
-		"no state machine":      {func(o *Options) { o.Groups[0].FSM = nil }, "no state machine"},
-		"durable without index": {func(o *Options) { o.Groups[0].DurableFSM = true }, "AppliedIndex"},
-		"durable":               {func(o *Options) { o.Groups[0].DurableFSM, o.Groups[0].FSM = true, &tapeOnDisk{} }, ""},
-		"another log":           {func(o *Options) { o.Groups[0].Log = "paper" }, "log"},
-		"wal":                   {func(o *Options) { o.Groups[0].Log = raftstore.LogWAL }, ""},
+		"no group":           {func(o *Options) { o.Groups = nil }, "raft groups"},
+		"most groups":        {func(o *Options) { o.Groups = groups(MaxGroups) }, ""},
+		"one group too many": {func(o *Options) { o.Groups = groups(MaxGroups + 1) }, "raft groups"},
+		"group without name": {func(o *Options) { o.Groups[0].Name = "" }, "group name"},
+		"group named dot":    {func(o *Options) { o.Groups[0].Name = "." }, "group name"},
+		"group named dots":   {func(o *Options) { o.Groups[0].Name = ".." }, "group name"},
+		"group twice":        {func(o *Options) { o.Groups = append(groups(1), groups(1)...) }, "group name"},
+		"no state machine":   {func(o *Options) { o.Groups[0].FSM = nil }, "no state machine"},
+		"another log":        {func(o *Options) { o.Groups[0].Log = "paper" }, "log"},
+		"wal":                {func(o *Options) { o.Groups[0].Log = raftstore.LogWAL }, ""},
 		"election below heartbeat": {func(o *Options) {
 			o.HeartbeatTimeout, o.ElectionTimeout = time.Second, time.Second-1
 		}, "election timeout"},

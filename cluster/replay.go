@@ -40,22 +40,18 @@ type Replayed struct {
 	Servers []string
 }
 
-// Replay brings a copy of a group's state machine, which keeps its state on disk, to the
+// Replay brings a copy of a group's state machine to the
 // end of the log in the data directory of a stopped node. It applies all entries, as
 // nobody can tell any more which of the last ones were committed; that is why it must be
 // a copy. It refuses a directory that is damaged, belongs to another node, or to one
 // that was removed from its cluster. It returns the cause when ctx ends.
-func Replay(ctx context.Context, o ReplayOptions, group string, fsm raft.FSM) (r Replayed, err error) {
-	d, ok := fsm.(durable)
-	if !ok {
-		return r, fmt.Errorf("raft group %s: a durable state machine needs AppliedIndex() uint64", group)
-	}
+func Replay(ctx context.Context, o ReplayOptions, group string, fsm StateMachine) (r Replayed, err error) {
 	if markers(o.DataDir).checkRemoved() != nil {
 		return r, fmt.Errorf("%s belongs to a node that was removed from the cluster, so later changes are missing: recover a node that was still a member", o.DataDir)
 	}
 	dir := filepath.Join(o.DataDir, "raft", group)
 	if _, err := os.Stat(dir); err != nil {
-		if o.Added && errors.Is(err, fs.ErrNotExist) && d.AppliedIndex() == 0 {
+		if o.Added && errors.Is(err, fs.ErrNotExist) && fsm.AppliedIndex() == 0 {
 			return r, nil
 		}
 		return r, fmt.Errorf("%s does not belong to a cluster: it has no raft group %s", o.DataDir, group)
@@ -73,9 +69,9 @@ func Replay(ctx context.Context, o ReplayOptions, group string, fsm raft.FSM) (r
 		return r, fmt.Errorf("raft group %s: %w", group, err)
 	}
 	defer func() { err = errors.Join(err, stores.Close()) }()
-	m := newMachine(fsm, true)
+	m := newMachine(fsm)
 	m.committed = func([]*raft.Log) {} // nobody follows
-	if r, err = replay(ctx, m, d, stores); err != nil {
+	if r, err = replay(ctx, m, stores); err != nil {
 		return r, fmt.Errorf("raft group %s: %w", group, err)
 	}
 	if o.Added {
@@ -98,12 +94,12 @@ func (r *Replayed) has(nodeID, incarnation string) error {
 }
 
 // replay restores the newest snapshot if the state needs it, and applies the log.
-func replay(ctx context.Context, m *machine, d durable, s raftstore.Stores) (r Replayed, err error) {
+func replay(ctx context.Context, m *machine, s raftstore.Stores) (r Replayed, err error) {
 	snaps, err := s.Snapshots.List()
 	if err != nil {
 		return r, fmt.Errorf("list snapshots: %w", err)
 	}
-	keep, err := skipRestore(d, s)
+	keep, err := skipRestore(m.inner, s)
 	if err != nil {
 		return r, err
 	}
@@ -141,7 +137,7 @@ func replay(ctx context.Context, m *machine, d durable, s raftstore.Stores) (r R
 		if e.Type == raft.LogConfiguration && i > r.Index {
 			r.members(raft.DecodeConfiguration(e.Data))
 		}
-		if e.Type == raft.LogCommand && i > d.AppliedIndex() {
+		if e.Type == raft.LogCommand && i > m.inner.AppliedIndex() {
 			batch, size = append(batch, &e), size+len(e.Data)
 		}
 		if len(batch) > 0 && (i == last || len(batch) == replayEntries || size >= replayBytes) {

@@ -108,7 +108,7 @@ func TestDropSuperseded_atStart(t *testing.T) {
 	log, snapshots := logAndSnapshot(t, 3, 14, 1)
 	n, err := Open(t.Context(), Options{
 		NodeID: "n1", Incarnation: "0", PeerListen: "n1:1", Join: []string{"n2:1"}, Network: memnet.New(1).Host("n1"),
-		Groups: []GroupSpec{{Name: "config", FSM: &tapeOnDisk{tape{applied: 10}}, DurableFSM: true}},
+		Groups: []GroupSpec{{Name: "config", FSM: &tape{applied: 10}}},
 		Stores: func(string) (raftstore.Stores, error) {
 			return raftstore.Stores{Log: log, Stable: log, Snapshots: snapshots}, nil
 		},

@@ -39,7 +39,7 @@ func Seed(o SeedOptions, group string, index uint64, write func(io.Writer) error
 	return seed(o, group, index, snapshotMagic, write)
 }
 
-// SeedMark is Seed for a group with GroupSpec.Marks whose state file is already in
+// SeedMark is Seed for a group with GroupSpec.Flush whose state file is already in
 // place and complete up to the command at index.
 func SeedMark(o SeedOptions, group string, index uint64) error {
 	return seed(o, group, index, markMagic, func(io.Writer) error { return nil }) // INV cluster-mark-after-flush

@@ -60,6 +60,16 @@ func (l *ledger) Apply(e *raft.Log) any {
 	return binary.BigEndian.AppendUint64(nil, uint64(len(l.cmds)))
 }
 
+func (l *ledger) ApplyBatch(entries []*raft.Log) (answers []any) {
+	for _, e := range entries {
+		answers = append(answers, l.Apply(e))
+	}
+	return answers
+}
+
+// AppliedIndex is asked at the start, when a ledger is empty like a state whose file was lost.
+func (*ledger) AppliedIndex() uint64 { return 0 }
+
 func (l *ledger) list() []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()

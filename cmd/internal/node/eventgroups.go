@@ -35,7 +35,7 @@ func (n *Node) eventGroupSpec(group int) (cluster.GroupSpec, error) {
 	})
 	return cluster.GroupSpec{
 		Name: model.EventGroupName(group), FSM: n.dataDir().GuardSnapshots(n.outboxes.Store(group), n.outboxes.FileUsage),
-		Stamp: outbox.Stamp, CanWait: outbox.CanWait, Log: n.cfg.EventsLog, PagesChecked: true, SegmentBytes: n.dataDir().SegmentBytes(group), DurableFSM: true, Marks: true,
+		Stamp: outbox.Stamp, CanWait: outbox.CanWait, Log: n.cfg.EventsLog, PagesChecked: true, SegmentBytes: n.dataDir().SegmentBytes(group), Flush: n.outboxes.Store(group).Flush,
 		SnapshotThreshold: uint64(min(n.cfg.SnapshotThreshold, marksEvery)), SnapshotInterval: markInterval, MaxAppend: eventsAppend, //nolint:gosec // config bounds it
 		Balanced: true, Duties: []cluster.Duty{cleanup, replayDuty{n, group}, upkeep.ConfigFollower{Store: n.store, Outboxes: n.outboxes, Group: group}},
 		SendingSnapshot: func(nodeID string) { n.repair.SendingSnapshot(n.outboxes.Store(group), nodeID) },

@@ -67,7 +67,7 @@ func (n *Node) openCluster(ctx context.Context) error {
 		NodeID: n.cfg.NodeID, DataDir: n.cfg.DataDir, PeerListen: n.cfg.PeerAddr, PeerAdvertise: n.cfg.PeerAdvertise,
 		APIAddress: advertise, Bootstrap: n.cfg.Bootstrap, Join: n.cfg.Join, FounderWait: n.listen,
 		Groups: []cluster.GroupSpec{
-			{Name: groupConfig, FSM: n.store, Stamp: fsm.Stamp, Log: raftstore.LogBolt, PagesChecked: true, DurableFSM: true, SnapshotThreshold: uint64(n.cfg.SnapshotThreshold)}, //nolint:gosec // config bounds it
+			{Name: groupConfig, FSM: n.store, Stamp: fsm.Stamp, Log: raftstore.LogBolt, PagesChecked: true, SnapshotThreshold: uint64(n.cfg.SnapshotThreshold)}, //nolint:gosec // config bounds it
 			events,
 		},
 		Added:            addedGroups{Store: n.store, Outboxes: n.outboxes, Spec: n.eventGroupSpec},

@@ -217,7 +217,7 @@ func newSim(t *testing.T, nodes int, seed uint64) *sim {
 			// while comes back through a snapshot.
 			k := s.knobs
 			return []cluster.GroupSpec{
-				{Name: groupConfig, FSM: n.store, Stamp: fsm.Stamp, DurableFSM: true, SnapshotThreshold: k.threshold / 2, SnapshotInterval: 3 * time.Second, TrailingLogs: k.trailing / 2},
+				{Name: groupConfig, FSM: n.store, Stamp: fsm.Stamp, SnapshotThreshold: k.threshold / 2, SnapshotInterval: 3 * time.Second, TrailingLogs: k.trailing / 2},
 				n.eventGroupSpec(0),
 			}
 		},
@@ -307,7 +307,7 @@ func (n *simNode) openStores() {
 func (n *simNode) eventGroupSpec(g int) cluster.GroupSpec {
 	k := n.s.knobs
 	return cluster.GroupSpec{
-		Name: model.EventGroupName(g), FSM: n.outboxes.Store(g), Stamp: outbox.Stamp, DurableFSM: true, Marks: true,
+		Name: model.EventGroupName(g), FSM: n.outboxes.Store(g), Stamp: outbox.Stamp, Flush: n.outboxes.Store(g).Flush,
 		SnapshotThreshold: k.threshold, SnapshotInterval: 3 * time.Second, TrailingLogs: k.trailing,
 		Balanced: true, Duties: []cluster.Duty{upkeep.ConfigFollower{Store: n.store, Outboxes: n.outboxes, Group: g}},
 	}

@@ -56,8 +56,8 @@ func openHistory(tb testing.TB, r *rand.Rand, dir, log string) *pastNode {
 	h.node, err = cluster.Open(tb.Context(), cluster.Options{
 		NodeID: "n1", DataDir: dir, PeerListen: "127.0.0.1:0", Bootstrap: true,
 		Groups: []cluster.GroupSpec{
-			{Name: GroupConfig, FSM: h.s.config, DurableFSM: true, SnapshotInterval: time.Hour, TrailingLogs: 5},
-			{Name: GroupEvents, FSM: first, Log: log, DurableFSM: true, Marks: true, SnapshotInterval: time.Hour, TrailingLogs: 5},
+			{Name: GroupConfig, FSM: h.s.config, SnapshotInterval: time.Hour, TrailingLogs: 5},
+			{Name: GroupEvents, FSM: first, Log: log, Flush: first.Flush, SnapshotInterval: time.Hour, TrailingLogs: 5},
 		},
 	})
 	if err != nil {

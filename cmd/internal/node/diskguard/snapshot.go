@@ -3,6 +3,7 @@ package diskguard
 import (
 	"github.com/hashicorp/raft"
 
+	"example.com/belfry/cluster"
 	"example.com/belfry/config"
 	"example.com/belfry/dispatch/boltfile"
 	"example.com/belfry/dispatch/outbox"
@@ -12,7 +13,7 @@ import (
 // GuardSnapshots returns store as a state machine that writes no snapshot on a disk without space
 // for it. A follower that needs one asks again; a leader whose disk is full would stop.
 // usage is that of all outboxes: a node that joins asks every group for a snapshot at once.
-func (d Dir) GuardSnapshots(store *outbox.Store, usage func() (boltfile.Usage, error)) raft.BatchingFSM {
+func (d Dir) GuardSnapshots(store *outbox.Store, usage func() (boltfile.Usage, error)) cluster.StateMachine {
 	return &guardedOutbox{store, usage, d}
 }
 
