@@ -1,12 +1,13 @@
 package cluster
 
 import (
-	"container/heap"
 	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
+	"slices"
+	"sort"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -203,29 +204,12 @@ func skipRestore(fsm StateMachine, s raftstore.Stores) (bool, error) {
 type indexWaiter struct {
 	mu      sync.Mutex
 	at      uint64
-	waiters waiterHeap
+	waiters []waiter // by index
 }
 
 type waiter struct {
 	index uint64
 	ch    chan struct{}
-}
-
-type waiterHeap []waiter
-
-func (h *waiterHeap) Len() int           { return len(*h) }
-func (h *waiterHeap) Less(i, j int) bool { return (*h)[i].index < (*h)[j].index }
-func (h *waiterHeap) Swap(i, j int)      { (*h)[i], (*h)[j] = (*h)[j], (*h)[i] }
-
-// Push adds a waiter.
-func (h *waiterHeap) Push(x any) { *h = append(*h, x.(waiter)) } //nolint:forcetypeassert // only waiters are pushed
-
-// Pop removes the last.
-func (h *waiterHeap) Pop() any {
-	old := *h
-	x := old[len(old)-1]
-	*h = old[:len(old)-1]
-	return x
 }
 
 func (w *indexWaiter) index() uint64 {
@@ -252,7 +236,8 @@ func (w *indexWaiter) set(to uint64) {
 
 func (w *indexWaiter) release() {
 	for len(w.waiters) > 0 && w.waiters[0].index <= w.at {
-		close(heap.Pop(&w.waiters).(waiter).ch) //nolint:forcetypeassert // only waiters are pushed
+		close(w.waiters[0].ch)
+		w.waiters = w.waiters[1:]
 	}
 }
 
@@ -263,7 +248,8 @@ func (w *indexWaiter) wait(ctx context.Context, index uint64) error {
 		return nil
 	}
 	ch := make(chan struct{})
-	heap.Push(&w.waiters, waiter{index, ch})
+	place := sort.Search(len(w.waiters), func(i int) bool { return w.waiters[i].index > index })
+	w.waiters = slices.Insert(w.waiters, place, waiter{index, ch})
 	w.mu.Unlock()
 	select {
 	case <-ch:
@@ -271,12 +257,7 @@ func (w *indexWaiter) wait(ctx context.Context, index uint64) error {
 	case <-ctx.Done():
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		for i := range w.waiters {
-			if w.waiters[i].ch == ch {
-				heap.Remove(&w.waiters, i)
-				break
-			}
-		}
+		w.waiters = slices.DeleteFunc(w.waiters, func(x waiter) bool { return x.ch == ch })
 		return context.Cause(ctx)
 	}
 }
