@@ -48,14 +48,7 @@ func (f Founding) Propose(ctx context.Context, cmd []byte) (uint64, []byte, erro
 	body := mustJSON(foundRequest{f.founders, cmd})
 	var reply []byte
 	if err := g.untilLeader(ctx, func() (err error) {
-		switch leader, ok := g.Leader(); {
-		case !ok:
-			err = errNoLeader
-		case leader == n.o.NodeID:
-			reply, err = n.serveFound(ctx, leader, body)
-		default:
-			reply, err = n.trans.Call(ctx, leader, methodFound, body)
-		}
+		reply, err = g.askLeader(ctx, n.trans.Call, methodFound, body, n.serveFound)
 		return err
 	}); err != nil {
 		return 0, nil, err
@@ -64,10 +57,7 @@ func (f Founding) Propose(ctx context.Context, cmd []byte) (uint64, []byte, erro
 	if err != nil {
 		return 0, nil, err
 	}
-	if err := g.keepUp(ctx, o.index); err != nil {
-		return o.index, nil, model.Errorf(model.CodeUnknownOutcome, "the change is committed, but this node has not applied it yet").WithCause(err)
-	}
-	return o.index, o.resp, o.err
+	return g.onceApplied(ctx, o)
 }
 
 func (n *Node) serveFound(ctx context.Context, from string, body []byte) ([]byte, error) {

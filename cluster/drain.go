@@ -30,14 +30,7 @@ type drainRequest struct {
 func (n *Node) SetDrained(ctx context.Context, nodeID string, drained bool) error {
 	g, r := n.groups[0], drainRequest{nodeID, drained}
 	err := g.until(ctx, n.o.LeaderWait+n.o.LeaseTTL, func() error {
-		if g.IsLeader() {
-			return g.changing(ctx, func() error { return n.drain(r) })
-		}
-		leader, ok := g.Leader()
-		if !ok || leader == n.o.NodeID {
-			return errNoLeader
-		}
-		_, err := n.trans.Query(ctx, leader, methodDrain, mustJSON(r))
+		_, err := g.askLeader(ctx, n.trans.Query, methodDrain, mustJSON(r), n.serveDrain)
 		return err
 	})
 	if err == nil {

@@ -143,8 +143,8 @@ func (n *Node) serveJoin(ctx context.Context, _ string, body []byte) ([]byte, er
 	}
 	g := n.groups[0]
 	if !g.IsLeader() {
-		leader, ok := g.Leader()
-		if !ok || leader == n.o.NodeID || r.Hops > 0 {
+		leader, err := g.otherLeader()
+		if err != nil || r.Hops > 0 {
 			return nil, errNoLeader
 		}
 		r.Hops++
@@ -278,14 +278,7 @@ func (n *Node) RemoveNode(ctx context.Context, nodeID string) error {
 	g, patience := n.groups[0], time.Now().Add(relieveLimit)
 	for {
 		err := g.until(ctx, n.removeLimit(), func() error {
-			if g.IsLeader() {
-				return g.changing(ctx, func() error { return g.expel(nodeID) })
-			}
-			leader, ok := g.Leader()
-			if !ok || leader == n.o.NodeID {
-				return errNoLeader
-			}
-			_, err := n.trans.Call(ctx, leader, methodRemove, []byte(nodeID))
+			_, err := g.askLeader(ctx, n.trans.Call, methodRemove, []byte(nodeID), n.serveRemove)
 			return err
 		})
 		if model.CodeOf(err) != model.CodeUnavailable || ctx.Err() != nil || n.tasks.ctx.Err() != nil || !n.leavesSoon(nodeID) || time.Now().After(patience) {
@@ -417,22 +410,12 @@ func (n *Node) releasedElsewhere(id raft.ServerID) error {
 func (n *Node) TransferLeadership(ctx context.Context, group string) error {
 	g := n.Group(group)
 	return g.untilLeader(ctx, func() error {
-		if g.IsLeader() {
-			return g.transfer()
-		}
-		leader, ok := g.Leader()
-		if !ok || leader == n.o.NodeID {
-			return errNoLeader
-		}
-		_, err := n.trans.Call(ctx, leader, methodTransfer+g.name, nil)
+		_, err := g.askLeader(ctx, n.trans.Call, methodTransfer+g.name, nil, g.serveTransfer)
 		return err
 	})
 }
 
 func (g *Group) serveTransfer(context.Context, string, []byte) ([]byte, error) {
-	if !g.IsLeader() {
-		return nil, errNotLeader
-	}
 	return nil, g.transfer()
 }
 

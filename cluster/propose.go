@@ -56,6 +56,11 @@ func (g *Group) Propose(ctx context.Context, cmd []byte) (uint64, []byte, error)
 	if err != nil {
 		return 0, nil, err
 	}
+	return g.onceApplied(ctx, o)
+}
+
+// onceApplied returns the outcome of a proposal when this node has applied it too.
+func (g *Group) onceApplied(ctx context.Context, o outcome) (uint64, []byte, error) {
 	if err := g.keepUp(ctx, o.index); err != nil {
 		return o.index, nil, model.Errorf(model.CodeUnknownOutcome, "the change is committed, but this node has not applied it yet").WithCause(err)
 	}
@@ -108,9 +113,9 @@ func (g *Group) tryPropose(ctx context.Context, cmd []byte) (outcome, error) {
 	if g.IsLeader() {
 		return g.apply(ctx, cmd)
 	}
-	leader, ok := g.Leader()
-	if !ok || leader == g.n.o.NodeID {
-		return outcome{}, errNoLeader
+	leader, err := g.otherLeader()
+	if err != nil {
+		return outcome{}, err
 	}
 	g.metrics.forwarded.Inc()
 	// A leader that transfers leadership still answers the proposals that it accepted,

@@ -33,9 +33,9 @@ func (g *Group) read(ctx context.Context) (index uint64, err error) {
 			index, err = g.leaderReads.join(ctx, g.n)
 			return err
 		}
-		leader, ok := g.Leader()
-		if !ok || leader == g.n.o.NodeID {
-			return errNoLeader
+		leader, err := g.otherLeader()
+		if err != nil {
+			return err
 		}
 		body := binary.BigEndian.AppendUint64(nil, g.AppliedIndex())
 		// A read can be repeated, so there is no point in waiting for the old

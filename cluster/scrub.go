@@ -60,16 +60,9 @@ func (s scrub) barrier(ctx context.Context) error {
 	g := s.g
 	var reply []byte
 	if err := g.untilLeader(ctx, func() (err error) {
-		switch leader, ok := g.Leader(); {
-		case !ok:
-			return errNoLeader
-		case leader == g.n.o.NodeID:
-			reply, err = s.serveBarrier(ctx, leader, nil)
-		default:
-			ctx, cancel := context.WithTimeout(ctx, g.n.o.LeaderWait)
-			defer cancel()
-			reply, err = g.n.trans.Call(ctx, leader, methodBarrier+g.name, nil)
-		}
+		ctx, cancel := context.WithTimeout(ctx, g.n.o.LeaderWait)
+		defer cancel()
+		reply, err = g.askLeader(ctx, g.n.trans.Call, methodBarrier+g.name, nil, s.serveBarrier)
 		return err
 	}); err != nil {
 		return err
