@@ -200,7 +200,7 @@ func (g *Group) admit(r joinRequest) error {
 			return g.change(func() raft.Future { return g.raft.Barrier(changeTimeout) })
 		}
 		// INV cluster-remove-after-lease; also, a new node must not displace a live one.
-		if g.n.hears(old.ID) {
+		if len(g.n.reportsOf([]raft.Server{old}, time.Now())) > 0 {
 			return model.Errorf(model.CodeConflict, "node id %s is in use by a node at %s: choose another --node-id, or stop that node first", r.NodeID, old.Address)
 		}
 		if g.n.mayHoldLease(r.NodeID) {
@@ -227,14 +227,6 @@ func (g *Group) admit(r joinRequest) error {
 	return g.change(func() raft.Future {
 		return g.raft.AddNonvoter(raft.ServerID(r.ServerID), raft.ServerAddress(r.PeerAddress), 0, changeTimeout)
 	})
-}
-
-// hears reports whether a server has reported within the lease time.
-func (n *Node) hears(id raft.ServerID) bool {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	p := n.heard[nodeOf(id)]
-	return p.report.ServerID == string(id) && time.Since(p.at) <= n.o.LeaseTTL
 }
 
 // retire keeps a node from getting a lease until then, while it is being removed.

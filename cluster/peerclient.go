@@ -51,20 +51,13 @@ func (c *peerClient) ping(ctx context.Context, addr string) (raft.ServerID, erro
 	return raft.ServerID(id), err
 }
 
+// report sends a report, unless this process is disabled: INV cluster-disabled-is-silent.
 func (c *peerClient) report(ctx context.Context, addr string, r nodeReport) (reply reportReply, err error) {
-	b, err := c.sendReport(ctx, addr, mustJSON(r))
-	if err == nil {
-		err = json.Unmarshal(b, &reply)
-	}
-	return reply, err
-}
-
-// sendReport sends an encoded report, unless this process is disabled: INV cluster-disabled-is-silent.
-func (c *peerClient) sendReport(ctx context.Context, addr string, body []byte) ([]byte, error) {
 	if why := c.disabled.Load(); why != nil {
-		return nil, why
+		return reply, why
 	}
-	return c.trans.QueryAddr(ctx, addr, methodReport, body)
+	err = c.query(ctx, addr, methodReport, r, &reply)
+	return reply, err
 }
 
 func (c *peerClient) status(ctx context.Context, addr, claim string) (s nodeStatus, err error) {

@@ -239,37 +239,22 @@ func (n *Node) tellLeader(ctx context.Context, leader string, r nodeReport) {
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	term := n.groups[0].Term()
 	go func() {
 		defer cancel()
-		for ctx.Err() == nil {
-			changed := n.groups[0].LeaderChanged()
-			if id, ok := n.groups[0].Leader(); ok && id != leader {
-				return
-			}
-			select {
-			case <-changed:
-			case <-ctx.Done():
-			}
-		}
+		n.groups[0].awaitSuccessor(ctx, leader, term)
 	}()
 	n.tell(ctx, addr, r)
 }
 
 // tell sends one report and returns the address of the leader, if the answer has it.
 func (n *Node) tell(ctx context.Context, addr string, r nodeReport) (hint string) {
-	body := mustJSON(r)
 	ctx, cancel := context.WithTimeout(ctx, n.o.LeaseTTL)
 	defer cancel()
 	sent := time.Now()
-	reply, err := n.peers.sendReport(ctx, addr, body)
+	a, err := n.peers.report(ctx, addr, r)
 	if err != nil {
 		n.metrics.reports.WithLabelValues("lost").Inc()
-		return ""
-	}
-	var a reportReply
-	if err := json.Unmarshal(reply, &a); err != nil {
-		n.metrics.reports.WithLabelValues("lost").Inc()
-		n.log.Warn("the response to a status report could not be read", "peer", addr, "error", err)
 		return ""
 	}
 	if a.Stranger && a.ServerID == "" { // release 0.1, which may lead another cluster: see sameCluster

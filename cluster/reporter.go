@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"example.com/belfry/cluster/internal/stepdown"
@@ -11,10 +10,7 @@ import (
 // reporter sends status reports to nodes other than the leader of the first group, which alone grants
 // leases. It sends in the background, one report at a time to each node: a node that does not answer
 // must not cost this node its lease, or delay the reports to others.
-type reporter struct {
-	n    *Node
-	busy sync.Map // by node id
-}
+type reporter struct{ n *Node }
 
 // tellLeaders reports to the leaders of the other groups, which promote and remove servers there.
 // first is the node id of the leader of the first group.
@@ -44,11 +40,7 @@ func (x *reporter) withProbes(ctx context.Context, r nodeReport, first string, t
 
 // start calls tell with a node's address in the background, unless a report to that node is in flight.
 func (x *reporter) start(nodeID string, tell func(addr string)) {
-	if _, busy := x.busy.LoadOrStore(nodeID, true); busy {
-		return
-	}
-	x.n.tasks.spawn(func() {
-		defer x.busy.Delete(nodeID)
+	x.n.tasks.spawnOnce("report "+nodeID, func() {
 		if addr, ok := x.n.resolve(nodeID); ok {
 			tell(addr)
 		}
