@@ -19,6 +19,7 @@ import (
 
 	"example.com/belfry/cluster/raftstore"
 	"example.com/belfry/fsm/datafile"
+	"example.com/belfry/fsm/job"
 )
 
 const (
@@ -143,15 +144,8 @@ func (n *Node) wasSuperseded() error {
 // node of a cluster that was recovered while this one was down. report then ends this
 // node.
 func (n *Node) watchSuccessor(ctx context.Context) {
-	tick := time.NewTicker(n.o.LeaseTTL)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-			n.askAround(ctx, n.silent)
-		case <-ctx.Done():
-			return
-		}
+	for job.Sleep(ctx, n.o.LeaseTTL) {
+		n.askAround(ctx, n.silent)
 	}
 }
 

@@ -87,21 +87,16 @@ func (g *Group) until(ctx context.Context, limit time.Duration, try func() error
 		}
 		e = e.WithCause(err)
 		e.RetryAfter = 1
-		again := time.NewTimer(delay + rand.N(delay)) //nolint:gosec // spreads retries
 		select {
 		case <-changed:
-		case <-again.C:
+		case <-time.After(delay + rand.N(delay)): //nolint:gosec // spreads retries
 		case <-time.After(time.Until(end)):
-			again.Stop()
 			return e
 		case <-ctx.Done():
-			again.Stop()
 			return e
 		case <-g.n.tasks.ctx.Done():
-			again.Stop()
 			return e
 		}
-		again.Stop()
 		delay = min(2*delay, lastRetry)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/timeline"
 	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -97,26 +98,19 @@ func (u *Upkeep) Name() string { return "outbox upkeep" }
 func (u *Upkeep) Run(ctx context.Context, term uint64) error {
 	log := u.log.With("term", term)
 	u.looked = time.Time{}
-	timer := time.NewTimer(0)
-	defer timer.Stop()
-	for {
-		select {
-		case <-timer.C:
-		case <-ctx.Done():
-			return nil
-		}
+	for pause := time.Duration(0); job.Sleep(ctx, pause); {
 		err := u.look(ctx)
 		code := model.CodeOf(err)
 		if err != nil && code != u.failed && ctx.Err() == nil { // logged once, not ten times a second
 			log.Warn("replays or the retention of dead letters could not be applied, will retry", "code", code, "error", err)
 		}
 		u.failed = code
+		pause = idleInterval
 		if len(u.rates) > 0 {
-			timer.Reset(replayInterval)
-		} else {
-			timer.Reset(idleInterval)
+			pause = replayInterval
 		}
 	}
+	return nil
 }
 
 func (u *Upkeep) look(ctx context.Context) error {

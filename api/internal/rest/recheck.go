@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -42,15 +43,9 @@ func (r *Request) WhileAllowed(ctx context.Context, need ...model.Scope) (_ cont
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		t := time.NewTicker(RecheckInterval)
-		defer t.Stop()
-		for ctx.Err() == nil {
-			select {
-			case <-ctx.Done():
-			case <-t.C:
-				if err := r.Recheck(need...); err != nil {
-					end(err)
-				}
+		for job.Sleep(ctx, RecheckInterval) {
+			if err := r.Recheck(need...); err != nil {
+				end(err)
 			}
 		}
 	}()

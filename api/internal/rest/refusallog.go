@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"example.com/belfry/fsm/job"
 )
 
 // The pace of a node's lines about refused requests. journald discards what a service writes beyond
@@ -69,17 +71,11 @@ func (l *RefusalLog) level(usual hclog.Level, used *int, limit int) hclog.Level 
 
 // Run logs how many lines were left out, every LeftOutInterval and when ctx ends.
 func (l *RefusalLog) Run(ctx context.Context) error {
-	tick := time.NewTicker(LeftOutInterval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-			l.report()
-		case <-ctx.Done():
-			l.report()
-			return ctx.Err()
-		}
+	defer l.report()
+	for job.Sleep(ctx, LeftOutInterval) {
+		l.report()
 	}
+	return ctx.Err()
 }
 
 func (l *RefusalLog) report() {

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.com/belfry/cmd/internal/cli/cmdutil"
+	"example.com/belfry/fsm/job"
 )
 
 // notifyTimeout is how long a notification may wait for a service manager that does not read.
@@ -90,8 +91,6 @@ func (s *supervisor) watch(ctx context.Context, n cmdutil.Node) {
 	if s.conn == nil || s.every == 0 {
 		return
 	}
-	tick := time.NewTicker(s.every)
-	defer tick.Stop()
 	hangs := false
 	for {
 		err := n.Alive()
@@ -102,9 +101,7 @@ func (s *supervisor) watch(ctx context.Context, n cmdutil.Node) {
 			s.tell("STATUS=unresponsive: " + cmdutil.OneLine(err.Error()))
 		}
 		hangs = err != nil
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
+		if !job.Sleep(ctx, s.every) {
 			return
 		}
 	}
