@@ -111,6 +111,37 @@ func TestPutBack_formerMajority(t *testing.T) {
 	})
 }
 
+// INV cluster-asks-before-denial. The second of two nodes that joined later comes back when the leader's
+// term and generation no longer look old. Only the first has shown that the member list is.
+//
+//test:long
+func TestPutBack_lateWitness(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t, 2)
+		old := map[string]*clustertest.Disk{"n1": s.Disk("n1").Copy(), "n2": s.Disk("n2").Copy()}
+		s.Add("n3")
+		s.Add("n4")
+		s.WaitVoters(4)
+		s.fill("n3", 0, 20)
+		time.Sleep(70 * time.Second) // for a later generation
+		s.Close()
+		for id, disk := range old {
+			s.Revert(id, disk)
+			s.Start(id)
+		}
+		s.WaitLeader("config")
+		for _, id := range []string{"n3", "n4"} {
+			s.Start(id)
+			time.Sleep(70 * time.Second)
+			if over, err := s.Over(id); over {
+				t.Errorf("%s has ended: %v", id, err)
+			}
+		}
+		s.Close()
+	})
+}
+
 // INV cluster-removed-node-ends, although that node once told the leader of a rollback, which has healed.
 func TestPutBack_healedLeaderRemoves(t *testing.T) {
 	t.Parallel()

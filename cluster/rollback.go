@@ -215,19 +215,20 @@ func (r *rollbackGuard) heardFrom(id raft.ServerID) bool {
 // mayDeny reports whether this node, as the leader, may tell a server that it is not a member. It asks
 // the server at addr what it knows of this node, unless that has replied already.
 //
-// INV cluster-asks-before-denial: it may not if the server knows a later state of this node. Restored
-// machines that once were a quorum elect a leader whose member list lacks those who joined later.
+// INV cluster-asks-before-denial: it may not once any server outside its voters knows a later state of this
+// node. Restored machines that once were a quorum elect a leader whose member list lacks those who joined
+// later, and as its term and generation rise, those who are asked late cannot tell any more.
 func (r *rollbackGuard) mayDeny(id raft.ServerID, addr string) bool {
 	if !r.started.Load() {
 		return false
 	}
 	r.mu.Lock()
-	replied, witness := r.replied[id], r.witnesses[id]
+	replied, outdated := r.replied[id], len(r.witnesses) > 0
 	r.mu.Unlock()
 	if !replied {
 		r.ask(addr)
 	}
-	return replied && !witness
+	return replied && !outdated
 }
 
 // run asks the other voters until all have replied. Once the node is verified, it starts a new
