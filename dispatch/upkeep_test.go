@@ -59,7 +59,7 @@ func (w *world) bury(profile string, n int) {
 
 func (w *world) startReplay(job event.ReplayJob) event.ReplayJob {
 	w.t.Helper()
-	total, err := w.store.CountDead("acme", job.Filter)
+	total, err := w.store.CountDead("acme", job.Filter, nil)
 	if err != nil {
 		w.t.Fatal(err)
 	}

@@ -62,7 +62,7 @@ func TestWriter_authoritiesAndRate(t *testing.T) {
 	if got := audit.Items[0].Changes[0]; got.After != "CN=Corp, valid until "+day+"; CN=Next, valid until "+day {
 		t.Errorf("audit: %+v", got)
 	}
-	if err := s.WideView(func(v model.WideView) error {
+	if err := s.View(func(v model.View) error {
 		n := 0
 		for p := range v.Trusting() {
 			n += len(p.CACertificates)

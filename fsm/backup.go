@@ -76,7 +76,7 @@ func readTimedRow(tx *bbolt.Tx, k []byte) (at time.Time, rest []byte) {
 
 // BackupView is the configuration in a backup, with what that says about itself.
 type BackupView interface {
-	model.WideView
+	model.View
 	FeatureLevel() uint64
 	HasAuthority() bool
 	Taken() time.Time

@@ -47,7 +47,7 @@ func readEventGroups(tx *bbolt.Tx) model.EventGroups {
 // EventGroups returns the event groups of the cluster.
 func (s *Store) EventGroups() (model.EventGroups, error) { return read(s, readEventGroups) }
 
-// EventGroups implements model.WideView.
+// EventGroups implements model.View.
 func (v view) EventGroups() model.EventGroups { return readEventGroups(v.tx) }
 
 // Founding names the voters of the cluster, and proposes a command on the condition

@@ -49,7 +49,7 @@ func TestView_dataKeys(t *testing.T) {
 		a.Name, a.DataKey = `dataKey":"x`, model.Sealed("wrapped \xff of "+id)
 		mustDo(t, s, CreateAccount{head(epoch), a})
 	}
-	err := s.WideView(func(v model.WideView) error {
+	err := s.View(func(v model.View) error {
 		for after, want := range map[string]string{"": "a b d", "a": "b d", "c": "d", "d": "", "e": ""} {
 			got := ""
 			for id, dataKey := range v.DataKeys(after) {

@@ -290,7 +290,7 @@ func atEpoch(c Command) Command {
 // contents are the objects of a store without what tells when they were made.
 func contents(t *testing.T, s *Store) (out []any) {
 	t.Helper()
-	err := s.WideView(func(v model.WideView) error {
+	err := s.View(func(v model.View) error {
 		for x := range v.Subscriptions("") {
 			x.Meta = model.Meta{}
 			x.Rerouted.Index = 0

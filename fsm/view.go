@@ -15,7 +15,7 @@ type view struct {
 	index uint64
 }
 
-var _ model.WideView = view{}
+var _ model.View = view{}
 
 func below(account string) []byte {
 	if account == "" {
@@ -101,11 +101,6 @@ func (v view) Partitions() model.PartitionTable { return readPartitions(v.tx) }
 // View calls fn with a consistent sight of the state. The View, and whatever
 // iterates over it, is valid only until fn returns.
 func (s *Store) View(fn func(model.View) error) error {
-	return s.WideView(func(v model.WideView) error { return fn(v) })
-}
-
-// WideView is View for what looks at all accounts.
-func (s *Store) WideView(fn func(model.WideView) error) error {
 	return s.view(func(tx *bbolt.Tx) error {
 		return fn(view{tx: tx, index: readUint(tx.Bucket(bMeta).Get(kApplied))})
 	})

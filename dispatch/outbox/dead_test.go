@@ -181,7 +181,7 @@ func TestDeadLetters_bounded(t *testing.T) {
 	if err != nil || len(p.DeadLetters) != 1 || !p.Next.IsZero() {
 		t.Fatalf("the rest: %d found, next %v, %v", len(p.DeadLetters), p.Next, err)
 	}
-	if n, err := d.s.CountDead("acme", f); n != 1 || err != nil {
+	if n, err := d.s.CountDead("acme", f, nil); n != 1 || err != nil {
 		t.Errorf("CountDead = %d, %v", n, err)
 	}
 }

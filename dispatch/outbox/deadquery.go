@@ -182,14 +182,8 @@ func (s *Store) DeadLetter(account, deliveryID string) (event.DeadLetter, error)
 }
 
 // CountDead counts an account's dead letters that match f, among the youngest
-// MaxDeadCount. It is the estimated total of a replay.
-func (s *Store) CountDead(account string, f event.DeadFilter) (int, error) {
-	return s.CountDeadIf(account, f, nil)
-}
-
-// CountDeadIf is like CountDead, but counts only the dead letters for which counts returns true. A nil
-// counts accepts all.
-func (s *Store) CountDeadIf(account string, f event.DeadFilter, counts func(*event.DeadLetter) bool) (int, error) {
+// MaxDeadCount. It is the estimated total of a replay. Unless counts is nil, it must accept them too.
+func (s *Store) CountDead(account string, f event.DeadFilter, counts func(*event.DeadLetter) bool) (int, error) {
 	x := rangeOf(account, &f)
 	byTime := counts == nil && f == event.DeadFilter{From: f.From, To: f.To, Status: f.Status}
 	n, left := 0, true

@@ -254,7 +254,7 @@ func (m *reference) checkQueries(t *testing.T, s *Store, r *rand.Rand) {
 	if diff := diff(want, got); diff != "" {
 		t.Fatalf("dead letters (-reference +store):\n%s", diff)
 	}
-	if n, err := s.CountDead(account, f); err != nil || n != len(want) {
+	if n, err := s.CountDead(account, f, nil); err != nil || n != len(want) {
 		t.Fatalf("CountDead = %d, %v; want %d", n, err, len(want))
 	}
 	m.checkScan(t, s, r, account)

@@ -47,7 +47,7 @@ func (k *Keyring) SampleHandler() func(ctx context.Context, from string, body []
 func (k *Keyring) sample() (keySample, error) {
 	out := keySample{DataKeys: []sampledKey{}}
 	given := map[uint32]int{}
-	err := k.store.WideView(func(v model.WideView) error {
+	err := k.store.View(func(v model.View) error {
 		for account, wrapped := range v.DataKeys("") {
 			master, ok := seal.WrappedBy(wrapped)
 			if !ok || given[master] == sampledAccounts {

@@ -143,7 +143,7 @@ func (k *Keyring) check(r *seal.Ring) error {
 		return nil
 	}
 	var f seal.Fit
-	if err := k.store.WideView(func(v model.WideView) error {
+	if err := k.store.View(func(v model.View) error {
 		f = r.Fit(v.DataKeys(""))
 		return nil
 	}); err != nil {

@@ -75,7 +75,7 @@ func (m Rotator) Status(ctx context.Context) (Status, error) {
 	out := Status{Nodes: []NodeKeys{m.Own(ctx)}}
 	out.Unreachable = m.AskPeers(ctx, func(n NodeKeys) { out.Nodes = append(out.Nodes, n) })
 	slices.SortFunc(out.Nodes, func(a, b NodeKeys) int { return cmp.Compare(a.NodeID, b.NodeID) })
-	err := m.Keys.store.WideView(func(v model.WideView) error {
+	err := m.Keys.store.View(func(v model.View) error {
 		if a, ok := v.Account(model.DefaultAccount); ok {
 			out.InUse, _ = seal.WrappedBy(a.DataKey)
 		}
@@ -205,7 +205,7 @@ func (r Rewrapper) Run(ctx context.Context, _ uint64) error {
 // next returns the next batch of accounts, ordered by id. It skips data keys that
 // cannot be decrypted.
 func (r Rewrapper) next(after string) (master uint32, todo []fsm.RewrappedKey, err error) {
-	err = r.Keys.store.WideView(func(v model.WideView) error {
+	err = r.Keys.store.View(func(v model.View) error {
 		a, ok := v.Account(model.DefaultAccount)
 		if !ok {
 			return nil

@@ -155,7 +155,7 @@ func TestRewrapper(t *testing.T) {
 
 func (k *Keyring) uses(t *testing.T) (us []seal.Use) {
 	t.Helper()
-	if err := k.store.WideView(func(v model.WideView) error {
+	if err := k.store.View(func(v model.View) error {
 		us = k.ring.Load().Fit(v.DataKeys("")).Uses
 		return nil
 	}); err != nil {

@@ -16,11 +16,6 @@ type View interface {
 	Security(account, id string) (Security, bool)
 	Certificate(account, id string) (Certificate, bool)
 	Partitions() PartitionTable
-}
-
-// WideView is a View for what looks at all accounts.
-type WideView interface {
-	View
 	// DataKeys runs over the accounts whose ids come after one, in their order, and
 	// gives the id and the wrapped data key. It costs a part of what Accounts does.
 	DataKeys(after string) iter.Seq2[string, Sealed]

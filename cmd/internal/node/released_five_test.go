@@ -44,7 +44,7 @@ func TestReleased_fifthState(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if n, err := box.CountDead(account.EventName(), event.DeadFilter{}); err != nil || n != 2 || box.Stats().Pending != 109 {
+	if n, err := box.CountDead(account.EventName(), event.DeadFilter{}, nil); err != nil || n != 2 || box.Stats().Pending != 109 {
 		t.Errorf("%d dead letters, %+v, %v", n, box.Stats(), err)
 	}
 }

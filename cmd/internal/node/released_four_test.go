@@ -59,7 +59,7 @@ func TestReleased_fourthState(t *testing.T) {
 	if job, err := box.ReplayJob(acme, fourthRecovery); err != nil || job.State != event.ReplayRunning || job.Total != 3 || job.Recovered.Waiting != 1 {
 		t.Errorf("the recovery: %+v, %v", job, err)
 	}
-	if n, err := box.CountDead(acme, event.DeadFilter{}); err != nil || n != 2 {
+	if n, err := box.CountDead(acme, event.DeadFilter{}, nil); err != nil || n != 2 {
 		t.Errorf("%d dead letters, %v", n, err)
 	}
 }

@@ -27,10 +27,10 @@ func (w *walk) countDead(ctx context.Context, most time.Duration) (n event.Repla
 		return shown && d.Unwanted == ""
 	}
 	for group, store := range w.s.o.Outbox.Of(account) {
-		if parts[group], err = store.CountDeadIf(account, f, wanted); err != nil {
+		if parts[group], err = store.CountDead(account, f, wanted); err != nil {
 			return n, nil, err
 		}
-		all, err := store.CountDead(account, event.DeadFilter{From: f.From, To: f.To})
+		all, err := store.CountDead(account, event.DeadFilter{From: f.From, To: f.To}, nil)
 		if err != nil {
 			return n, nil, err
 		}

@@ -253,7 +253,7 @@ func (c contextReader) Read(b []byte) (int, error) {
 
 // readBackup implements CheckBackup. If the backup is intact and see is not nil, it calls see with the backup's
 // configuration.
-func readBackup(ctx context.Context, path, dir string, see func(model.WideView) error) (c backup.Contents, err error) {
+func readBackup(ctx context.Context, path, dir string, see func(model.View) error) (c backup.Contents, err error) {
 	f, groups, err := openBackup(path)
 	if err != nil {
 		return c, err

@@ -36,7 +36,7 @@ func Restore(o backup.RestoreOptions) (c backup.Contents, err error) {
 		}
 	}
 	several := false
-	if c, err = readBackup(context.Background(), o.Backup, os.TempDir(), func(v model.WideView) error {
+	if c, err = readBackup(context.Background(), o.Backup, os.TempDir(), func(v model.View) error {
 		several = v.EventGroups().Count() > 1
 		if keys == nil {
 			return nil

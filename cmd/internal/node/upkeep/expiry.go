@@ -36,7 +36,7 @@ var expiryWarnings = []time.Duration{30 * 24 * time.Hour, 7 * 24 * time.Hour, 24
 
 // Certificates finds the certificates in the configuration. It is fsm.Store.
 type Certificates interface {
-	WideView(fn func(model.WideView) error) error
+	View(fn func(model.View) error) error
 	ListProfiles(account string, f model.ProfileFilter, page, size int) (model.Page[model.Profile], error)
 }
 
@@ -81,7 +81,7 @@ func (x *Expiry) due(now time.Time) ([]report.Notice, error) {
 		due         []report.Notice
 	}
 	var certificates []ending
-	err := x.Config.WideView(func(v model.WideView) error {
+	err := x.Config.View(func(v model.View) error {
 		for c := range v.Certificates("") {
 			if a, ok := v.Account(c.Account); ok {
 				if due := x.warnings(now, a.EventName(), &c); len(due) > 0 {

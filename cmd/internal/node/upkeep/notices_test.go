@@ -142,13 +142,13 @@ func TestNotices_byAccount(t *testing.T) {
 // fakeCertificates are a config that has nothing else: when certificates end, by
 // account.
 type fakeCertificates struct {
-	model.WideView
+	model.View
 	ends map[string][]time.Time
 }
 
 type certified struct{ fakeCertificates }
 
-func (f certified) WideView(fn func(model.WideView) error) error { return fn(f.fakeCertificates) }
+func (f certified) View(fn func(model.View) error) error { return fn(f.fakeCertificates) }
 
 // ListProfiles finds a user of every certificate but c5.
 func (certified) ListProfiles(_ string, f model.ProfileFilter, _, _ int) (p model.Page[model.Profile], _ error) {

@@ -87,7 +87,7 @@ func (t *TemporaryProfiles) Run(ctx context.Context, _ uint64) error {
 // in use.
 func (t *TemporaryProfiles) DeleteIdle(ctx context.Context, before map[string]time.Time) (used map[string]time.Time, err error) {
 	var profiles []model.Profile
-	if err := t.Store.WideView(func(v model.WideView) error {
+	if err := t.Store.View(func(v model.View) error {
 		profiles = slices.Collect(v.Temporary())
 		return nil
 	}); err != nil {
