@@ -8,10 +8,10 @@ import (
 // gate holds proposals back during a leadership transfer, and counts those that have passed and
 // are not answered yet. The zero gate is open.
 type gate struct {
-	mu     sync.Mutex
-	shut   chan struct{} // closed when the gate opens; nil: it is open
-	inside int
-	empty  chan struct{} // closed when inside becomes 0; nil: nobody waits for that
+	mu      sync.Mutex
+	shut    chan struct{} // closed when the gate opens; nil: it is open
+	entered uint64
+	left    indexWaiter // how many of those
 }
 
 // close closes the gate; mine is false if it was closed already.
@@ -37,7 +37,7 @@ func (g *gate) enter(ctx context.Context) error {
 		g.mu.Lock()
 		shut := g.shut
 		if shut == nil {
-			g.inside++
+			g.entered++
 			g.mu.Unlock()
 			return nil
 		}
@@ -53,25 +53,13 @@ func (g *gate) enter(ctx context.Context) error {
 func (g *gate) leave() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.inside--; g.inside == 0 && g.empty != nil {
-		close(g.empty)
-		g.empty = nil
-	}
+	g.left.advance(g.left.index() + 1)
 }
 
-// awaitEmpty waits until all who entered have left, or for ctx.
+// awaitEmpty waits until all who entered the closed gate have left, or for ctx.
 func (g *gate) awaitEmpty(ctx context.Context) {
 	g.mu.Lock()
-	if g.inside > 0 && g.empty == nil {
-		g.empty = make(chan struct{})
-	}
-	empty := g.empty
+	entered := g.entered
 	g.mu.Unlock()
-	if empty == nil {
-		return
-	}
-	select {
-	case <-empty:
-	case <-ctx.Done():
-	}
+	_ = g.left.wait(ctx, entered) // the caller goes on either way
 }
