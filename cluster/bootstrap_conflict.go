@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"example.com/belfry/fsm/datafile"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -40,13 +41,13 @@ func (b *bootstrapper) misdirected(serverID string, c net.Conn) {
 		}
 	default:
 		if len(b.called) == 0 {
-			offer(b.called, callerOf(c))
+			job.Offer(b.called, callerOf(c))
 		}
 	}
 }
 
 // handshakeFailed is called for callers that fail the TLS handshake over certificates.
-func (b *bootstrapper) handshakeFailed() { offer(b.rejected, struct{}{}) }
+func (b *bootstrapper) handshakeFailed() { job.Offer(b.rejected, struct{}{}) }
 
 // stopForConflict stops a node that created its cluster while all members of its earlier one
 // were down, as there would be two clusters. If the new cluster has grown so far that it would

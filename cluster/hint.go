@@ -54,12 +54,7 @@ type hinted struct {
 	busy   bool          // a goroutine is sending to it
 }
 
-func (f *hinted) wake() {
-	select {
-	case f.hurry <- struct{}{}:
-	default:
-	}
-}
+func (f *hinted) wake() { job.Offer(f.hurry, struct{}{}) }
 
 type hint struct {
 	leading     uint64 // term of the leader

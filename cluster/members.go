@@ -5,6 +5,8 @@ import (
 	"context"
 	"slices"
 	"time"
+
+	"example.com/belfry/fsm/job"
 )
 
 // Roles of a member.
@@ -50,7 +52,7 @@ type Candidate struct {
 func (n *Node) silence() time.Duration { return n.o.LeaseTTL * 3 / reportsPerLease }
 func (n *Node) slack() time.Duration   { return n.o.LeaseTTL / 10 }
 
-func (n *Node) candidatesChanged() { offer(n.memberCh, struct{}{}) }
+func (n *Node) candidatesChanged() { job.Offer(n.memberCh, struct{}{}) }
 
 // CandidatesChanged has a value when the result of Candidates may have changed.
 func (n *Node) CandidatesChanged() <-chan struct{} { return n.memberCh }

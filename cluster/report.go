@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -155,7 +156,7 @@ func (n *Node) leads(group string, term uint64) time.Time {
 }
 
 // reportNow has the next report sent at once.
-func (n *Node) reportNow() { offer(n.kick, struct{}{}) }
+func (n *Node) reportNow() { job.Offer(n.kick, struct{}{}) }
 
 func (n *Node) ownReport() nodeReport {
 	own, jump := n.clock.Own()

@@ -16,6 +16,7 @@ import (
 
 	"example.com/belfry/cluster/internal/watermark"
 	"example.com/belfry/fsm/datafile"
+	"example.com/belfry/fsm/job"
 )
 
 const (
@@ -198,7 +199,7 @@ func (r *rollbackGuard) check(from raft.ServerID, s *logSummary) {
 	}
 	if !r.replied[from] {
 		r.replied[from] = true
-		offer(r.wake, struct{}{})
+		job.Offer(r.wake, struct{}{})
 	}
 }
 

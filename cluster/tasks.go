@@ -3,6 +3,8 @@ package cluster
 import (
 	"context"
 	"sync"
+
+	"example.com/belfry/fsm/job"
 )
 
 // tasks are the goroutines that a node runs from Open to Close.
@@ -43,7 +45,7 @@ func (t *tasks) spawnOnce(key string, f func()) {
 }
 
 // fail makes Node.Run return err, or the error of an earlier call.
-func (t *tasks) fail(err error) { offer(t.failed, err) }
+func (t *tasks) fail(err error) { job.Offer(t.failed, err) }
 
 // stop cancels the tasks and starts no more. It reports whether this was its first call.
 func (t *tasks) stop() bool {
@@ -53,12 +55,4 @@ func (t *tasks) stop() bool {
 	t.mu.Unlock()
 	t.cancel()
 	return first
-}
-
-// offer sends v unless the channel is full.
-func offer[T any](ch chan T, v T) {
-	select {
-	case ch <- v:
-	default:
-	}
 }

@@ -18,6 +18,7 @@ import (
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
 	"example.com/belfry/dispatch/webhook"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -282,12 +283,7 @@ func (d *Dispatcher) Committed(ch model.ChangeSet) {
 	d.wakeUp()
 }
 
-func (d *Dispatcher) wakeUp() {
-	select {
-	case d.wake <- struct{}{}:
-	default:
-	}
-}
+func (d *Dispatcher) wakeUp() { job.Offer(d.wake, struct{}{}) }
 
 // Lookup returns what this node knows of an event: pending and dead deliveries
 // from the replicated state, and attempts from the history.

@@ -123,10 +123,7 @@ type flight struct {
 func (s *settler) send(f finding) {
 	s.in <- f
 	if f.chained {
-		select {
-		case s.hurry <- struct{}{}:
-		default:
-		}
+		job.Offer(s.hurry, struct{}{})
 	}
 }
 

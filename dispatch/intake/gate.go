@@ -240,12 +240,7 @@ func (g *Gate) pay() {
 	}
 }
 
-func (g *Gate) signal() {
-	select {
-	case g.wake <- struct{}{}:
-	default:
-	}
-}
+func (g *Gate) signal() { job.Offer(g.wake, struct{}{}) }
 
 func (g *Gate) nextRound(processors int) {
 	g.round, g.burst = roundCost*processors, burstDeliveries*processors

@@ -10,6 +10,7 @@ import (
 
 	"example.com/belfry/dispatch"
 	"example.com/belfry/dispatch/partition"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -74,10 +75,7 @@ func (o *Ownership) Restored(v model.View) {
 	}
 	o.table.Store(&t)
 	o.holders.Store(&holders)
-	select {
-	case o.changed <- struct{}{}:
-	default:
-	}
+	job.Offer(o.changed, struct{}{})
 }
 
 // StatsReset drops the statistics of a profile when it is deleted, and when it is

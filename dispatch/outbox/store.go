@@ -22,6 +22,7 @@ import (
 	"example.com/belfry/dispatch/internal/bufpool"
 	"example.com/belfry/dispatch/outbox/idfile"
 	"example.com/belfry/fsm/datafile"
+	"example.com/belfry/fsm/job"
 )
 
 // Defaults of Options.
@@ -355,12 +356,7 @@ func (s *Store) applyOne(index uint64, c Command, sum uint64) any {
 	return res
 }
 
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
+func signal(c chan struct{}) { job.Offer(c, struct{}{}) }
 
 // AppliedIndex is the index of the last applied entry.
 func (s *Store) AppliedIndex() uint64 {

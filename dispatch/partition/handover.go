@@ -151,10 +151,7 @@ func (h *handovers) take(id string, holding Holding) (more bool) {
 			r.from[id] = time.Now().Add(h.lease / 2)
 		case holding.Version >= r.version && holding.Settling>>p&1 == 0:
 			delete(r.from, id)
-			select {
-			case h.confirmed <- struct{}{}:
-			default:
-			}
+			job.Offer(h.confirmed, struct{}{})
 			continue
 		}
 		more = true

@@ -8,6 +8,7 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/webhook"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -148,10 +149,7 @@ func (s *Set) put(v model.View, p *model.Profile) {
 	if e.webhook.name == "" && e.token.name == "" {
 		return
 	}
-	select {
-	case s.added <- struct{}{}:
-	default:
-	}
+	job.Offer(s.added, struct{}{})
 }
 
 // entryOf returns the zero entry for a profile that the rule certainly allows.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -63,10 +64,7 @@ func (p *Publisher) enqueue(parts []*proposal) error {
 		l.queue = append(l.queue, s)
 		l.waiting.add(s)
 		if len(l.queue) == 1 || len(l.queue) == l.expected || p.full(l) {
-			select {
-			case l.more <- struct{}{}:
-			default:
-			}
+			job.Offer(l.more, struct{}{})
 		}
 	}
 	return nil

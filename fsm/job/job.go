@@ -1,5 +1,5 @@
-// Package job provides helpers for a node's background jobs: the loops [Every] and [Retry], and
-// the actor under which jobs make changes.
+// Package job provides helpers for a node's background jobs: the loops [Every] and [Retry], [Offer] to
+// wake one, and the actor under which jobs make changes.
 package job
 
 import (

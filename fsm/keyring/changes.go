@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 
 	"example.com/belfry/fsm"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 	"example.com/belfry/fsm/seal"
 )
@@ -85,10 +86,7 @@ func (a *Changes) Restored(model.View) {
 func (a *Changes) touched() {
 	a.commits.Add(1)
 	a.staleTokens.Store(true)
-	select {
-	case a.signal <- struct{}{}:
-	default:
-	}
+	job.Offer(a.signal, struct{}{})
 }
 
 // decryptsChanged reports whether the ring decrypts the data keys of the accounts that

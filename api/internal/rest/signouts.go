@@ -97,10 +97,7 @@ func (s *SignOuts) add(o signOut) bool {
 		return false
 	}
 	s.waiting[o.Token.ID] = o
-	select {
-	case s.wake <- struct{}{}:
-	default:
-	}
+	job.Offer(s.wake, struct{}{})
 	return true
 }
 

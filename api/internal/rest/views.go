@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -88,10 +89,7 @@ func (vs *AccessAudit) push(v view) (queued bool) {
 		vs.signIns++
 	}
 	vs.waiting = append(vs.waiting, v)
-	select {
-	case vs.wake <- struct{}{}:
-	default:
-	}
+	job.Offer(vs.wake, struct{}{})
 	return true
 }
 

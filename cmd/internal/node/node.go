@@ -416,10 +416,7 @@ func (n *Node) run(name string, part func(context.Context) error) {
 			err = errors.New("stopped unexpectedly")
 		}
 		n.fail(datadir.Advise(fmt.Errorf("%s: %w", name, err), n.cfg))
-		select {
-		case n.done <- context.Cause(n.failure):
-		default: // the first one is the cause
-		}
+		job.Offer(n.done, context.Cause(n.failure)) // the first one is the cause
 	}()
 	n.closers.add(name, func(stopCtx context.Context) error {
 		cancel()

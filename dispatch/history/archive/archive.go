@@ -127,10 +127,7 @@ func (a *Archive) Run(ctx context.Context) error {
 	wg.Go(func() {
 		for ok := true; ok; ok = job.Sleep(ctx, lookInterval) {
 			a.progress.look(ctx)
-			select {
-			case looked <- struct{}{}:
-			default:
-			}
+			job.Offer(looked, struct{}{})
 		}
 	})
 	for next := time.Now(); ctx.Err() == nil; {

@@ -20,6 +20,7 @@ import (
 	"example.com/belfry/dispatch/history"
 	"example.com/belfry/dispatch/history/query"
 	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/fsm/job"
 )
 
 const (
@@ -195,12 +196,7 @@ func (b *Buffer) SendingSnapshot(s *outbox.Store, node string) {
 	b.wakeUp()
 }
 
-func (b *Buffer) wakeUp() {
-	select {
-	case b.wake <- struct{}{}:
-	default:
-	}
-}
+func (b *Buffer) wakeUp() { job.Offer(b.wake, struct{}{}) }
 
 // queueCheck moves the lists that match a predicate to the queue of lists to check.
 func (b *Buffer) queueCheck(which func(*endList) bool) {
