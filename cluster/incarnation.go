@@ -47,9 +47,7 @@ func loadIncarnation(dir string) (string, error) {
 		return "", fmt.Errorf("make data directory: %w", err)
 	}
 	var raw [8]byte
-	if _, err := rand.Read(raw[:]); err != nil {
-		return "", fmt.Errorf("make incarnation: %w", err)
-	}
+	_, _ = rand.Read(raw[:]) // never fails
 	name := hex.EncodeToString(raw[:])
 	return name, datafile.Write(path, []byte(name+" "+incarnationChecksum(name)+"\n"))
 }

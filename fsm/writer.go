@@ -21,7 +21,7 @@ type Proposer interface {
 
 // Sealer encrypts secrets before they are proposed.
 type Sealer interface {
-	NewDataKey(account string) (model.Sealed, error)
+	NewDataKey(account string) model.Sealed
 	Seal(account string, kind model.Entity, id string, field model.SecretField, plain model.Secret) (model.Sealed, error)
 	Open(account string, kind model.Entity, id string, field model.SecretField, sealed model.Sealed) (model.Secret, error)
 	// SigningSecrets returns the secrets of a profile or an account in the clear.
@@ -372,10 +372,7 @@ func (w *Writer) DeleteCertificate(ctx context.Context, by model.Actor, account,
 
 // CreateAccount creates an account with a data key of its own.
 func (w *Writer) CreateAccount(ctx context.Context, by model.Actor, a model.Account) (model.Account, error) {
-	var err error
-	if a.DataKey, err = w.o.Sealer.NewDataKey(a.ID); err != nil {
-		return a, sealError(err)
-	}
+	a.DataKey = w.o.Sealer.NewDataKey(a.ID)
 	return ask[model.Account](ctx, w, CreateAccount{Header: w.head(by), Account: a})
 }
 
@@ -429,10 +426,7 @@ func (w *Writer) RevokeToken(ctx context.Context, by model.Actor, account string
 // Bootstrap creates the default account and its first key. It changes nothing
 // when the account and a key that administers accounts exist.
 func (w *Writer) Bootstrap(ctx context.Context, by model.Actor, acct model.Account, k model.Key) error {
-	var err error
-	if acct.DataKey, err = w.o.Sealer.NewDataKey(acct.ID); err != nil {
-		return sealError(err)
-	}
+	acct.DataKey = w.o.Sealer.NewDataKey(acct.ID)
 	return w.propose(ctx, Bootstrap{Header: w.head(by), Account: acct, Key: k}, nil)
 }
 

@@ -73,7 +73,7 @@ type damagedKey struct {
 	key model.Sealed
 }
 
-func (d damagedKey) NewDataKey(string) (model.Sealed, error) { return d.key, nil }
+func (d damagedKey) NewDataKey(string) model.Sealed { return d.key }
 
 // rotate adds a key to the ring and has the store use it.
 func (k *Keyring) rotate(t *testing.T, w *fsm.Writer, tokens []model.TokenKey) {
@@ -110,7 +110,7 @@ func TestRewrapper(t *testing.T) {
 			_, err = w.CreateAccount(t.Context(), job.System, model.Account{ID: fmt.Sprint("a", i)})
 		}
 		if err == nil {
-			foreign, _ := k.sealer.NewDataKey("another account")
+			foreign := k.sealer.NewDataKey("another account")
 			_, err = writer(damagedKey{k.sealer, foreign}).CreateAccount(t.Context(), job.System, model.Account{ID: "0-bad"})
 		}
 		if err != nil {

@@ -54,10 +54,7 @@ func TestRing_Fit(t *testing.T) {
 		s.SetRing(r)
 		made := map[string]model.Sealed{}
 		for _, a := range accounts {
-			k, err := s.NewDataKey(a)
-			if err != nil {
-				t.Fatal(err)
-			}
+			k := s.NewDataKey(a)
 			made[a] = k
 		}
 		return made
@@ -148,16 +145,11 @@ func TestSealer_NewDataKey_master(t *testing.T) {
 	t.Parallel()
 	s, keys, ring := newTestSealer(t)
 	var err error
-	if keys[model.DefaultAccount], err = s.NewDataKey(model.DefaultAccount); err != nil {
-		t.Fatal(err)
-	}
+	keys[model.DefaultAccount] = s.NewDataKey(model.DefaultAccount)
 	s.SetRing(rotated(t, ring))
 	wrapper := func() uint32 {
 		t.Helper()
-		k, err := s.NewDataKey("new")
-		if err != nil {
-			t.Fatal(err)
-		}
+		k := s.NewDataKey("new")
 		master, _ := WrappedBy(k)
 		return master
 	}

@@ -22,9 +22,7 @@ func newTestSealer(tb testing.TB) (*Sealer, map[string]model.Sealed, *Ring) {
 	keys := map[string]model.Sealed{}
 	s := NewSealer(r, func(a string) (model.Sealed, bool) { k, ok := keys[a]; return k, ok })
 	for _, a := range []string{"a", "b"} {
-		if keys[a], err = s.NewDataKey(a); err != nil {
-			tb.Fatal(err)
-		}
+		keys[a] = s.NewDataKey(a)
 	}
 	return s, keys, r
 }
@@ -106,9 +104,7 @@ func TestSealer_rotation(t *testing.T) {
 	if got, err := s.Open("a", model.EntitySecurity, "id", model.FieldPassword, e); err != nil || got.Reveal() != "p" {
 		t.Fatalf("after a rotation: %v", err)
 	}
-	if keys["n"], err = s.NewDataKey("n"); err != nil {
-		t.Fatal(err)
-	}
+	keys["n"] = s.NewDataKey("n")
 	if _, err := old.Seal("n", model.EntitySecurity, "id", model.FieldPassword, model.NewSecret("p")); !errors.Is(err, ErrUnknownKey) {
 		t.Errorf("a node without the new master key: got %v, want ErrUnknownKey", err)
 	}
@@ -128,9 +124,7 @@ func TestSealer_replacedDataKey(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if keys["a"], err = s.NewDataKey("a"); err != nil {
-		t.Fatal(err)
-	}
+	keys["a"] = s.NewDataKey("a")
 	if _, err := s.Open("a", model.EntitySecurity, "id", model.FieldPassword, e); !errors.Is(err, ErrOpen) {
 		t.Errorf("got %v, want ErrOpen", err)
 	}
@@ -280,9 +274,7 @@ func TestSealer_cacheKeepsKeysInUse(t *testing.T) {
 	}
 	for i := range maxCachedKeys + 1 {
 		other := fmt.Sprint("other-", i)
-		if keys[other], err = s.NewDataKey(other); err != nil {
-			t.Fatal(err)
-		}
+		keys[other] = s.NewDataKey(other)
 		if _, err := s.key(other); err != nil {
 			t.Fatal(err)
 		}

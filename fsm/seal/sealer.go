@@ -106,13 +106,13 @@ func (s *Sealer) master() ringKey {
 // NewDataKey makes a random data key for account, wrapped by the master key that
 // the cluster uses; the first one by the newest of the ring. It becomes the
 // account's once it is stored as Account.DataKey.
-func (s *Sealer) NewDataKey(account string) (model.Sealed, error) {
+func (s *Sealer) NewDataKey(account string) model.Sealed {
 	var plain [keySize]byte
 	defer clear(plain[:])
 	var id [dekIDLen]byte
 	_, _ = rand.Read(id[:]) // never fails
 	_, _ = rand.Read(plain[:])
-	return s.master().wrap(account, id, plain[:]), nil
+	return s.master().wrap(account, id, plain[:])
 }
 
 // Rewrap gives the same data key of account, wrapped by another master key of

@@ -330,7 +330,7 @@ type damagedKey struct {
 	key model.Sealed
 }
 
-func (d damagedKey) NewDataKey(string) (model.Sealed, error) { return d.key, nil }
+func (d damagedKey) NewDataKey(string) model.Sealed { return d.key }
 
 // One account whose data key is damaged does not keep a node from serving others.
 func TestKeys_damagedAccount(t *testing.T) {
@@ -340,10 +340,7 @@ func TestKeys_damagedAccount(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	k, err := seal.NewSealer(other, func(string) (model.Sealed, bool) { return nil, false }).NewDataKey("bad")
-	if err != nil {
-		t.Fatal(err)
-	}
+	k := seal.NewSealer(other, func(string) (model.Sealed, bool) { return nil, false }).NewDataKey("bad")
 	group := c.Nodes[0].Cluster().Group(datadir.GroupConfig)
 	w := fsm.NewWriter(fsm.WriterOptions{Proposer: group, Sealer: damagedKey{c.Nodes[0].Keys().Sealer(), k}, Store: c.Nodes[0].Store(), Now: time.Now, CatchUp: group.Linearize})
 	if _, err := w.CreateAccount(t.Context(), job.System, model.Account{ID: "bad"}); err != nil {

@@ -38,21 +38,21 @@ func newManyAccounts(ring *seal.Ring) *manyAccounts {
 }
 
 // founding are the commands of an empty cluster.
-func (m *manyAccounts) founding() ([]fsm.Command, error) {
-	dataKey, err := m.sealer.NewDataKey(model.DefaultAccount)
+func (m *manyAccounts) founding() []fsm.Command {
+	dataKey := m.sealer.NewDataKey(model.DefaultAccount)
 	id, hash := api.HashKey(nodetest.AdminKey)
 	return []fsm.Command{
 		fsm.Bootstrap{Header: m.head, Account: model.Account{ID: model.DefaultAccount, DataKey: dataKey}, Key: model.Key{Account: model.DefaultAccount, ID: id, Hash: hash, Scopes: model.ScopesAt(0)}},
 		fsm.SetFeatureLevel{Header: m.head, Level: model.FeatureLevel},
-	}, err
+	}
 }
 
 func (m *manyAccounts) commands(i int) ([]fsm.Command, error) {
 	account := customer(i)
-	dataKey, err := m.sealer.NewDataKey(account)
+	dataKey := m.sealer.NewDataKey(account)
 	clear(m.keys)
 	m.keys[account] = dataKey
-	password, sealErr := m.sealer.Seal(account, model.EntitySecurity, "webhook", model.FieldPassword, model.NewSecret("correct horse"))
+	password, err := m.sealer.Seal(account, model.EntitySecurity, "webhook", model.FieldPassword, model.NewSecret("correct horse"))
 	id, hash := api.HashKey(customerKey(i))
 	out := []fsm.Command{
 		fsm.CreateAccount{Header: m.head, Account: model.Account{ID: account, Name: fmt.Sprintf("Shop %d Ltd.", i), DataKey: dataKey}},
@@ -65,7 +65,7 @@ func (m *manyAccounts) commands(i int) ([]fsm.Command, error) {
 			Account: account, Channel: channel, ID: fmt.Sprintf("orders-%d", k), Name: "Orders", Events: []model.EventRef{{Event: "DELIVERY"}}, ProfileID: "orders",
 		}})
 	}
-	return out, errors.Join(err, sealErr)
+	return out, err
 }
 
 // accountsBatch is how many entries raft hands over at once when it has them.
@@ -93,7 +93,8 @@ func (m *manyAccounts) fill(tb testing.TB, store *fsm.Store, n int) {
 }
 
 func (m *manyAccounts) send(n int, to chan<- []*raft.Log) error {
-	commands, err := m.founding()
+	var err error
+	commands := m.founding()
 	index := uint64(0)
 	for i := 0; err == nil && (i < n || len(commands) > 0); {
 		for ; err == nil && i < n && len(commands) < accountsBatch; i++ {
