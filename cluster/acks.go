@@ -208,20 +208,18 @@ func (g *Group) confirm(ctx context.Context, term uint64) error {
 			return nil
 		}
 		g.raft.VerifyLeader() // only to send heartbeats now; see ackTransport for its answer
-		t := time.NewTimer(pokeInterval)
+		poke := time.After(pokeInterval)
 		for waiting := true; waiting; {
 			select {
 			case <-changed:
 				q, changed = g.acks.since(term, g.self, g.servers())
 				waiting = q.Before(begin)
-			case <-t.C:
+			case <-poke:
 				waiting = false
 			case <-ctx.Done():
-				t.Stop()
 				return errNoQuorum
 			}
 		}
-		t.Stop()
 	}
 }
 

@@ -63,7 +63,7 @@ func (l guardedLease) Lease() (valid bool, until time.Time) {
 func (g *DrainGate) Quiesce(ctx context.Context) {
 	g.closed.Store(&ctx)
 	g.Logger.Info("this node is being drained: its partitions move once its requests in flight have finished")
-	if ctx.Err() == nil && !pollUntil(ctx, g.Timeout, func() bool {
+	if ctx.Err() == nil && !pollUntil(ctx, quietCheck, g.Timeout, func() bool {
 		n, err := g.InFlight(ctx)
 		return err == nil && n == 0
 	}) && ctx.Err() == nil {
@@ -71,17 +71,17 @@ func (g *DrainGate) Quiesce(ctx context.Context) {
 	}
 	// On a goroutine of its own, as the partitions move only after the return.
 	go func() {
-		pollUntil(ctx, movingTimeout, func() bool { return g.Owned() == 0 })
+		pollUntil(ctx, quietCheck, movingTimeout, func() bool { return g.Owned() == 0 })
 		g.closed.CompareAndSwap(&ctx, nil) // unless there is another drain by now
 	}()
 }
 
-// pollUntil asks every quietCheck until ok; it reports whether that was in time.
-func pollUntil(ctx context.Context, limit time.Duration, ok func() bool) bool {
+// pollUntil asks at intervals until ok; it reports whether that was in time.
+func pollUntil(ctx context.Context, every, limit time.Duration, ok func() bool) bool {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	for !ok() {
-		if !job.Sleep(ctx, quietCheck) {
+		if !job.Sleep(ctx, every) {
 			return false
 		}
 	}

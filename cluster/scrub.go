@@ -67,7 +67,7 @@ func (s scrub) barrier(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
-	if len(reply) != 8 || !poll(ctx, g.n.o.LeaderWait, func() bool { return g.raft.AppliedIndex() >= binary.BigEndian.Uint64(reply) }) {
+	if len(reply) != 8 || !pollUntil(ctx, scrubPoll, g.n.o.LeaderWait, func() bool { return g.raft.AppliedIndex() >= binary.BigEndian.Uint64(reply) }) {
 		return errBehindLeader
 	}
 	return nil
@@ -91,7 +91,7 @@ func (s scrub) serveBarrier(ctx context.Context, _ string, _ []byte) ([]byte, er
 func (s scrub) awaitFollowers(ctx context.Context) error {
 	g := s.g
 	if len(g.servers()) > 1 && job.Sleep(ctx, scrubGrace) {
-		poll(ctx, maxScrubWait, func() bool {
+		pollUntil(ctx, scrubPoll, maxScrubWait, func() bool {
 			return !g.IsLeader() || !slices.ContainsFunc(g.servers(), func(f raft.Server) bool {
 				return g.acks.lacks(f.ID, g.Term(), s.index+1, time.Now().Add(-scrubGrace))
 			})
@@ -111,7 +111,7 @@ func (a *acks) lacks(id raft.ServerID, term, index uint64, since time.Time) bool
 // snapshot takes one that replaces the entries. Raft may serve the request before it has passed
 // the barrier to the state machine.
 func (s scrub) snapshot(ctx context.Context) (err error) {
-	if !poll(ctx, s.g.n.o.LeaderWait, func() bool {
+	if !pollUntil(ctx, scrubPoll, s.g.n.o.LeaderWait, func() bool {
 		var snaps []*raft.SnapshotMeta
 		if snaps, err = s.g.stores.Snapshots.List(); err != nil || len(snaps) > 0 && snaps[0].Index > s.index {
 			return true
@@ -136,14 +136,4 @@ func (s scrub) truncate(ctx context.Context) error {
 		job.Sleep(ctx, scrubPoll)
 	}
 	return context.Cause(ctx)
-}
-
-// poll reports whether done became true within limit and ctx.
-func poll(ctx context.Context, limit time.Duration, done func() bool) bool {
-	for end := time.Now().Add(limit); !done(); {
-		if time.Now().After(end) || !job.Sleep(ctx, scrubPoll) {
-			return false
-		}
-	}
-	return true
 }

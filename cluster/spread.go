@@ -117,18 +117,16 @@ func (n *Node) Spread(ctx context.Context, index uint64) error {
 		if left <= 0 {
 			return nil
 		}
-		look := time.NewTimer(min(left, spreadLook))
 		var err error
 		select {
 		case a := <-s.answers:
 			s.take(a)
-		case <-look.C:
+		case <-time.After(min(left, spreadLook)):
 		case <-ctx.Done():
 			err = context.Cause(ctx)
 		case <-n.tasks.ctx.Done():
 			err = errStopping
 		}
-		look.Stop()
 		if err != nil {
 			return model.Errorf(model.CodeUnknownOutcome, "the change is committed but may not be in effect on every node yet").WithCause(err)
 		}

@@ -46,8 +46,7 @@ func (g *Group) transferTo(choose func(term uint64, leads func() bool) (raft.Ser
 	if err := g.trans.TimeoutNow(target.ID, target.Address, req, &raft.TimeoutNowResponse{}); err != nil {
 		return errNotLeader.WithCause(err)
 	}
-	giveUp := time.NewTimer(g.n.o.ElectionTimeout)
-	defer giveUp.Stop()
+	giveUp := time.After(g.n.o.ElectionTimeout)
 	for {
 		changed := g.LeaderChanged()
 		if !leads() {
@@ -55,7 +54,7 @@ func (g *Group) transferTo(choose func(term uint64, leads func() bool) (raft.Ser
 		}
 		select {
 		case <-changed:
-		case <-giveUp.C:
+		case <-giveUp:
 			return errNotLeader.WithCause(errors.New("the transfer target did not become leader in time"))
 		case <-g.n.tasks.ctx.Done():
 			return errStopping

@@ -283,44 +283,33 @@ func (d *streamReader) bytes(n int) []byte {
 	return b.Bytes()
 }
 
-// byte is what most of a stream is read with, so it makes no garbage.
-func (d *streamReader) byte() byte {
+// ReadByte is what most of a stream is read with, so it makes no garbage.
+func (d *streamReader) ReadByte() (byte, error) {
 	if d.err != nil {
-		return 0
+		return 0, d.err
 	}
 	b, err := d.r.ReadByte()
 	if err != nil {
 		d.err = errEarly
-		return 0
+		return 0, d.err
 	}
 	d.one[0] = b
 	_, _ = d.sum.Write(d.one[:])
-	return b
+	return b, nil
 }
 
 func (d *streamReader) size(most uint64) int {
-	var n uint64
-	for shift := 0; d.err == nil; shift += 7 {
-		b := d.byte()
-		if shift > 28 {
-			d.err = errStream
-			break
-		}
-		n |= uint64(b&0x7f) << shift
-		if b < 0x80 {
-			break
-		}
-	}
-	if n > most && d.err == nil {
+	n, err := binary.ReadUvarint(d)
+	if (err != nil || n > most) && d.err == nil {
 		d.err = fmt.Errorf("%w: a length is over its limit", errStream)
 	}
-	return int(n)
+	return int(min(n, most)) //nolint:gosec // limits are far below 2³¹
 }
 
 // pairs reads up to restoreBatch pairs and reports whether they were the last.
 func (d *streamReader) pairs(tx *bbolt.Tx) (bool, error) {
 	for range restoreBatch {
-		switch mark := d.byte(); {
+		switch mark, _ := d.ReadByte(); {
 		case d.err != nil:
 			return false, d.err
 		case mark == 0:
@@ -331,7 +320,8 @@ func (d *streamReader) pairs(tx *bbolt.Tx) (bool, error) {
 		case mark != 1:
 			return false, errStream
 		}
-		bucket := int(d.byte())
+		number, _ := d.ReadByte() // d.err has it
+		bucket := int(number)
 		k := d.bytes(d.size(maxSnapshotKey))
 		v := d.bytes(d.size(maxSnapshotValue))
 		switch {

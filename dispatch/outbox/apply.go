@@ -30,10 +30,7 @@ func (st *state) apply(c Command) any {
 		}
 		return EncodeClaimed(before.Epoch)
 	case *Retain:
-		if err := st.setRetention(c); err != nil {
-			return err
-		}
-		return []byte{format}
+		return answerEmpty(st.setRetention(c))
 	case *Revive:
 		return answerVerdicts(st.revive(c))
 	case *Resend:
@@ -48,28 +45,26 @@ func (st *state) apply(c Command) any {
 		st.raise(c)
 		return []byte{format}
 	case *Fence:
-		if err := st.setFence(c); err != nil {
-			return err
-		}
-		return []byte{format}
+		return answerEmpty(st.setFence(c))
 	case *Inherit:
 		return st.inherit(c)
 	case *Purge:
-		if err := st.purge(c); err != nil {
-			return err
-		}
-		return []byte{format}
+		return answerEmpty(st.purge(c))
 	case *Erase:
 		return answerVerdicts(st.erase(c))
 	case *Tally:
 		return st.tally(c)
 	case *Remember:
-		if err := st.setEventIDs(c); err != nil {
-			return err
-		}
-		return []byte{format}
+		return answerEmpty(st.setEventIDs(c))
 	}
 	panic(fmt.Sprintf("outbox: command of unknown type %T", c))
+}
+
+func answerEmpty(err *model.Error) any {
+	if err != nil {
+		return err
+	}
+	return []byte{format}
 }
 
 func answerReplay(j event.ReplayJob, err *model.Error) any {

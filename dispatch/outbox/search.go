@@ -326,11 +326,7 @@ func (s *Store) Lanes(account string) ([]LaneBacklog, error) {
 	var out []LaneBacklog
 	var copies []rowCopy
 	if a := s.st.accounts[account]; a != nil {
-		lanes := make([]*lane, 0, len(a.lanes))
-		for l := range a.lanes {
-			lanes = append(lanes, l)
-		}
-		slices.SortFunc(lanes, func(x, y *lane) int {
+		lanes := slices.SortedFunc(maps.Keys(a.lanes), func(x, y *lane) int {
 			return cmp.Or(cmp.Compare(x.key.Destination, y.key.Destination), cmp.Compare(x.key.Partition, y.key.Partition))
 		})
 		for _, l := range lanes[:min(len(lanes), MaxLanes)] {

@@ -134,12 +134,9 @@ func (m members) catchUpEvents(ctx context.Context, group int) error {
 
 // hasSuccessor reports whether another node could take this node's work.
 func (m members) hasSuccessor() bool {
-	for _, x := range m.cluster.Members() {
-		if x.NodeID != m.cluster.NodeID() && x.Voter && x.Live && !x.Draining && !x.Drained {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(m.cluster.Members(), func(x cluster.Member) bool {
+		return x.NodeID != m.cluster.NodeID() && x.Voter && x.Live && !x.Draining && !x.Drained
+	})
 }
 
 // advertised are the addresses of every member, both listeners, as host:port.

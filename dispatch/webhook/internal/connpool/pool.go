@@ -8,9 +8,11 @@ import (
 	"container/list"
 	"context"
 	"crypto/tls"
+	"maps"
 	"net"
 	"net/http"
 	"net/netip"
+	"slices"
 	"sync"
 	"time"
 
@@ -282,11 +284,7 @@ func (p *Pool[K, U]) Users(which func(K) bool) (users []U) {
 }
 
 func (p *Pool[K, U]) hosts() []*host[K, U] {
-	all := p.resting.Values()
-	for _, h := range p.active {
-		all = append(all, h)
-	}
-	return all
+	return slices.AppendSeq(p.resting.Values(), maps.Values(p.active))
 }
 
 // Drop forgets some hosts and their sessions. Their idle connections are closed when it
