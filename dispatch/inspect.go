@@ -93,7 +93,7 @@ func (d *Dispatcher) EndIncident(ctx context.Context, account, profileID string)
 	k := profileLane(account, profileID)
 	return d.ask(ctx, func(s *scheduler) {
 		s.health.failing.Remove(k)
-		if run, group, ok := d.opts.Groups.Outage(account, profileID); ok && s.owned[k.Partition] != nil {
+		if run, group, ok := d.opts.Groups.Outage(outbox.OutageKey{Account: account, ProfileID: profileID}); ok && s.owned[k.Partition] != nil {
 			s.settle.sendObservation(group, outage.Observation{Subject: run.Subject, Kind: outage.Success, At: d.opts.Now()})
 		}
 	})

@@ -61,10 +61,10 @@ func (h *health) observe(l *lane, group int, out *outcomeSet, s outage.Observati
 		return
 	}
 	s.Subject = outage.Subject{Key: outage.Key{Account: l.key.Account, ProfileID: profileID}, Created: l.settings.created}
-	run, where, recorded := outbox.OutageOf(groups, s.Key)
+	run, where, recorded := groups.Outage(s.Key)
 	if profileID == "" && !recorded { // a run that all hosts share, which release 0.4 has stored, ends first
 		s.Host = outage.HostOf(l.key.Destination)
-		run, where, recorded = outbox.OutageOf(groups, s.Key)
+		run, where, recorded = groups.Outage(s.Key)
 	}
 	if s.Kind != outage.Success {
 		s.Reading = h.readStopwatch(l)

@@ -99,7 +99,7 @@ func TestOutages_blip(t *testing.T) {
 		k.answers(webhook.ClassOK, 200)
 		pass(time.Hour)
 		k.owes("")
-		if run, _, ok := k.groups.Outage("acme", "p"); ok {
+		if run, _, ok := k.groups.Outage(outbox.OutageKey{Account: "acme", ProfileID: "p"}); ok {
 			t.Errorf("the run goes on: %+v", run)
 		}
 	})
@@ -141,7 +141,7 @@ func TestOutages_unreported(t *testing.T) {
 		pass(time.Hour)
 		w.wantPending(0)
 		k.owes("")
-		if run, _, _ := k.groups.Outage("acme", "p"); !run.Since.Equal(k.began.Add(24 * time.Hour)) {
+		if run, _, _ := k.groups.Outage(outbox.OutageKey{Account: "acme", ProfileID: "p"}); !run.Since.Equal(k.began.Add(24 * time.Hour)) {
 			t.Errorf("failing since %v, want the time of the 410", run.Since)
 		}
 	})

@@ -10,7 +10,7 @@ import (
 // FailingSince implements stats.Options.FailingSince from the outbox. It ignores the failures of an earlier
 // profile with the same id and failures that do not yet make the webhook count as failing.
 func FailingSince(outboxes *outbox.Set, profile func(account, id string) (model.Profile, error), account, id string, now time.Time) time.Time {
-	run, _, ok := outboxes.Outage(account, id)
+	run, _, ok := outboxes.Outage(outbox.OutageKey{Account: account, ProfileID: id})
 	if !ok || !run.Failing(now) {
 		return time.Time{}
 	}

@@ -17,6 +17,8 @@ type (
 	OutageQueue = outage.Queue
 	// OutageChange is the part of a Settle that changes the OutageLedger.
 	OutageChange = outage.Change
+	// OutageKey names a profile, or a URL that was given with events.
+	OutageKey = outage.Key
 	// OutageSubject is the webhook that a run of failures is about.
 	OutageSubject = outage.Subject
 	// OutageNotice says that a webhook is failing, or has recovered.
@@ -26,14 +28,9 @@ type (
 // MaxOutageStep is how many subjects one OutageChange may forget.
 const MaxOutageStep = outage.MaxStep
 
-// Outage returns a profile's run of failures and the event group that stores it. A run stays in the group
-// where it began, even if the account has moved. ok is false if the profile has no run.
-func (set *Set) Outage(account, profileID string) (run outage.Run, group int, ok bool) {
-	return OutageOf(set, outage.Key{Account: account, ProfileID: profileID})
-}
-
-// OutageOf is like Set.Outage for any key, also for URLs that were given with events.
-func OutageOf(set *Set, k outage.Key) (run outage.Run, group int, ok bool) {
+// Outage returns a webhook's run of failures and the event group that stores it. A run stays in the group
+// where it began, even if the account has moved. ok is false if the webhook has no run.
+func (set *Set) Outage(k OutageKey) (run outage.Run, group int, ok bool) {
 	for g := range set.Of(k.Account) {
 		set.Outages(g, func(l *outage.Tracker) { run, ok = l.Run(k) })
 		if ok {

@@ -24,12 +24,9 @@ type Channel struct {
 	Declared ChannelSpec
 }
 
-// channelBelfry is the reserved channel. Its events have names of another
-// form, so that they cannot be taken for events of the contract.
-const channelBelfry = "BELFRY"
-
-// ChannelNotices is the reserved channel, which carries notices about webhooks.
-const ChannelNotices = channelBelfry
+// ChannelNotices is the reserved channel, which carries notices about webhooks. Its events have names of
+// another form, so that they cannot be taken for events of the contract.
+const ChannelNotices = "BELFRY"
 
 // catalogueBeforeFour is the built-in catalogue below feature level four, and never changes: the 22
 // channels of the contract's version 3.210.0, KAKAO_CHINGU and VKONTAKTE of the older ones, and
@@ -42,7 +39,7 @@ var catalogueBeforeFour = buildCatalogue([]struct {
 }{
 	{"AGENT_OS", false, `CONVERSATION_ASSIGNMENT_UPDATED CONVERSATION_CREATED CONVERSATION_MESSAGE_DELETED CONVERSATION_MESSAGE_RECEIVED CONVERSATION_MESSAGE_UPDATED CONVERSATION_STATUS_UPDATED`},
 	{"APPLE_MESSAGES_FOR_BUSINESS", true, `DELIVERY INBOUND_MESSAGE`},
-	{channelBelfry, false, `certificate.expiring delivery.dead destination.failing destination.recovered profile.disabled`},
+	{ChannelNotices, false, `certificate.expiring delivery.dead destination.failing destination.recovered profile.disabled`},
 	{"BLOCKLIST", true, `BLOCK UNBLOCK`},
 	{"CUSTOMER_ENGAGEMENT", false, `CONVERSATION_ASSIGNMENT_UPDATED CONVERSATION_CREATED CONVERSATION_MESSAGE_DELETED CONVERSATION_MESSAGE_RECEIVED CONVERSATION_MESSAGE_UPDATED CONVERSATION_STATUS_UPDATED`},
 	{"EMAIL", false, `CLICK COMPLAINT DELIVERY HIGH_BOUNCE_RATE_BLOCKED HIGH_BOUNCE_RATE_WARNING LATE_BOUNCE OPEN UNSUBSCRIBE`},
@@ -124,7 +121,7 @@ func AddedAtLevelFour(channel, event string) bool {
 // batching.
 var flat = map[string]string{
 	"AGENT_OS":            "*",
-	channelBelfry:         "*",
+	ChannelNotices:        "*",
 	"CUSTOMER_ENGAGEMENT": "*",
 	"EMAIL":               "*",
 	"FACEBOOK":            "AUDIENCE_UPLOAD_STATUS CLICK",
@@ -154,7 +151,7 @@ func buildCatalogue(rows []struct {
 ) *Catalogue {
 	cs := make([]Channel, len(rows))
 	for i, r := range rows {
-		cs[i] = Channel{Name: r.name, FormatAware: r.formatAware, Reserved: r.name == channelBelfry, Events: strings.Fields(r.events)}
+		cs[i] = Channel{Name: r.name, FormatAware: r.formatAware, Reserved: r.name == ChannelNotices, Events: strings.Fields(r.events)}
 	}
 	return &Catalogue{channels: cs, beforeFour: true}
 }

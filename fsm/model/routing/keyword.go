@@ -44,7 +44,7 @@ func firstWord(text, plain []byte) []byte {
 	} else if end := strings.IndexFunc(word, endsWord); end >= 0 {
 		word = word[:end]
 	}
-	return append(plain[:0], fold(word)...)
+	return append(plain[:0], Keyword(word)...)
 }
 
 // Keywords returns the keywords of a subscription as they are compared: folded, sorted, and without
@@ -52,7 +52,7 @@ func firstWord(text, plain []byte) []byte {
 func Keywords(s *model.Subscription) []string {
 	var words []string
 	for _, k := range s.Keywords {
-		if k = fold(k); k != "" {
+		if k = Keyword(k); k != "" {
 			words = append(words, k)
 		}
 	}
@@ -60,11 +60,8 @@ func Keywords(s *model.Subscription) []string {
 	return slices.Compact(words)
 }
 
-// Keyword returns one keyword in the form of Keywords. It is empty for a keyword that they leave out.
-func Keyword(keyword string) string { return fold(keyword) }
-
 // IsWord reports whether a keyword is at most one word. Any other matches no message.
-func IsWord(keyword string) bool { return FirstWord([]byte(keyword)) == fold(keyword) }
+func IsWord(keyword string) bool { return FirstWord([]byte(keyword)) == Keyword(keyword) }
 
 func alphanumeric(r rune) bool {
 	return '0' <= r && r <= '9' || 'A' <= r && r <= 'Z' || 'a' <= r && r <= 'z'
@@ -88,8 +85,8 @@ func endsWord(r rune) bool {
 	return unicode.In(r, unicode.White_Space, unicode.Terminal_Punctuation)
 }
 
-// fold removes case and surrounding punctuation. A word of punctuation alone, such as "?", stays.
-func fold(word string) string {
+// Keyword removes case and surrounding punctuation. A word of punctuation alone, such as "?", stays.
+func Keyword(word string) string {
 	if bare := strings.TrimFunc(word, isPadding); bare != "" {
 		word = bare
 	} else {

@@ -57,7 +57,7 @@ func FuzzFirstWord(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, keyword string) {
-		if IsWord(keyword) && fold(keyword) != "" && strings.TrimFunc(keyword, isPadding) != "" && !selects(keyword, " ("+keyword+"), please") {
+		if IsWord(keyword) && Keyword(keyword) != "" && strings.TrimFunc(keyword, isPadding) != "" && !selects(keyword, " ("+keyword+"), please") {
 			t.Errorf("%q does not select a message that begins with it", keyword)
 		}
 	})

@@ -251,7 +251,7 @@ func (p *Platform) unused(s outbox.OutageSubject) bool {
 	if s.ProfileID != "" {
 		return false
 	}
-	run, _, ok := outbox.OutageOf(p.opts.Outboxes, s.Key)
+	run, _, ok := p.opts.Outboxes.Outage(s.Key)
 	return ok && p.opts.Now().Sub(cmp.Or(run.Last, run.At)) > hostExpiry
 }
 

@@ -191,7 +191,7 @@ func TestPlatform_outages(t *testing.T) {
 		to.full = ""
 		to.mu.Unlock()
 		after(forgetInterval, failing, failing, 0)
-		if _, _, kept := groups.Outage("acme", "deleted"); kept {
+		if _, _, kept := groups.Outage(outbox.OutageKey{Account: "acme", ProfileID: "deleted"}); kept {
 			t.Error("the failures of a deleted profile are kept")
 		}
 		const want = `{"accountId":"acme","accountName":"Acme Ltd","at":"2000-01-01T00:00:00Z","errorClass":"status","event":"destination.failing","failingSince":"2000-01-01T00:00:00Z",` +
