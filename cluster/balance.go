@@ -32,9 +32,7 @@ func (n *Node) balance(ctx context.Context) {
 		}
 		before = ""
 		g.log.Info("transferring leadership to a node that leads fewer groups", "node", nodeOf(to.ID))
-		if err := g.transferTo(func(term uint64, leads func() bool) (raft.Server, error) {
-			return g.targetAmong(func() []raft.Server { return []raft.Server{to} }, term, leads)
-		}); err != nil {
+		if err := g.transferTo(func() []raft.Server { return []raft.Server{to} }); err != nil {
 			// Proposals wait during a transfer, so one that fails must be rare.
 			g.log.Warn("leadership transfer failed", "error", err)
 			job.Sleep(ctx, slowPause)

@@ -105,9 +105,7 @@ func (g *Group) watchClock(ctx context.Context) {
 			continue
 		}
 		g.log.Warn("the clock of this node is wrong: set it, for example with NTP; transferring leadership", "ahead", ahead.Round(time.Second).String())
-		if err := g.transferTo(func(term uint64, leads func() bool) (raft.Server, error) {
-			return g.targetAmong(func() []raft.Server { return g.clocksLike(ahead) }, term, leads)
-		}); err != nil {
+		if err := g.transferTo(func() []raft.Server { return g.clocksLike(ahead) }); err != nil {
 			g.log.Warn("leadership transfer failed", "error", err)
 		}
 	}

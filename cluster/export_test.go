@@ -101,7 +101,7 @@ func (n *Node) ReportUnansweredForTest(ctx context.Context, to *Node) error {
 
 // TargetForTest waits for the node that a transfer of leadership would choose.
 func (g *Group) TargetForTest() (string, error) {
-	s, err := g.target(g.Term(), g.IsLeader)
+	s, err := g.target(g.otherVoters, g.Term(), g.IsLeader)
 	return nodeOf(s.ID), err
 }
 

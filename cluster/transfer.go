@@ -22,9 +22,10 @@ import (
 // trips at most, and if it fails this node keeps leading.
 //
 //mutant:transfer-by-raft
-func (g *Group) transfer() error { return g.transferTo(g.target) }
+func (g *Group) transfer() error { return g.transferTo(g.otherVoters) }
 
-func (g *Group) transferTo(choose func(term uint64, leads func() bool) (raft.Server, error)) error {
+// transferTo is transfer to one of these voters.
+func (g *Group) transferTo(voters func() []raft.Server) error {
 	term := g.raft.CurrentTerm()
 	if !g.IsLeader() {
 		return errNotLeader
@@ -38,7 +39,7 @@ func (g *Group) transferTo(choose func(term uint64, leads func() bool) (raft.Ser
 	}
 	defer open()
 	leads := func() bool { return g.raft.State() == raft.Leader && g.raft.CurrentTerm() == term }
-	target, err := choose(term, leads)
+	target, err := g.target(voters, term, leads)
 	if err != nil {
 		return err
 	}
@@ -78,11 +79,7 @@ func (g *Group) otherVoters() []raft.Server { return without(votersIn(g.servers(
 //
 // INV cluster-transfer-after-answers: the proposals that have passed the gate are answered first, within
 // the same time. One that raft has not stored or committed yet would end with an unknown outcome.
-func (g *Group) target(term uint64, leads func() bool) (raft.Server, error) {
-	return g.targetAmong(g.otherVoters, term, leads)
-}
-
-func (g *Group) targetAmong(voters func() []raft.Server, term uint64, leads func() bool) (raft.Server, error) {
+func (g *Group) target(voters func() []raft.Server, term uint64, leads func() bool) (raft.Server, error) {
 	ctx, cancel := context.WithTimeout(g.n.tasks.ctx, g.n.o.ElectionTimeout+2*g.n.trips.toQuorum(g.otherVoters()))
 	defer cancel()
 	//mutant:target-without-the-term
