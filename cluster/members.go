@@ -26,6 +26,8 @@ type Member struct {
 	Voter       bool   `json:"voter"`  // in every group
 	// Live: heard from within the lease time.
 	Live bool `json:"live"`
+	// Awaited: it is not Live, but the leader was elected less than a lease time ago.
+	Awaited bool `json:"awaited,omitempty"`
 	// Draining: it wants no work, because it is stopping or was drained.
 	Draining bool `json:"draining"`
 	// Drained: an operator drained it. It may still have work in flight before it is
@@ -34,6 +36,9 @@ type Member struct {
 	// Commands is the last applied command of the first group.
 	Commands uint64 `json:"commands"`
 }
+
+// Down reports whether the member has had the time to report to the leader, and has not.
+func (m Member) Down() bool { return !m.Live && !m.Awaited }
 
 // Candidate is a node as the leader of the cluster sees it when it assigns work that
 // only one node may do at a time.
@@ -109,9 +114,10 @@ func (n *Node) leaves(nodeID string) bool { return time.Now().Before(n.leaving[n
 
 // leaderView returns the member list as the leader knows it.
 func (n *Node) leaderView(now time.Time) []Member {
-	servers := n.groups[0].servers()
+	servers, term := n.groups[0].servers(), n.groups[0].Term()
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	led := n.terms[n.groups[0].name]
 	members := make([]Member, 0, len(servers))
 	for _, s := range servers {
 		id := nodeOf(s.ID)
@@ -121,6 +127,7 @@ func (n *Node) leaderView(now time.Time) []Member {
 			Voter: n.open.votesInAll(s.ID), Draining: p.report.Draining, Drained: p.report.Drained, Commands: p.report.Commands,
 			Live: p.report.ServerID == string(s.ID) && now.Sub(p.at) <= n.o.LeaseTTL,
 		}
+		m.Awaited = !m.Live && (led.term != term || now.Sub(led.since) < n.o.LeaseTTL)
 		members = append(members, m)
 	}
 	slices.SortFunc(members, func(a, b Member) int { return cmp.Compare(a.NodeID, b.NodeID) })
@@ -153,7 +160,7 @@ func (n *Node) Members() []Member {
 		m := &members[i]
 		m.Leader = known && m.NodeID == leader
 		if !fresh {
-			m.Live = false
+			m.Live, m.Awaited = false, false
 		}
 		if m.NodeID == n.o.NodeID {
 			m.Drained = n.Drained()
@@ -164,11 +171,11 @@ func (n *Node) Members() []Member {
 	return members
 }
 
-// AppliedEverywhere reports whether every live voter has applied the command at index
-// of the first group. A node that is down will have applied it before it gets work again.
+// AppliedEverywhere reports whether every voter has applied the command at index of the first
+// group, except those that are down. They will have applied it before they get work again.
 func (n *Node) AppliedEverywhere(index uint64) bool {
 	for _, m := range n.Members() {
-		if m.Voter && m.Live && m.Commands < index {
+		if m.Voter && !m.Down() && m.Commands < index {
 			return false
 		}
 	}

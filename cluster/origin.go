@@ -152,11 +152,6 @@ func (n *Node) watchSuccessor(ctx context.Context) {
 // silent reports whether the leader does not hear a server. While there is no leader,
 // report asks all members.
 func (n *Node) silent(id raft.ServerID) bool {
-	for _, m := range n.Members() {
-		if m.NodeID == nodeOf(id) {
-			_, led := n.groups[0].Leader()
-			return led && !m.Live
-		}
-	}
-	return false
+	_, led := n.groups[0].Leader()
+	return led && slices.ContainsFunc(n.Members(), func(m Member) bool { return m.NodeID == nodeOf(id) && !m.Live })
 }

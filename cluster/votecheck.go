@@ -134,5 +134,5 @@ func (c *voteCheck) agrees(ctx context.Context, id raft.ServerID, own voterAddre
 func (c *voteCheck) isDown(nodeID string) bool {
 	members := c.members()
 	return slices.ContainsFunc(members, func(m Member) bool { return m.Leader && m.Live }) &&
-		slices.ContainsFunc(members, func(m Member) bool { return m.NodeID == nodeID && !m.Live })
+		slices.ContainsFunc(members, func(m Member) bool { return m.NodeID == nodeID && m.Down() })
 }

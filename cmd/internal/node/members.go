@@ -107,7 +107,7 @@ func (m members) down() []string {
 	led := false
 	for _, x := range m.cluster.Members() {
 		led = led || x.Leader && x.Live
-		if !x.Live {
+		if x.Down() {
 			ids = append(ids, x.NodeID)
 		}
 	}

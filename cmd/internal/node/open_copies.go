@@ -26,7 +26,7 @@ func (n *Node) newCopies() *copies.Copies {
 func (m members) holders() (others []copies.Member) {
 	for _, x := range m.cluster.Members() {
 		if x.NodeID != m.cluster.NodeID() {
-			others = append(others, copies.Member{NodeID: x.NodeID, Live: x.Live, Draining: x.Draining || x.Drained})
+			others = append(others, copies.Member{NodeID: x.NodeID, Live: !x.Down(), Draining: x.Draining || x.Drained})
 		}
 	}
 	return others
