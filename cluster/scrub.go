@@ -59,10 +59,13 @@ type scrub struct {
 func (s scrub) barrier(ctx context.Context) error {
 	g := s.g
 	var reply []byte
-	if err := g.untilLeader(ctx, func() (err error) {
+	call := func(ctx context.Context, leader, method string, body []byte) ([]byte, error) {
 		ctx, cancel := context.WithTimeout(ctx, g.n.o.LeaderWait)
 		defer cancel()
-		reply, err = g.askLeader(ctx, g.n.trans.Call, methodBarrier+g.name, nil, s.serveBarrier)
+		return g.n.trans.Call(ctx, leader, method, body)
+	}
+	if err := g.untilLeader(ctx, func() (err error) {
+		reply, err = g.askLeader(ctx, call, methodBarrier+g.name, nil, s.serveBarrier)
 		return err
 	}); err != nil {
 		return err
