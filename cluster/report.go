@@ -188,7 +188,6 @@ func (n *Node) ownReport() nodeReport {
 func (n *Node) report(ctx context.Context, fail context.CancelCauseFunc) {
 	tick := time.NewTicker(n.o.LeaseTTL / reportsPerLease)
 	defer tick.Stop()
-	others := &reporter{n: n}
 	turn, led := 0, false
 	for {
 		r := n.ownReport()
@@ -204,7 +203,7 @@ func (n *Node) report(ctx context.Context, fail context.CancelCauseFunc) {
 		case known:
 			n.discovery.endSearch()
 			sent := time.Now()
-			others.withProbes(ctx, r, leader, func() { n.tellLeader(ctx, leader, r) })
+			n.withProbes(ctx, r, leader, func() { n.tellLeader(ctx, leader, r) })
 			n.slow.note(leader, time.Since(sent), n.silence())
 			led = false
 		default: // ask all known nodes; their answers name the leader
@@ -212,7 +211,7 @@ func (n *Node) report(ctx context.Context, fail context.CancelCauseFunc) {
 			n.discovery.search(turn, r, func(addr string, r nodeReport) string { return n.tell(ctx, addr, r) })
 			turn++
 		}
-		others.tellLeaders(ctx, r, leader)
+		n.tellLeaders(ctx, r, leader)
 		if err := n.wasSuperseded(); err != nil {
 			n.log.Error("this node is stopping", "error", err)
 			fail(err)

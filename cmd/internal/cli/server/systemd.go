@@ -92,7 +92,7 @@ func (s *supervisor) watch(ctx context.Context, n cmdutil.Node) {
 		return
 	}
 	hangs := false
-	for {
+	for ok := true; ok; ok = job.Sleep(ctx, s.every) {
 		err := n.Alive()
 		if err == nil {
 			s.tell("WATCHDOG=1")
@@ -101,8 +101,5 @@ func (s *supervisor) watch(ctx context.Context, n cmdutil.Node) {
 			s.tell("STATUS=unresponsive: " + cmdutil.OneLine(err.Error()))
 		}
 		hangs = err != nil
-		if !job.Sleep(ctx, s.every) {
-			return
-		}
 	}
 }
