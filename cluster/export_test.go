@@ -112,4 +112,4 @@ func (g *Group) TimeoutNowForTest(nodeID string) error {
 }
 
 // ResignForTest gives up the current term as a slow leader does, without a successor.
-func (g *Group) ResignForTest() { g.resign(g.Term(), nil, false) }
+func (g *Group) ResignForTest() { g.resign(context.Background(), g.Term(), nil, false) }

@@ -16,8 +16,8 @@ const (
 	slowerBy = 4
 	// slowArrival is how long a forwarded proposal may take to arrive.
 	slowArrival = time.Second
-	// settleWait is how long a leader that gives up waits for its last entries to reach a
-	// successor, so that their outcome is known.
+	// settleWait is how long a leader that gives up waits for its last proposals to be answered and
+	// to reach a successor, so that their outcome is known.
 	settleWait = 300 * time.Millisecond
 )
 
@@ -40,7 +40,7 @@ func (g *Group) watchPace(ctx context.Context) {
 		symptoms, successors := g.symptoms(term, others)
 		if why := detector.Check(time.Now(), symptoms); why != "" {
 			g.log.Warn(string(why)+"; transferring leadership", "write", max(symptoms.Writing, g.writes.usual(time.Now())).String(), "round trip", g.n.trips.toQuorum(others).String())
-			g.resign(term, successors, why == stepdown.FasterPeer)
+			g.resign(ctx, term, successors, why == stepdown.FasterPeer)
 		}
 	}
 }
@@ -92,20 +92,34 @@ func muchSlower(own, theirs time.Duration) bool {
 // as that leader (ackTransport.suppress), so raft deposes it and the others hold an election.
 //
 // INV cluster-resign-without-links: no message has to arrive for a leader to give up.
-func (g *Group) resign(term uint64, successors []raft.Server, settle bool) {
+func (g *Group) resign(ctx context.Context, term uint64, successors []raft.Server, settle bool) {
 	if open, mine := g.gate.close(); mine {
 		defer open()
 	}
-	best, index, changed := g.acks.furthest(term, successors)
-	for limit := time.After(settleWait); settle && index < g.raft.LastIndex(); {
+	if settle {
+		g.settle(ctx, term, successors)
+	}
+	best, _, _ := g.acks.furthest(term, successors)
+	g.leaderState.Resign(time.Now(), term, best.ID)
+}
+
+// settle waits until the proposals that have passed the closed gate are answered and a successor has
+// the whole log, for settleWait at most.
+func (g *Group) settle(ctx context.Context, term uint64, successors []raft.Server) {
+	ctx, cancel := context.WithTimeout(ctx, settleWait)
+	defer cancel()
+	g.gate.awaitEmpty(ctx)
+	for {
+		_, index, changed := g.acks.furthest(term, successors)
+		if index >= g.raft.LastIndex() {
+			return
+		}
 		select {
 		case <-changed:
-		case <-limit:
-			settle = false
+		case <-ctx.Done():
+			return
 		}
-		best, index, changed = g.acks.furthest(term, successors)
 	}
-	g.leaderState.Resign(time.Now(), term, best.ID)
 }
 
 // stoppedLeading reports whether this node has resigned or was deposed in a term, and so must send no

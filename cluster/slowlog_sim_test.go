@@ -115,7 +115,7 @@ func narrowLeader(t *testing.T, size int) {
 }
 
 // TestSlowLog_sluggish: INV cluster-transfer-when-slow, a leader whose disk is far slower than the
-// others' hands over to one of them, and changes come through as fast as they
+// others' hands over to one of them, without leaving a change unanswered, and changes come through as fast as they
 // do there. Where all disks are slow nobody hands over.
 func TestSlowLog_sluggish(t *testing.T) {
 	t.Parallel()
@@ -128,7 +128,9 @@ func TestSlowLog_sluggish(t *testing.T) {
 			s.Disk(old).Slow(slow)
 			begin := time.Now()
 			for s.config(old).IsLeader() && time.Since(begin) < time.Minute {
-				_, _, _ = s.config(old).Propose(t.Context(), []byte("slow")) // the last one may be cut off
+				if _, _, err := s.config(old).Propose(t.Context(), []byte("slow")); err != nil {
+					t.Errorf("a change while the leader gives up: %v", err)
+				}
 			}
 			if took := time.Since(begin); took > 4*time.Second {
 				t.Errorf("it led on for %s", took)
