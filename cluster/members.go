@@ -26,7 +26,8 @@ type Member struct {
 	Voter       bool   `json:"voter"`  // in every group
 	// Live: heard from within the lease time.
 	Live bool `json:"live"`
-	// Awaited: it is not Live, but the leader was elected less than a lease time ago.
+	// Awaited: it is not Live, but nothing says that it is down. The leader was elected less than a
+	// lease time ago, or this node has no current list from a leader.
 	Awaited bool `json:"awaited,omitempty"`
 	// Draining: it wants no work, because it is stopping or was drained.
 	Draining bool `json:"draining"`
@@ -37,7 +38,7 @@ type Member struct {
 	Commands uint64 `json:"commands"`
 }
 
-// Down reports whether the member has had the time to report to the leader, and has not.
+// Down reports whether the leader says that the member has had the time to report, and has not.
 func (m Member) Down() bool { return !m.Live && !m.Awaited }
 
 // Candidate is a node as the leader of the cluster sees it when it assigns work that
@@ -136,7 +137,7 @@ func (n *Node) leaderView(now time.Time) []Member {
 
 // Members lists the nodes of the cluster, sorted by id. It is the leader's list, at
 // most a few hundred milliseconds old; without a leader it is the last one known, with
-// only this node live.
+// only this node live and none down.
 func (n *Node) Members() []Member {
 	g := n.groups[0]
 	leader, known := g.Leader()
@@ -149,23 +150,23 @@ func (n *Node) Members() []Member {
 		members, fresh = slices.Clone(n.view.members), time.Since(n.view.at) <= 2*n.o.LeaseTTL
 		n.mu.Unlock()
 	}
+	led := fresh && known && slices.ContainsFunc(members, func(m Member) bool { return m.NodeID == leader && m.Live })
 	// Until a leader has answered, raft's configuration has to do.
 	for _, s := range g.servers() {
 		id := nodeOf(s.ID)
 		if !slices.ContainsFunc(members, func(m Member) bool { return m.NodeID == id }) {
-			members = append(members, Member{NodeID: id, PeerAddress: n.discovery.address(s), Voter: n.open.votesInAll(s.ID)})
+			members = append(members, Member{NodeID: id, PeerAddress: n.discovery.address(s), Voter: n.open.votesInAll(s.ID), Awaited: true})
 		}
 	}
 	for i := range members {
 		m := &members[i]
 		m.Leader = known && m.NodeID == leader
-		if !fresh {
-			m.Live, m.Awaited = false, false
-		}
+		m.Live = m.Live && fresh
 		if m.NodeID == n.o.NodeID {
 			m.Drained = n.Drained()
 			m.Live, m.APIAddress, m.Commands = true, n.o.APIAddress, g.AppliedIndex()
 		}
+		m.Awaited = !m.Live && (m.Awaited || !led)
 	}
 	slices.SortFunc(members, func(a, b Member) int { return cmp.Compare(a.NodeID, b.NodeID) })
 	return members

@@ -132,7 +132,5 @@ func (c *voteCheck) agrees(ctx context.Context, id raft.ServerID, own voterAddre
 
 // isDown reports whether the leader hears this node and not the one named.
 func (c *voteCheck) isDown(nodeID string) bool {
-	members := c.members()
-	return slices.ContainsFunc(members, func(m Member) bool { return m.Leader && m.Live }) &&
-		slices.ContainsFunc(members, func(m Member) bool { return m.NodeID == nodeID && m.Down() })
+	return slices.ContainsFunc(c.members(), func(m Member) bool { return m.NodeID == nodeID && m.Down() })
 }

@@ -104,15 +104,10 @@ func (m members) others() []string {
 // down returns the ids of the members that the leader does not hear from. Without a leader nobody knows.
 func (m members) down() []string {
 	var ids []string
-	led := false
 	for _, x := range m.cluster.Members() {
-		led = led || x.Leader && x.Live
 		if x.Down() {
 			ids = append(ids, x.NodeID)
 		}
-	}
-	if !led {
-		return nil
 	}
 	return ids
 }
