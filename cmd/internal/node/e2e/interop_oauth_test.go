@@ -3,16 +3,13 @@
 package e2e
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -26,15 +23,10 @@ type authorizationServer struct{ Token, Hook, Resource, Scope, RefreshToken stri
 
 func startAuthorizationServer(t *testing.T) (s authorizationServer) {
 	t.Helper()
-	out, err := exec.CommandContext(t.Context(), "../../../../.ci/interop", "oidc").Output()
-	if e, ok := errors.AsType[*exec.ExitError](err); ok {
-		t.Skipf("no interop test with an authorization server: %s", bytes.TrimSpace(e.Stderr))
-	} else if err != nil {
-		t.Skipf("no interop test with an authorization server: %v", err)
-	}
+	provider := installed(t, "oidc")
 	ready := filepath.Join(t.TempDir(), "ready")
 	ctx, stop := context.WithCancel(context.WithoutCancel(t.Context()))
-	cmd := exec.CommandContext(ctx, "timeout", "--kill-after=5", proxyLife, "node", "../../../../dispatch/webhook/testdata/interop/oidc.mjs", strings.TrimSpace(string(out)), ready)
+	cmd := exec.CommandContext(ctx, "timeout", "--kill-after=5", proxyLife, "node", "../../../../dispatch/webhook/testdata/interop/oidc.mjs", provider, ready)
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // timeout passes it on
 	cmd.WaitDelay = 10 * time.Second
 	if err := cmd.Start(); err != nil {

@@ -153,16 +153,16 @@ done
 `
 )
 
-// runIn runs a program in a directory, and skips the test where it is not installed.
+// runIn runs a program in a directory. It leaves to .ci/interop one that is not on the PATH.
 func runIn(t *testing.T, dir, name string, args ...string) string {
 	t.Helper()
 	if _, err := exec.LookPath(name); err != nil {
-		t.Skipf("%s is missing: install it", name)
+		name = installed(t, name)
 	}
 	ctx, stop := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer stop()
 	cmd := exec.CommandContext(ctx, name, args...)
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOWORK=off", "GOFLAGS=-mod=mod -trimpath")
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOWORK=off", "GOFLAGS="+os.Getenv("GOFLAGS")+" -mod=mod")
 	var errs bytes.Buffer
 	cmd.Stderr = &errs
 	out, err := cmd.Output()
@@ -231,7 +231,7 @@ func TestInterop_signatures(t *testing.T) {
 			func(t *testing.T, dir string) {
 				t.Helper()
 				cmd := exec.CommandContext(t.Context(), "go", "mod", "tidy")
-				cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOWORK=off", "GOFLAGS=-mod=mod -trimpath")
+				cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOWORK=off", "GOFLAGS="+os.Getenv("GOFLAGS")+" -mod=mod")
 				if out, err := cmd.CombinedOutput(); err != nil {
 					t.Skipf("%s cannot be fetched: %s", library.module, bytes.TrimSpace(out))
 				}
@@ -240,15 +240,7 @@ func TestInterop_signatures(t *testing.T) {
 	for _, name := range []string{"standardwebhooks", "svix"} {
 		verify(name+" for Node.js", []string{"main.mjs", strings.Replace(jsLibrary, "NAME", name, 1) + jsDriver}, func(t *testing.T, dir string) {
 			t.Helper()
-			out, err := exec.CommandContext(t.Context(), "../../../../.ci/interop", "libraries").Output()
-			if e, ok := errors.AsType[*exec.ExitError](err); ok {
-				t.Skipf("no interop test with %s: %s", name, bytes.TrimSpace(e.Stderr))
-			} else if err != nil {
-				t.Fatal(err)
-			}
-			if err := os.Symlink(filepath.Join(strings.TrimSpace(string(out)), "node_modules"), filepath.Join(dir, "node_modules")); err != nil {
-				t.Fatal(err)
-			}
+			linkModules(t, dir, filepath.Join(installed(t, "libraries"), "node_modules"))
 		}, "node", "main.mjs")
 	}
 

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -77,8 +76,8 @@ func TestInterop_snippets(t *testing.T) {
 					os.WriteFile(filepath.Join(dir, d.file), []byte(fill.Replace(d.before)+snippet.Code+fill.Replace(d.after)), 0o600)); err != nil {
 					t.Fatal(err)
 				}
-				provideLibraries(t, dir, snippet.Code)
-				if got, want := runIn(t, dir, d.command[0], d.command[1:]...), strings.Repeat("true\nfalse\n", len(contentTypes)); got != want {
+				program := withLibraries(t, dir, snippet.Code, d.command[0])
+				if got, want := runIn(t, dir, program, d.command[1:]...), strings.Repeat("true\nfalse\n", len(contentTypes)); got != want {
 					t.Errorf("got %q, want %q", got, want)
 				}
 			})
@@ -86,26 +85,29 @@ func TestInterop_snippets(t *testing.T) {
 	}
 }
 
-// provideLibraries makes available what the first line of a snippet says to install.
-func provideLibraries(t *testing.T, dir, code string) {
+// withLibraries makes available in dir what the first line of a snippet says to install, and returns
+// the program that finds it.
+func withLibraries(t *testing.T, dir, code, program string) string {
 	t.Helper()
 	first, _, _ := strings.Cut(code, "\n")
-	if names, ok := strings.CutPrefix(first, "# pip install "); ok {
-		if exec.CommandContext(t.Context(), "python3", "-c", "import "+strings.ReplaceAll(names, " ", ",")).Run() != nil {
-			t.Skipf("Python lacks a library: pip install %s", names)
-		}
+	standard := strings.HasSuffix(first, " svix") || strings.HasSuffix(first, " standardwebhooks")
+	switch {
+	case strings.HasPrefix(first, "# pip install ") && standard:
+		return filepath.Join(installed(t, "pylibraries"), program)
+	case strings.HasPrefix(first, "# pip install "):
+		return filepath.Join(installed(t, "pyplatforms"), program)
+	case strings.HasPrefix(first, "// npm install ") && standard:
+		linkModules(t, dir, filepath.Join(installed(t, "libraries"), "node_modules"))
+	case strings.HasPrefix(first, "// npm install "):
+		linkModules(t, dir, installed(t, "platforms"))
 	}
-	if name, ok := strings.CutPrefix(first, "// npm install "); ok {
-		set, below := "platforms", ""
-		if name == "svix" || name == "standardwebhooks" {
-			set, below = "libraries", "node_modules"
-		}
-		out, err := exec.CommandContext(t.Context(), "../../../../.ci/interop", set).Output()
-		if err != nil {
-			t.Skipf("no interop test with %s: .ci/interop %s fails", name, set)
-		}
-		if err := os.Symlink(filepath.Join(strings.TrimSpace(string(out)), below), filepath.Join(dir, "node_modules")); err != nil {
-			t.Fatal(err)
-		}
+	return program
+}
+
+// linkModules lets the programs in dir import the packages in modules.
+func linkModules(t *testing.T, dir, modules string) {
+	t.Helper()
+	if err := os.Symlink(modules, filepath.Join(dir, "node_modules")); err != nil {
+		t.Fatal(err)
 	}
 }
