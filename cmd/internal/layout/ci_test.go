@@ -33,6 +33,7 @@ func TestCI_lastLine(t *testing.T) {
 		{"no database", offline, ":", skipped + `$`, 0},
 		{"a finding", `echo '#1: api.Forbidden calls http.Error'; exit 3`, ":", failed, 1},
 		{"another error", `echo 'govulncheck: loading packages' >&2; exit 1`, ":", failed, 1},
+		{"a test skips by itself", offline, `echo '--- SKIP: TestInterop_page (0.00s)'`, skipped + `; TestInterop_page$`, 0},
 		{"two tests lack a program", offline, ".ci/interop unknown; .ci/interop unknown; :", skipped + `; the interop tests with unknown$`, 0},
 	} {
 		runCI(t, tt.name, tt.govulncheck, `case $1 in lint) .ci/vulncheck govulncheck ;; test-more) `+tt.more+` ;; esac`, tt.code, tt.want, "run")
