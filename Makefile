@@ -35,6 +35,7 @@ NO_GC     = GOGC=off GOMEMLIMIT=768MiB
 # Vet is a part of lint.
 GO_CHECK  = $(NO_GC) go test -vet=off -exec 'env GOGC=300 GOMEMLIMIT=off'
 GO_TEST   = $(GO_CHECK) -shuffle=on -timeout 10m
+GO_RACE   = CGO_ENABLED=1 $(GO_CHECK) $(RACEFLAGS) -short -timeout 20m
 CHART     = deploy/kubernetes/Chart.yaml
 GENERATED = docs/reference/configuration.md $(CHART)
 # Packages that "make test" leaves to "make test-long": whole nodes and clusters, the console's screens, and the
@@ -49,7 +50,7 @@ MAIN_JOB  = ^Test(Node_endToEnd|Released_(logs|\w*[sS]tate)|Group_|Nemesis)
 TEST_JOBS = test-node test-go chaos-smoke
 TEST_LOGS := bin/.test-$(shell date +%Y%m%d-%H%M%S)
 
-.PHONY: help build install dist clients image binaries bin/share run cluster test test-node test-go test-long test-marked test-slow test-full test-more interop browser kube screenshots race sim sim-books sim-days chaos chaos-smoke drills mutants soak figures fuzz bench bench-check cover lint generate
+.PHONY: help build install dist clients image binaries bin/share run cluster test test-node test-go test-long test-marked test-slow test-full test-more interop browser kube screenshots race-quick race-long race sim sim-books sim-days chaos chaos-smoke drills mutants soak figures fuzz bench bench-check cover lint generate
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  %-11s %s\n", $$1, $$2}' Makefile
 build: ## build bin/belfry
@@ -91,8 +92,7 @@ test-slow:
 	$(GO_TEST) -timeout 20m -p 2 $(SLOW)
 test-full: test test-more ## test, then the long tests, the race detector, the chart, interop and browser; installs what they need
 test-more: test-long
-	@CGO_ENABLED=1 $(GO_CHECK) $(RACEFLAGS) -short -timeout 20m $(filter-out $(shell go list $(NO_RACE) $(RACE_ALONE)),$(shell go list $(RACE)))
-	CGO_ENABLED=1 $(GO_CHECK) $(RACEFLAGS) -short -timeout 20m -p 1 $(RACE_ALONE)
+	$(MAKE) race-quick
 	go -C deploy/tools test -count=1 -timeout 10m ./...
 	$(MAKE) interop
 	$(MAKE) browser
@@ -106,7 +106,14 @@ kube: ## the Helm chart with Helm 3 and 4 against a real kube-apiserver, install
 screenshots: ## the manual's pictures in docs/screenshots, from a node that has delivered events for 25 minutes (TRAFFIC=5s for a trial)
 	.ci/browser > /dev/null
 	go test -tags browser -run TestScreenshots -count=1 -timeout 60m ./cmd/internal/node/e2e -args -screenshots "$(CURDIR)/docs/screenshots" -traffic $(or $(TRAFFIC),25m)
-race: ## the whole test suite under the race detector
+race-quick: SELECT = -skip
+race-long: SELECT = -run
+race-quick: ## the race detector on the tests that are not marked //test:long (part of test-full)
+race-long: ## the race detector on those that are
+race-quick race-long:
+	@long=$$(.ci/long pattern) && $(GO_RACE) $(SELECT) "$$long" $(filter-out $(shell go list $(NO_RACE) $(RACE_ALONE)),$(shell go list $(RACE)))
+	@long=$$(.ci/long pattern) && $(GO_RACE) $(SELECT) "$$long" -p 1 $(RACE_ALONE)
+race: ## the whole test suite under the race detector, in every package and at full size
 	CGO_ENABLED=1 go test $(RACEFLAGS) -shuffle=on -timeout 30m ./...
 sim: ## clusters in virtual time: SEEDS=20 further seeds, or as many as SIM_HOURS=N hours of virtual time take
 	BELFRY_SIM_SEEDS=$(SEEDS) go test -count=1 -timeout 60m ./cluster/... ./dispatch/...

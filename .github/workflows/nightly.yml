@@ -15,7 +15,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [sim, sim-books, sim-days, fuzz, race, soak, kube]
+        target: [sim, sim-books, sim-days, fuzz, race-long, race, soak, kube]
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     steps:
