@@ -296,7 +296,7 @@ func (d *Dispatcher) Lookup(account, eventID string) (event.Record, bool) {
 	d.recorder.Await(account, eventID)
 	rec, found, err := d.opts.Attempts.Lookup(account, eventID)
 	if err != nil {
-		d.log.Error("attempt log lookup failed", "error", err)
+		d.log.Error("history lookup failed", "error", err)
 		rec, found = event.Record{}, false
 	}
 	for i := range pending {

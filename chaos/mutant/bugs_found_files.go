@@ -114,7 +114,7 @@ func foundInFiles() []Mutant {
 		},
 		{
 			Name:    "attempt-log-unseen",
-			Bug:     "the attempt log is opened without a check of its pages, and bbolt reads beyond the end of damaged ones",
+			Bug:     "the history is opened without a check of its pages, and bbolt reads beyond the end of damaged ones",
 			Edits:   []Edit{{Part: "expr", New: "error(nil)"}},
 			Killers: []Killer{unit("./dispatch/history", "TestLog_checkedFile", `asked 0 times, moved aside: \[\]`)},
 		},

@@ -14,7 +14,7 @@ import (
 // FileClass is a group of files in a data directory.
 type FileClass string
 
-// The classes. What is in none of them (the master key, the attempt log, the
+// The classes. What is in none of them (the master key, the history, the
 // incarnation) either protects nothing that was promised or cannot be replaced.
 const (
 	EventLog  FileClass = "event-log"  // raft log of the event group

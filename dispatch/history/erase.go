@@ -30,7 +30,7 @@ func (r *recorder) follow(upto time.Time) {
 	}
 	// New records go to a clean segment, which other nodes take while this one is erased.
 	if err := unlessGone(r.seal()); err != nil {
-		r.l.log.Error("the attempt log could not be written", "error", err)
+		r.l.log.Error("the history could not be written", "error", err)
 	}
 	r.abandon()
 }

@@ -249,7 +249,7 @@ func (l *Log) Run(ctx context.Context) error {
 			return l.write()
 		case <-tick.C:
 			if err := l.keepUp(); err != nil {
-				l.log.Error("the attempt log could not be written", "error", err)
+				l.log.Error("the history could not be written", "error", err)
 			}
 		}
 	}

@@ -49,7 +49,7 @@ func (r *reading) lookup(account, eventID string, acceptedAt time.Time) (rec eve
 			r.recordOf(all, &all[i]) // for what it erases
 		}
 		if err := all[i].unpack(); err != nil {
-			r.l.log.Warn("a record of the attempt log cannot be read", "event", eventID, "error", err)
+			r.l.log.Warn("a record of the history cannot be read", "event", eventID, "error", err)
 			continue
 		}
 		addEntry(&rec, &all[i].stored)

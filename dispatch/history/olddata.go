@@ -133,14 +133,14 @@ func (r *released) prepare(tx *bolt.Tx) (err error) {
 // useless; so is one on a full disk, because pending deliveries need the room more.
 func (r *released) discard(cause error) error {
 	if errors.Is(cause, errOlder) || isFull(cause) {
-		r.log.Warn("the attempt log of earlier releases was removed; no deliveries were lost", "path", r.opts.Path, "reason", cause)
+		r.log.Warn("the history of earlier releases was removed; no deliveries were lost", "path", r.opts.Path, "reason", cause)
 		return r.remove()
 	}
 	aside := fmt.Sprint(r.opts.Path, asideSuffix, r.opts.Now().UnixNano())
 	if err := errors.Join(r.shut(), os.Rename(r.opts.Path, aside)); err != nil {
 		return errors.Join(cause, err)
 	}
-	r.log.Error("the attempt log is damaged: it was moved aside and a new one was started; no deliveries were lost", "error", cause, "movedTo", aside)
+	r.log.Error("the history is damaged: it was moved aside and a new one was started; no deliveries were lost", "error", cause, "movedTo", aside)
 	return nil
 }
 

@@ -58,7 +58,7 @@ func (l *Log) beginMigration() error {
 		more, err = l.migrateOne()
 	}
 	if err != nil {
-		l.log.Error("the attempt log of an earlier release could not be migrated; it is tried again every second", "error", err)
+		l.log.Error("the history of an earlier release could not be migrated; it is tried again every second", "error", err)
 	}
 	return nil
 }

@@ -73,7 +73,7 @@ func (r *reading) get(p *part, place int) (f found, ok bool) {
 		return f, false
 	}
 	if f.stored, err = decodeStored(b.Head(place)); err != nil {
-		r.l.log.Warn("a record of the attempt log cannot be read", "error", err)
+		r.l.log.Warn("a record of the history cannot be read", "error", err)
 	}
 	f.part, f.place = p, place
 	return f, err == nil

@@ -138,7 +138,7 @@ func (s *stored) retain(h horizon) (lost horizon) {
 // that are still growing and the file of a release.
 func (l *Log) Accounts() []string {
 	if err := errors.Join(l.write(), l.recorder.roll()); err != nil {
-		l.log.Error("the attempt log could not be written", "error", err)
+		l.log.Error("the history could not be written", "error", err)
 	}
 	l.tidyMu.Lock()
 	defer l.tidyMu.Unlock()

@@ -38,13 +38,13 @@ func (u *upkeep) keepTidy(ctx context.Context) {
 		case <-sync.C:
 			u.l.CheckFiles()
 			if err := u.l.Sync(); err != nil {
-				u.l.log.Error("the attempt log could not be synced", "error", err)
+				u.l.log.Error("the history could not be synced", "error", err)
 			}
 		case <-tick.C:
 			var now string
 			if err := u.tidy(ctx); err != nil && ctx.Err() == nil {
 				if now = reasonOf(err); now != failure {
-					u.l.log.Error("the upkeep of the attempt log failed; it is tried again every second", "error", err)
+					u.l.log.Error("the upkeep of the history failed; it is tried again every second", "error", err)
 				}
 			}
 			failure = now

@@ -29,7 +29,7 @@ func (n *Node) openHistory() (err error) {
 	}); err != nil {
 		return err
 	}
-	n.historyClosers.add("attempt log", func(context.Context) error { return n.attempts.Close() })
+	n.historyClosers.add("history", func(context.Context) error { return n.attempts.Close() })
 
 	// It is opened even if no events are to be kept, so that earlier ones are removed.
 	if n.unmatched, err = history.OpenUnmatched(history.Options{

@@ -461,7 +461,7 @@ func (w tableWatch) Restored(v model.View) {
 	w.s.newest = t
 }
 
-// noHistory is an attempt log that forgets.
+// noHistory is a history that forgets.
 type noHistory struct{}
 
 func (noHistory) Crowded() bool { return false }

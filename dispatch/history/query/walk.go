@@ -34,7 +34,7 @@ type walk struct {
 	slot     slot
 
 	// begin sets the following fields.
-	historyGaps []event.Gap // of the attempt logs in the job's range, whether or not the job needs these
+	historyGaps []event.Gap // of the histories in the job's range, whether or not the job needs these
 	deadTrimmed bool        // retention limits are known to have removed dead letters of the account
 
 	lacks     event.Coverage

@@ -309,7 +309,7 @@ func TestReplays_deadLetterErasedBesideRetention(t *testing.T) {
 	})
 }
 
-// restored is an attempt log that begins at a restore.
+// restored is a history that begins at a restore.
 type restored struct {
 	Attempts
 	at time.Time

@@ -23,7 +23,7 @@ func Opened(dir string, open func() error) error {
 	})
 }
 
-// CheckFiles refuses database files that boltfile.Check does. The attempt log is not
+// CheckFiles refuses database files that boltfile.Check does. The history is not
 // among them: it asks about its file itself, and begins a new one.
 func CheckFiles(dir string) error {
 	for _, pattern := range []string{"config.db", OutboxFiles, "raft/*/raft.db", "raft/*/wal/wal-meta.db"} {

@@ -25,7 +25,7 @@ const (
 	scarceEntries = 64
 	// scarceInterval is how often they are cut as long as it lasts.
 	scarceInterval = 10 * time.Second
-	// historyShare of the reserve is left to the attempt log until room is scarce, and
+	// historyShare of the reserve is left to the attempts until room is scarce, and
 	// to the outbox as free pages.
 	historyShare = 16
 
@@ -112,13 +112,13 @@ func (r *Reclaimer) reclaim(now time.Time) {
 			return
 		}
 	}
-	// The attempt log may keep what it has and take what is free beyond low.
+	// The attempts may keep what they have and take what is free beyond low.
 	floor := int64(0)
 	if v.free >= reserve/scarceShare {
 		floor = reserve / historyShare
 	}
-	r.limit("attempt log", r.Attempts, func(has int64) int64 { return min(r.MaxAttempts, max(floor, has+v.free-low)) })
-	// Unmatched events have no part of the reserve, and leave the attempt log as much as they take.
+	r.limit("history of attempts", r.Attempts, func(has int64) int64 { return min(r.MaxAttempts, max(floor, has+v.free-low)) })
+	// Unmatched events have no part of the reserve, and leave the attempts as much as they take.
 	r.limit("unmatched events", r.Unmatched, func(has int64) int64 { return min(r.MaxUnmatched, (has+v.free-low)/2) })
 	r.truncateLogs(now, v.free, reserve)
 }

@@ -13,7 +13,7 @@ import (
 
 const mib = 1 << 20
 
-// fakeDisk is a file system with an outbox, an attempt log and a raft log on it.
+// fakeDisk is a file system with an outbox, a history and a raft log on it.
 type fakeDisk struct {
 	fakeVolume
 

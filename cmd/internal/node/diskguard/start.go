@@ -29,7 +29,7 @@ func (d Dir) DropHistoryIfFull() {
 		return
 	}
 	d.removeHistory("the log of unmatched events", datadir.UnmatchedFile, v.free)
-	d.removeHistory("the attempt log", datadir.AttemptsFile, v.free)
+	d.removeHistory("the history of attempts", datadir.AttemptsFile, v.free)
 	for _, file := range []string{datadir.UnmatchedFile, datadir.AttemptsFile} {
 		if v, err = d.stat(); err != nil || v.free >= startBytes {
 			return

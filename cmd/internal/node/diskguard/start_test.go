@@ -21,7 +21,7 @@ func tempDir(t *testing.T, reserve config.Bytes) Dir {
 	return Dir{Path: t.TempDir(), Reserve: reserve, Logger: hclog.NewNullLogger()}
 }
 
-// On a full disk the attempt log goes, but not that of a process that runs.
+// On a full disk the history goes, but not that of a process that runs.
 func TestDropHistoryIfFull(t *testing.T) {
 	t.Parallel()
 	d := tempDir(t, 0)

@@ -20,7 +20,7 @@ import (
 // crowdMinutes is how many minutes of figures every profile of a crowd has.
 const crowdMinutes = 5
 
-// crowdedRecords are the dispatcher and the attempt log of one node: it knows one
+// crowdedRecords are the dispatcher and the history of one node: it knows one
 // event, and a state of every webhook.
 type crowdedRecords struct {
 	query.Deliveries
