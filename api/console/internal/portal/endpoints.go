@@ -154,7 +154,7 @@ func listEndpoints(v *web.Visit) (*web.Answer, error) {
 		view.Rows = append(view.Rows, row)
 	}
 	view.Begin = view.Pager.Total == 0 && q == "" && v.Can(model.ScopeSubscriptionsManage)
-	if view.Begin && v.Request.Header.Get("HX-Request") == "" {
+	if view.Begin && v.OpensPage() {
 		if view.First, err = openEndpointForm(v, web.NewForm(), endpoint.Endpoint{}); err != nil {
 			return nil, err
 		}

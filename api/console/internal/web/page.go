@@ -69,7 +69,7 @@ func (v *Visit) page(a *Answer) *Page {
 			p.Who = "key " + v.Caller.KeyID
 		}
 		p.Menu = v.c.menu(p.scopes, strings.TrimPrefix(v.Request.URL.Path, Prefix), v.InPortal())
-		if v.screen.IsPage() { // a fragment would consume the message that is meant for the page
+		if v.OpensPage() { // any other request would consume the message that is meant for the page
 			p.Flash, p.FlashWarns = strings.CutPrefix(v.flash(), warningMark)
 		}
 		if left := v.Caller.TokenExpiresAt.Sub(p.Now); !v.Caller.TokenExpiresAt.IsZero() && left < endsSoon {

@@ -89,7 +89,7 @@ const renewBefore = 30 * time.Minute
 // current token stays valid.
 func (v *Visit) renew() {
 	left := v.Caller.TokenExpiresAt.Sub(v.Now())
-	if v.Caller.TokenExpiresAt.IsZero() || left > renewBefore || !v.Caller.SessionEndsAt.After(v.Caller.TokenExpiresAt) || v.Request.Header.Get("HX-Request") != "" || !v.screen.IsPage() {
+	if v.Caller.TokenExpiresAt.IsZero() || left > renewBefore || !v.Caller.SessionEndsAt.After(v.Caller.TokenExpiresAt) || !v.OpensPage() {
 		return
 	}
 	t, err := v.API.RenewSession(v.Ctx())

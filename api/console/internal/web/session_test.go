@@ -222,6 +222,22 @@ func TestOutage_openPage(t *testing.T) {
 	}
 }
 
+// A form's preview, or a region in another tab, can load a whole page between a save and the page
+// that follows it. The message waits for that page.
+func TestMessage_waitsForPage(t *testing.T) {
+	t.Parallel()
+	c := consoletest.New(t, fakeapi.New())
+	cookies := consoletest.SessionCookie + "; " + web.CookieFlash + "=" + web.SealedFlash(fakeapi.Token, "It was saved.")
+	for byScript, want := range map[string]bool{"true": false, "": true} {
+		res := consoletest.Send(t, c, http.MethodGet, "/settings", nil, map[string]string{"Cookie": cookies, "HX-Request": byScript})
+		shown := strings.Contains(res.Body.String(), "It was saved.")
+		deleted := strings.Contains(strings.Join(res.Header().Values("Set-Cookie"), " "), web.CookieFlash+"=;")
+		if res.Code != http.StatusOK || shown != want || deleted != want {
+			t.Errorf("HX-Request %q: status %d, message shown: %v, deleted: %v, want both %v", byScript, res.Code, shown, deleted, want)
+		}
+	}
+}
+
 // The leader goes away between the probe and a read.
 func TestOutage_between(t *testing.T) {
 	t.Parallel()

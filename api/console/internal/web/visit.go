@@ -359,6 +359,12 @@ func notFound(v *Visit) (*Answer, error) {
 	return nil, model.Errorf(model.CodeNotFound, "This page does not exist.")
 }
 
+// OpensPage reports whether the browser shows the response as a page. Otherwise a script has asked for
+// a fragment, or for a page of which it takes a part.
+func (v *Visit) OpensPage() bool {
+	return v.screen.IsPage() && v.Request.Header.Get("HX-Request") == ""
+}
+
 // answer writes a to the browser.
 func (v *Visit) answer(a *Answer) {
 	if a.written {
