@@ -387,8 +387,9 @@ func (u consoleUser) edits() {
 func (u consoleUser) saves(name string) {
 	u.c.TB.Helper()
 	for range 5 {
+		u.Until(`window.sent = true`) // this page may show the refusal of the try before
 		u.Press("#subscription .actions .button.primary")
-		u.Until(`document.readyState === "complete" && ["orders was saved.", "Nothing was changed", "may or may not have been saved"].some(s => document.querySelector("main")?.innerText.includes(s))`)
+		u.Until(`!window.sent && document.readyState === "complete" && ["orders was saved.", "Nothing was changed", "may or may not have been saved"].some(s => document.querySelector("main")?.innerText.includes(s))`)
 		if strings.Contains(u.Text("main"), "was saved.") {
 			u.See(name)
 			return
