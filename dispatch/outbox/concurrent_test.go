@@ -85,8 +85,8 @@ func TestStore_concurrentReaders(t *testing.T) {
 			t.Errorf("%s was handed out %d times", id, times)
 		}
 	}
-	if got := s.Stats(); got.Pending != 0 || got.Lanes != 0 {
-		t.Errorf("at the end: %+v", got)
+	if got := s.Stats(); got.Pending != 0 || countLanes(s) != 0 {
+		t.Errorf("at the end: %+v in %d lanes", got, countLanes(s))
 	}
 }
 

@@ -11,17 +11,13 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// Digest is the SHA-256 of the logical content. Replicas that applied the same
-// commands have the same digest, regardless of flushes.
-func (s *Store) Digest() ([32]byte, error) {
-	_, sum, err := s.DigestAt(context.Background())
-	return sum, err
-}
-
-// DigestAt is Digest with the log index that it belongs to. It flushes, then
-// reads the whole file; files of event ids are covered by the checksums of
-// their parts. Flushes continue unless the file has to be remapped, but a
-// restore waits, so bound it by ctx. When ctx ends it returns the cause.
+// DigestAt returns the SHA-256 of the logical content, with the log index that it
+// belongs to. Replicas that applied the same commands have the same digest,
+// regardless of flushes.
+//
+// It flushes, then reads the whole file; files of event ids are covered by the
+// checksums of their parts. Flushes continue unless the file has to be remapped, but
+// a restore waits, so bound it by ctx. When ctx ends it returns the cause.
 func (s *Store) DigestAt(ctx context.Context) (index uint64, sum [32]byte, err error) {
 	tx, err := s.afterFlush()
 	if err != nil {

@@ -31,9 +31,6 @@ func TestStore_digestAt(t *testing.T) {
 	if other, want, err := b.DigestAt(t.Context()); err != nil || other != index || want != sum {
 		t.Errorf("the digests at %d and %d are %x and %x, %v", index, other, sum, want, err)
 	}
-	if want, err := a.Digest(); err != nil || want != sum {
-		t.Errorf("the digest is %x, want %x, %v", sum, want, err)
-	}
 	drive(t, b).settle(testEpoch, Settlement{DeliveryID: "a2", Status: event.StatusDelivered, Attempt: 1})
 	if next, other, err := b.DigestAt(t.Context()); err != nil || next != 4 || other == sum {
 		t.Errorf("after a change the digest at %d is %x, %v", next, other, err)

@@ -542,11 +542,11 @@ func diff(want, got any) string {
 
 func sameDigest(t *testing.T, a, b *Store) {
 	t.Helper()
-	da, err := a.Digest()
+	_, da, err := a.DigestAt(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	db, err := b.Digest()
+	_, db, err := b.DigestAt(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

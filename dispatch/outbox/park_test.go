@@ -99,8 +99,8 @@ func TestStore_settlesParked(t *testing.T) {
 			t.Errorf("%s: %d are parked, want %d", tc.name, parked, tc.left)
 		}
 	}
-	if got := s.Stats(); got.Pending != 4 || got.DeadLetters != 1 || got.Lanes != 1 {
-		t.Errorf("%d are pending, %d dead, %d lanes", got.Pending, got.DeadLetters, got.Lanes)
+	if got := s.Stats(); got.Pending != 4 || got.DeadLetters != 1 || countLanes(s) != 1 {
+		t.Errorf("%d are pending, %d dead, %d lanes", got.Pending, got.DeadLetters, countLanes(s))
 	}
 	if got := ids(take(t, s, testEpoch, 10, 1<<20).Deliveries); !slices.Equal(got, []string{"d1", "d2", "d4", "d5"}) {
 		t.Errorf("taken: %v", got)

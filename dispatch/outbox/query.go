@@ -228,7 +228,6 @@ type Stats struct {
 	DeadLetters  int
 	DeadBytes    int64 // as Retention counts them
 	Receipts     int
-	Lanes        int
 	MemoryBytes  int // heavy parts held in memory
 }
 
@@ -236,13 +235,9 @@ type Stats struct {
 func (s *Store) Stats() Stats {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	t := Stats{
+	return Stats{
 		AppliedIndex: s.st.applied, FlushedIndex: s.flushed, Pending: s.st.pending,
 		DeadLetters: s.st.dead.count, DeadBytes: s.st.dead.bytes, Receipts: s.st.remembered(),
 		MemoryBytes: s.st.hotBytes,
 	}
-	for p := range s.st.lanes {
-		t.Lanes += len(s.st.lanes[p])
-	}
-	return t
 }

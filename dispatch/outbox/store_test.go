@@ -531,3 +531,14 @@ func TestStore_evictionSparesWhatChanged(t *testing.T) {
 		t.Errorf("got %+v", b.Deliveries)
 	}
 }
+
+// countLanes returns the number of lanes in all partitions.
+func countLanes(s *Store) int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	count := 0
+	for _, lanes := range s.st.lanes {
+		count += len(lanes)
+	}
+	return count
+}

@@ -51,7 +51,7 @@ func openAll(t *testing.T, tn *nodetest.Node) (is whatIsStored, err error) {
 	if _, is.config, err = nd.Store().DigestAt(context.Background()); err != nil {
 		t.Errorf("digest of the config: %v", err)
 	}
-	if is.outbox, err = nd.Outboxes().Store(0).Digest(); err != nil {
+	if _, is.outbox, err = nd.Outboxes().Store(0).DigestAt(context.Background()); err != nil {
 		t.Errorf("digest of the outbox: %v", err)
 	}
 	return is, nil

@@ -245,7 +245,10 @@ func (s *sim) sameState(a, b *simNode) {
 	}
 	for g := range min(len(a.outboxes.Stores()), len(b.outboxes.Stores())) {
 		states = append(states, state{
-			model.EventGroupName(g), func(n *simNode) uint64 { return n.outboxes.Store(g).AppliedIndex() }, func(n *simNode) ([32]byte, error) { return n.outboxes.Store(g).Digest() },
+			model.EventGroupName(g), func(n *simNode) uint64 { return n.outboxes.Store(g).AppliedIndex() }, func(n *simNode) ([32]byte, error) {
+				_, sum, err := n.outboxes.Store(g).DigestAt(context.Background())
+				return sum, err
+			},
 		})
 	}
 	for _, x := range states {

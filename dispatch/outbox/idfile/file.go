@@ -113,9 +113,6 @@ func readIndex(f *os.File, number uint64) (*index, error) {
 // Len is how many records the file has.
 func (f *File) Len() int { return int(f.index.keys) }
 
-// MemoryBytes is what the index takes.
-func (f *File) MemoryBytes() int { return f.index.bytes() }
-
 // May reports whether the file may have the key, without a look at the disk.
 func (f *File) May(key *[16]byte) bool {
 	_, ok := f.index.find(key, 0)

@@ -268,7 +268,8 @@ func BenchmarkFind(b *testing.B) {
 		files = append(files, write(b, dir, n+1, 1_000_000, random(n, 1_000_000)))
 	}
 	others := random(99, 1<<16)
-	b.ReportMetric(float64(files[0].MemoryBytes())*8/float64(files[0].Len()), "bits/key")
+	x := files[0].index
+	b.ReportMetric(float64(4*cap(x.samples)+8*cap(x.unary)+cap(x.lows))*8/float64(files[0].Len()), "bits/key")
 	i := 0
 	for b.Loop() {
 		i++

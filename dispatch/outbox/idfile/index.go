@@ -127,6 +127,3 @@ func (x *index) find(key *[16]byte, from uint64) (place uint64, ok bool) {
 	}
 	return 0, false
 }
-
-// bytes is the memory that the index takes.
-func (x *index) bytes() int { return 4*cap(x.samples) + 8*cap(x.unary) + cap(x.lows) }

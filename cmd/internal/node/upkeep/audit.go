@@ -14,7 +14,6 @@ const auditInterval = 500 * time.Millisecond
 // AuditRetention is the duty of the config leader to remove the audit logs of deleted
 // accounts when they expire.
 type AuditRetention struct {
-	Store  *fsm.Store
 	Writer *fsm.Writer
 	Age    time.Duration
 }

@@ -76,7 +76,7 @@ func TestAuditRetention(t *testing.T) {
 		keptAfter := func(term time.Duration) int {
 			ctx, cancel := context.WithTimeout(ctx, term)
 			defer cancel()
-			if err := (AuditRetention{Store: k.store, Writer: w, Age: time.Minute}).Run(ctx, 1); err != nil {
+			if err := (AuditRetention{Writer: w, Age: time.Minute}).Run(ctx, 1); err != nil {
 				t.Fatal(err)
 			}
 			p, err := k.store.QueryAudit(model.AuditQuery{Account: "shop", Of: model.AuditOfDeleted}, 0, 1)

@@ -27,7 +27,6 @@ const (
 // HeaderSealer is the duty of the config leader to encrypt the secret headers that were stored
 // in plain text below feature level three.
 type HeaderSealer struct {
-	Store  *fsm.Store
 	Writer *fsm.Writer
 	// TruncateLogs keeps the commands with the plain values from nodes that join later.
 	TruncateLogs func(context.Context) error

@@ -60,7 +60,7 @@ func TestHeaderSealer(t *testing.T) {
 		}
 		go func() {
 			cut := func(context.Context) error { cuts <- struct{}{}; return nil }
-			if err := (HeaderSealer{Store: k.store, Writer: w, TruncateLogs: cut, Logger: hclog.NewNullLogger()}).Run(t.Context(), 1); err != nil {
+			if err := (HeaderSealer{Writer: w, TruncateLogs: cut, Logger: hclog.NewNullLogger()}).Run(t.Context(), 1); err != nil {
 				t.Error(err)
 			}
 		}()
