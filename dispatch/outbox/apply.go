@@ -205,7 +205,7 @@ func (st *state) acceptEvent(now int64, c *Accept, e *AcceptedEvent, k key) {
 		ev.refs++
 		r := &row{
 			seq: st.nextSeq, id: id, ev: ev, slot: slotOf(e.Event.OrderingKey),
-			lane: st.laneOf(LaneKey{Partition: t.Partition, Account: e.Event.Account, Destination: t.Destination()}),
+			lane: st.laneOf(st.laneKey(e.Event.Account, t)),
 		}
 		st.nextSeq++
 		st.setRowHot(r, newRowHot(t))

@@ -34,7 +34,7 @@ func (st *state) bundle(b *Bundle) Verdict {
 		case l == nil || r != nil && r.stale():
 			return Superseded
 		case l.key.Partition != b.Partition:
-			return Fenced
+			return st.elsewhere(l)
 		case have.mark() != b.Members[i].Mark:
 			return Superseded
 		}

@@ -277,6 +277,7 @@ func decodeReceipt(k, b []byte) (receipt, error) {
 
 // delivery assembles a Delivery from its parts.
 func (p progress) delivery(seq uint64, k LaneKey, id string, t Target, h *eventHot) Delivery {
+	t.Partition = k.Partition
 	d := Delivery{
 		ID: id, Seq: seq, Partition: k.Partition, Destination: k.Destination, Target: t,
 		Event: h.e, AcceptedAt: fromNano(h.acceptedAt), ConfigIndex: h.configIndex,

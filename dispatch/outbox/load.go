@@ -218,7 +218,7 @@ func (l *loading) event(k, v []byte) error {
 		if err := l.progress(r); err != nil {
 			return err
 		}
-		l.lane(r, LaneKey{Partition: d.target.Partition, Account: d.account, Destination: d.target.Destination()})
+		l.lane(r, st.laneKey(d.account, &d.target))
 		l.ofAnEvent = append(l.ofAnEvent, r)
 		l.rk, l.rv = l.rows.Next()
 		if !h.given || r.named() {

@@ -468,7 +468,7 @@ func (m *reference) settle(c *Settle) []Verdict {
 		case d == nil:
 			vs = append(vs, Superseded)
 		case d.Partition != s.Partition:
-			vs = append(vs, Fenced)
+			vs = append(vs, m.elsewhere(d))
 		case d.Status.Final(), s.Attempt < d.Attempt, s.Attempt == d.Attempt && !s.Status.Final():
 			vs = append(vs, Superseded)
 		default:
@@ -512,7 +512,7 @@ func (m *reference) bundle(b *Bundle) Verdict {
 		case d == nil || d.Status.Final():
 			return Superseded
 		case d.Partition != b.Partition:
-			return Fenced
+			return m.elsewhere(d)
 		case d.Mark != x.Mark:
 			return Superseded
 		}

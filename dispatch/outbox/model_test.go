@@ -194,7 +194,7 @@ func (g *stream) accept() *Accept {
 			}
 			t := Target{DeliveryID: id, Partition: p, ProfileID: fmt.Sprint("p", p, g.r.IntN(2)), SubscriptionIDs: []string{"s"}}
 			if g.r.IntN(5) == 0 {
-				t.ProfileID, t.URL, t.SubscriptionIDs = "", "https://example.org/"+t.ProfileID, nil
+				t.ProfileID, t.URL, t.SubscriptionIDs = "", originIn(p, e.Event.Account, t.ProfileID), nil
 			} else if g.ref.level >= model.LevelFive && g.r.IntN(4) == 0 {
 				t.Outranked, t.Groups = [][]string{nil, {"other"}}[g.r.IntN(2)], [][]string{nil, {"group"}}[g.r.IntN(2)]
 			}
@@ -380,7 +380,11 @@ func runModel(t *testing.T, seed uint64, n, stay int) {
 		raw := Encode(cmd)
 		log = append(log, raw)
 		entry := &raft.Log{Index: index, Type: raft.LogCommand, Data: raw}
+		before := b.st
 		ra, rb := a.Apply(entry), b.Apply(entry)
+		if b.st != before { // level 6 has begun, which is like a restore
+			ta, tb = newTaker(ref, a, chaos), newTaker(ref, b, chaos)
+		}
 		if diff := diff(fmt.Sprint(ra), fmt.Sprint(rb)); diff != "" {
 			t.Fatalf("command %d: replicas answer differently: %s", index, diff)
 		}

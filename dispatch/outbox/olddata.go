@@ -1,10 +1,12 @@
 package outbox
 
-// This file serves the logs and files of releases 0.1 to 0.3, which ran below feature level 4. Apply must give
+// This file serves the logs and files of releases 0.1 to 0.5, which ran below feature level 6. Apply must give
 // their entries the same results for ever, refusals included. Its other rules for old logs are single
 // conditions on the level.
 
 import (
+	"errors"
+
 	"example.com/belfry/fsm/model"
 )
 
@@ -51,4 +53,44 @@ func errLevelTwo() *model.Error {
 // errCatchUpLevel is the refusal of a catch-up below feature level 3.
 func errCatchUpLevel() *model.Error {
 	return model.Errorf(model.CodeConflict, "catching up %s", model.NeedsUpgrade)
+}
+
+// hasOwnURLs reports whether any delivery goes to a URL that was given with its event.
+func (st *state) hasOwnURLs() bool {
+	for _, a := range st.accounts {
+		for l := range a.lanes {
+			if ProfileOf(l.key.Destination) == "" {
+				return true
+			}
+		}
+		for to := range a.deadByDestination {
+			if ProfileOf(to) == "" {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// reload reads the state from the file again when level 6 begins, which gathers the lanes of URLs by origin. To the
+// dispatcher it is a restore.
+func (s *Store) reload() error {
+	s.spillMu.Lock()
+	defer s.spillMu.Unlock()
+	s.flushMu.Lock()
+	defer s.flushMu.Unlock()
+	if err := s.flushLocked(); err != nil {
+		return err
+	}
+	st, err := load(s.db, s.opts.Limits, FilesDir(s.opts.Path))
+	if err != nil {
+		return err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, f := range s.files {
+		err = errors.Join(err, f.Release())
+	}
+	s.adopt(st)
+	return err
 }

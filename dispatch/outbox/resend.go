@@ -220,7 +220,7 @@ func (st *state) addCopy(now int64, ev *eventRow, x *Copy, catchUp time.Duration
 	e, t := &ev.hot.e, &x.Target
 	r := &row{
 		seq: st.nextSeq, id: deliveryKey(t.DeliveryID), ev: ev, slot: slotOf(e.OrderingKey),
-		lane: st.laneOf(LaneKey{Partition: t.Partition, Account: e.Account, Destination: t.Destination()}),
+		lane: st.laneOf(st.laneKey(e.Account, t)),
 	}
 	if catchUp == 0 {
 		attempts := uint16(x.Attempts) //nolint:gosec // at most MaxReplayAttempt

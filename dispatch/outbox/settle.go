@@ -40,18 +40,18 @@ func (st *state) settleOne(now int64, s *Settlement, died string) Verdict {
 	r := st.row(id)
 	if r == nil {
 		place, ok := st.depot.place(id)
-		switch {
+		switch l := st.laneHolding(nil, id); {
 		case !ok:
 			return Superseded
-		case st.depot.lanes[st.depot.at(place).lane].key.Partition != s.Partition:
-			return Fenced
+		case l.key.Partition != s.Partition:
+			return st.elsewhere(l)
 		case !s.Status.Final() && attempt == 0:
 			return Superseded
 		}
 		r = st.unpark(place)
 	}
 	if r.lane.key.Partition != s.Partition {
-		return Fenced
+		return st.elsewhere(r.lane)
 	}
 	// INV outbox-resolved-is-final: a resolved delivery stays resolved until it
 	// is replayed, and attempts never go back; the same settlement once more

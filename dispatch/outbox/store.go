@@ -23,6 +23,7 @@ import (
 	"example.com/belfry/dispatch/outbox/idfile"
 	"example.com/belfry/fsm/datafile"
 	"example.com/belfry/fsm/job"
+	"example.com/belfry/fsm/model"
 )
 
 // Defaults of Options.
@@ -326,6 +327,7 @@ func (s *Store) applyOne(index uint64, c Command, sum uint64) any {
 		return nil
 	}
 	var res any
+	level := s.st.level
 	if c != nil {
 		res = s.applyAndNotify(c, sum)
 	}
@@ -334,8 +336,14 @@ func (s *Store) applyOne(index uint64, c Command, sum uint64) any {
 	fresh := len(s.st.freshList) > 0
 	unwritten := s.st.dirtyBytes
 	crowded := s.st.levelTwo() && s.st.receipts.settled > maxTables*s.partOf(s.opts.TableIDs)
+	regroup := level < model.LevelSix && s.st.level >= model.LevelSix && s.st.hasOwnURLs()
 	s.mu.Unlock()
 
+	if regroup {
+		if err := s.reload(); err != nil { // with its old lanes, this replica would diverge
+			panic(fmt.Sprintf("log entry %d cannot be applied: %v", index, err))
+		}
+	}
 	if fresh {
 		signal(s.work)
 	}
@@ -428,7 +436,14 @@ func (s *Store) swap(next string) error {
 		return fmt.Errorf("outbox: restore: %w", err)
 	}
 	s.mu.Lock()
+	defer s.mu.Unlock()
 	s.dropFiles()
+	s.adopt(st)
+	return nil
+}
+
+// adopt replaces the state by one that was loaded from the file. The caller holds flushMu and mu.
+func (s *Store) adopt(st *state) {
 	s.files = st.idFiles()
 	st.watched, st.dead.forgot, st.dead.cutAt = s.st.watched, s.st.dead.forgot, s.st.dead.cutAt
 	st.doubts.before = s.st.doubts.before
@@ -442,7 +457,5 @@ func (s *Store) swap(next string) error {
 	s.st = st
 	s.mirror()
 	s.captured, s.flushed, s.unwritten = st.applied, st.applied, nil
-	s.mu.Unlock()
 	signal(s.work)
-	return nil
 }

@@ -2,7 +2,6 @@ package outbox
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"example.com/belfry/dispatch/event"
@@ -69,22 +68,6 @@ type Target struct {
 
 // Matched returns SubscriptionIDs and Outranked. The delivery is wanted while one of them exists.
 func (t Target) Matched() []string { return append(slices.Clip(t.SubscriptionIDs), t.Outranked...) }
-
-// Destination is the lane key of the target within its account.
-func (t Target) Destination() string {
-	if t.ProfileID != "" {
-		return "p:" + t.ProfileID
-	}
-	return "u:" + t.URL
-}
-
-// ProfileOf returns the profile of a Target.Destination, or "" for a URL that was given with events.
-func ProfileOf(destination string) string {
-	if id, ok := strings.CutPrefix(destination, "p:"); ok {
-		return id
-	}
-	return ""
-}
 
 // Result is the answer for one event of an Accept.
 type Result struct {
