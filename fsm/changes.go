@@ -103,7 +103,7 @@ func rowName(versions ...map[string]json.RawMessage) string {
 var unsaid = map[string]bool{
 	"id": true, "account": true, "channel": true, "createdAt": true, "updatedAt": true, "createdIndex": true, "updatedIndex": true, "createdStep": true, "dataKey": true, "generation": true, "tokensEnded": true, "payloadsGoneBy": true, "editedIndex": true, "chainPem": true,
 	"sealedHeaders": true, "spentTokens": true, "refreshIssued": true, "grantedRate": true, "history": true,
-	"disabledBy": true, "disabledAt": true, "resumedAt": true, "skipping": true, "rerouted": true, "schemeForms": true, "createdBy": true, "createdByName": true,
+	"disabledBy": true, "disabledAt": true, "keptUntil": true, "resumedAt": true, "skipping": true, "rerouted": true, "schemeForms": true, "createdBy": true, "createdByName": true,
 }
 
 // masked are members whose values are secret, even sealed or hashed.

@@ -61,6 +61,7 @@ const (
 	tagCreateProfile       tag = 10
 	tagUpdateProfile       tag = 11
 	tagDeleteProfile       tag = 12
+	tagStopKeeping         tag = 13
 	tagCreateSecurity      tag = 20
 	tagUpdateSecurity      tag = 21
 	tagDeleteSecurity      tag = 22
@@ -123,6 +124,7 @@ var commands = map[tag]struct {
 	tagCreateProfile:       {decodeAs[CreateProfile], 0},
 	tagUpdateProfile:       {decodeAs[UpdateProfile], 0},
 	tagDeleteProfile:       {decodeAs[DeleteProfile], 0},
+	tagStopKeeping:         {decodeAs[StopKeeping], model.LevelSix},
 	tagCreateSecurity:      {decodeAs[CreateSecurity], 0},
 	tagUpdateSecurity:      {decodeAs[UpdateSecurity], 0},
 	tagDeleteSecurity:      {decodeAs[DeleteSecurity], 0},

@@ -41,6 +41,7 @@ func examples() []Command {
 		CreateProfile{h, np},
 		UpdateProfile{h, "a", "p", model.ProfilePatch{URL: model.Some("https://x.test"), SecurityID: model.Null[string](), Enabled: model.Some(false), Headers: model.Some(map[string]string{"X-A": "1"})}},
 		DeleteProfile{h, "a", "p"},
+		StopKeeping{h, "a", "p"},
 		CreateSecurity{h, sec},
 		UpdateSecurity{h, "a", "s", 7, model.SecurityPatch{Type: model.Some(model.CredentialsHMAC), PreviousUntilMs: model.Some(int64(5)), Sealed: map[model.SecretField]model.Opt[model.Sealed]{model.FieldPassword: model.Null[model.Sealed](), model.FieldSecretKey: model.Some(model.Sealed("k"))}}},
 		DeleteSecurity{h, "a", "s"},

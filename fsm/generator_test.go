@@ -201,6 +201,9 @@ func (g *generator) next() Command {
 	case 44:
 		return RotateSigning{h, a, g.pick("", g.id("p")), time.Time{}}
 	case 45:
+		if g.chance(2) {
+			return StopKeeping{h, a, g.id("p")}
+		}
 		return AuditSigning{h, a, g.pick("", g.id("p"))}
 	case 51, 52:
 		return SupplySigning{RotateSigning{h, a, g.pick("", g.id("p"), g.id("p")), time.Time{}}, model.SuppliedSecret{Sealed: model.Sealed(g.id("secret"))}}

@@ -242,6 +242,11 @@ func (r *reference) runRest(c Command) model.Code {
 		r.hiding = c.Hide
 	case SetDefaults:
 		return r.setDefaults(c)
+	case StopKeeping:
+		if r.level < model.LevelSix {
+			return model.CodeConflict
+		}
+		return r.ofSigning(c.Account, c.ID)
 	case AuditSigning:
 		return r.ofSigning(c.Account, c.ProfileID)
 	case SetAuthority, CreateJoinToken, UseJoinToken, RevokeJoinToken:

@@ -21,7 +21,7 @@ func (t *txn) switched(old model.Profile, p *model.Profile, c model.ProfilePatch
 	}
 	switch {
 	case !p.Disabled:
-		p.DisabledBy, p.DisabledAt = "", time.Time{}
+		p.DisabledBy, p.DisabledAt, p.KeptUntil = "", time.Time{}, time.Time{}
 	case old.Disabled && p.DisabledReason == old.DisabledReason:
 		p.DisabledBy, p.DisabledAt = old.Disabling()
 	default:
@@ -86,4 +86,39 @@ func (w *Writer) disableIf(ctx context.Context, account, id, reason string, matc
 			return false, err
 		}
 	}
+}
+
+// StopKeeping sets KeptUntil of a profile that keeps new events as dead letters, and leaves any
+// other profile alone. It needs feature level six.
+type StopKeeping struct {
+	Header
+	Account string `json:"account"`
+	ID      string `json:"id"`
+}
+
+func (StopKeeping) tag() tag { return tagStopKeeping }
+
+func (StopKeeping) record() (account, action, object string) { return "", "", "" }
+
+func (c StopKeeping) apply(t *txn) (any, error) {
+	old, err := profiles.need(t.tx, c.Account, c.ID)
+	if err != nil || old.Intake() != model.IntakeKeep {
+		return nil, err
+	}
+	p := old
+	p.KeptUntil = t.at()
+	t.switched(old, &p, model.ProfilePatch{})
+	revise(t, profiles, &p, old.Meta, old.Version())
+	return nil, nil
+}
+
+// StopKeeping makes a profile that belfry has disabled skip new events until it is enabled. It
+// proposes nothing unless the profile's intake is model.IntakeKeep. The account may be given by its
+// EventName. Below feature level six it returns CodeConflict.
+func (w *Writer) StopKeeping(ctx context.Context, account, profileID string) error {
+	p, err := w.o.Store.Profile(model.AccountOf(account), profileID)
+	if err != nil || p.Intake() != model.IntakeKeep {
+		return err
+	}
+	return w.propose(ctx, StopKeeping{w.head(model.Actor{Name: model.SystemActor}), p.Account, p.ID}, nil)
 }

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"time"
 
@@ -66,6 +67,44 @@ func TestProfile_disabling(t *testing.T) {
 	}
 	if p = patched(t, w, model.ProfilePatch{Paused: model.Null[bool]()}); p.Halted() || !p.ResumedAt.Equal(p.UpdatedAt) {
 		t.Errorf("resumed: %+v", p)
+	}
+}
+
+func TestWriter_StopKeeping(t *testing.T) {
+	t.Parallel()
+	w, p := switchWriter(t, model.FeatureLevel)
+	// stop also proposes the command itself, as a node would that has not seen the last change.
+	stop := func() model.Profile {
+		t.Helper()
+		if err := errors.Join(w.StopKeeping(t.Context(), "default", "p"), w.propose(t.Context(), StopKeeping{w.head(actor), "default", "p"}, nil)); err != nil {
+			t.Fatal(err)
+		}
+		p, _ := w.o.Store.Profile("default", "p")
+		return p
+	}
+	if got := stop(); got.UpdatedIndex != p.UpdatedIndex {
+		t.Errorf("enabled: %+v", got)
+	}
+	disableGone(t, w, p, true)
+	gone := patched(t, w, model.ProfilePatch{RateLimit: model.Some(5)})
+	p = stop()
+	if p.Intake() != model.IntakeSkip || !p.KeptUntil.Equal(p.UpdatedAt) || p.Skipped().From != (model.Moment{At: p.KeptUntil, Index: p.UpdatedIndex}) {
+		t.Errorf("stopped: %+v", p)
+	}
+	if p.DisabledReason != model.ReasonGone || !p.DisabledAt.Equal(gone.DisabledAt) || p.Version() != gone.Version() {
+		t.Errorf("stopping changed more than the intake: %+v", p)
+	}
+	patched(t, w, model.ProfilePatch{Enabled: model.Some(false), Paused: model.Some(true)})
+	if got := stop(); got.Intake() != model.IntakeSkip || !got.KeptUntil.Equal(p.KeptUntil) {
+		t.Errorf("written back, paused and stopped again: %+v", got)
+	}
+	p = patched(t, w, model.ProfilePatch{Enabled: model.Some(true), Paused: model.Some(false)})
+	if !p.KeptUntil.IsZero() || p.Skipped().To.Index != p.UpdatedIndex {
+		t.Errorf("enabled again: %+v", p)
+	}
+	patched(t, w, model.ProfilePatch{Enabled: model.Some(false)})
+	if got := stop(); !got.KeptUntil.IsZero() {
+		t.Errorf("disabled by a user: %+v", got)
 	}
 }
 

@@ -103,6 +103,9 @@ type Profile struct {
 	// DisabledBy and DisabledAt are recorded from feature level three on; see Disabling.
 	DisabledBy string    `json:"disabledBy,omitempty"`
 	DisabledAt time.Time `json:"disabledAt,omitzero"`
+	// KeptUntil is when a profile that belfry disabled stopped keeping new events as dead letters.
+	// Enabling the profile clears it. From feature level six on.
+	KeptUntil time.Time `json:"keptUntil,omitzero"`
 	// Paused keeps deliveries waiting, new ones too. ResumedAt is when the profile last ceased
 	// to be paused or disabled. Both are from feature level three on.
 	Paused    bool      `json:"paused,omitempty"`

@@ -19,14 +19,14 @@ type Intake uint8
 const (
 	IntakeQueue Intake = iota // it gets a pending delivery
 	IntakeKeep                // it becomes a dead letter at once: belfry disabled the profile
-	IntakeSkip                // it gets no delivery: a person disabled the profile
+	IntakeSkip                // it gets no delivery: a person disabled the profile, or it has a KeptUntil
 )
 
 // Intake says what becomes of a new event for p. A pause makes events wait also where
-// belfry has disabled the profile, but does not overrule a person who has.
+// belfry has disabled the profile, but does not overrule a person who has, nor KeptUntil.
 func (p Profile) Intake() Intake {
 	switch {
-	case p.Disabled && p.DisabledReason == "":
+	case p.Disabled && (p.DisabledReason == "" || !p.KeptUntil.IsZero()):
 		return IntakeSkip
 	case p.Disabled && !p.Paused:
 		return IntakeKeep
