@@ -73,13 +73,17 @@ type Profile struct {
 	// to keep new events.
 	Enabled *bool `json:"enabled,omitempty"`
 	// DisabledReason explains why belfry itself disabled the profile. New events are then kept as
-	// dead letters. It is empty if a person disabled the profile. Only responses set it.
+	// dead letters, up to KeptUntil. It is empty if a person disabled the profile. Only responses set it.
 	DisabledReason string `json:"disabledReason,omitempty"`
 	// DisabledBy identifies who disabled the profile, in the form of AuditRecord.Actor. Only
 	// responses set it.
 	DisabledBy string `json:"disabledBy,omitempty"`
 	// DisabledAt is the time at which the profile was disabled. Only responses set it.
 	DisabledAt time.Time `json:"disabledAt,omitzero"`
+	// KeptUntil is the time at which a profile that belfry disabled stopped keeping new events,
+	// because its account had used half of its share of dead letters. Later events can be recovered
+	// from the history. Only responses set it.
+	KeptUntil time.Time `json:"keptUntil,omitzero"`
 	// Paused stops sending and polling. Existing and new deliveries stay pending, up to the backlog
 	// limit and Retry.MaxAge.
 	Paused bool `json:"paused,omitempty"`

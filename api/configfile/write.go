@@ -82,7 +82,7 @@ func withoutDefaults(p client.Profile) client.Profile {
 	if p.Webhook != nil && *p.Webhook == (client.Webhook{}) { // of a pull profile
 		p.Webhook = nil
 	}
-	p.DisabledBy, p.DisabledAt, p.ClientCertificateProblem = "", time.Time{}, ""
+	p.DisabledBy, p.DisabledAt, p.KeptUntil, p.ClientCertificateProblem = "", time.Time{}, time.Time{}, ""
 	if p.DisabledReason != "" { // belfry did it, and whoever writes files did not
 		p.DisabledReason, p.Enabled = "", nil
 	}

@@ -85,7 +85,7 @@ var profiles = &kind{
 		"enabledSSLProtocols": unordered, "headers.*": sensitive, "transform": extension,
 		"retry": extension, "ordering": extension, "enabled": extension, "paused": extension, "caCertificates": extension,
 		"computedHeaders.*": sensitive | extension, "signing.scheme": extension, "signing.header": extension, "signing.secret": sensitive | masked | belfryOnly,
-		"disabledReason": readOnly, "disabledBy": readOnly, "disabledAt": readOnly, "clientCertificateProblem": readOnly,
+		"disabledReason": readOnly, "disabledBy": readOnly, "disabledAt": readOnly, "keptUntil": readOnly, "clientCertificateProblem": readOnly,
 	}),
 }
 

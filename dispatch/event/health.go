@@ -74,6 +74,8 @@ type WebhookHealth struct {
 	DisabledBy     string    `json:"disabledBy,omitempty"`
 	DisabledAt     time.Time `json:"disabledAt,omitzero"`
 	DisabledReason string    `json:"disabledReason,omitempty"`
+	// KeptUntil is when a profile that belfry disabled stopped keeping new events, or zero.
+	KeptUntil time.Time `json:"keptUntil,omitzero"`
 	// Remedy says which http URL of the profile must be changed, because HTTPS is required. A profile that is also
 	// disabled or paused has it too.
 	Remedy string `json:"remedy,omitempty"`

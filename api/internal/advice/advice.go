@@ -30,9 +30,11 @@ const (
 )
 
 // Halt returns "disabled" or "paused" with the effect on a profile's events, or nothing for an
-// active profile. keeps says that belfry has disabled it and keeps its events.
-func Halt(disabled, keeps, paused bool) (word, effect string) {
+// active profile. keeps says that belfry has disabled it and keeps its events, up to keptUntil if that is set.
+func Halt(disabled, keeps, paused bool, keptUntil time.Time) (word, effect string) {
 	switch {
+	case disabled && !keptUntil.IsZero():
+		return "disabled", "Events since " + keptUntil.UTC().Format(time.DateTime) + " UTC are not kept; recover them from the history."
 	case disabled && !keeps:
 		return "disabled", DisabledEffect
 	case disabled && paused:

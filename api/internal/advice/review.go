@@ -72,7 +72,7 @@ func (v *Review) Run(ctx context.Context, changes []model.ObjectOutcome, named [
 	}
 	v.warnOfShadowed(ctx, subs, rerouted)
 	for _, p := range profiles {
-		if word, effect := Halt(p.Disabled, p.DisabledReason != "", p.Paused); word != "" {
+		if word, effect := Halt(p.Disabled, p.DisabledReason != "", p.Paused, p.KeptUntil); word != "" {
 			v.warn("profile "+p.ID, "it is "+word+". "+effect)
 		}
 	}

@@ -401,6 +401,7 @@ func profileWire(p model.Profile) profileOut {
 		out.Security = &client.Security{AuthID: p.SecurityID}
 	}
 	out.DisabledBy, out.DisabledAt = p.Disabling()
+	out.KeptUntil = p.KeptUntil
 	out.Retry, out.ComputedHeaders = retryWire(e.Retry), p.ComputedHeaders
 	out.Signing = signingWire(e)
 	if p.Disabled {

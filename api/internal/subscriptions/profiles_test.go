@@ -255,6 +255,15 @@ func TestURLPolicy_everywhere(t *testing.T) {
 	}
 }
 
+func TestProfiles_keptUntilMayBeSentBack(t *testing.T) {
+	t.Parallel()
+	h := apitest.New(t)
+	h.Must(t, "POST", apitest.Profiles, apitest.KeyFull, `{"profileId":"p",`+apitest.Hook+`,"enabled":false,"disabledReason":"gone","keptUntil":"2026-01-02T03:04:05Z"}`, 201)
+	if body := h.Must(t, "GET", apitest.Profiles+"/p", apitest.KeyFull, "", 200); strings.Contains(body, "keptUntil") {
+		t.Errorf("a request has set it: %s", body)
+	}
+}
+
 func TestProfiles_disabledAt(t *testing.T) {
 	t.Parallel()
 	h := apitest.New(t)

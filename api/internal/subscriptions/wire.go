@@ -58,6 +58,7 @@ type (
 		DisabledReason string `json:"disabledReason"`
 		DisabledBy     string `json:"disabledBy"`
 		DisabledAt     string `json:"disabledAt"`
+		KeptUntil      string `json:"keptUntil"`
 		// So may this; it has no effect.
 		CertificateProblem string `json:"clientCertificateProblem"`
 	}

@@ -15,6 +15,7 @@ type halt struct {
 	trouble    event.Trouble
 	by, reason string
 	at         time.Time
+	keptUntil  time.Time
 	missed     int // dead letters, if belfry has disabled it
 }
 
@@ -33,7 +34,7 @@ func (s *Service) halted(account string) iter.Seq2[stats.Webhook, halt] {
 			}
 			h := halt{trouble: event.TroublePaused}
 			if p.Disabled {
-				h.trouble, h.reason = event.TroubleDisabled, p.DisabledReason
+				h.trouble, h.reason, h.keptUntil = event.TroubleDisabled, p.DisabledReason, p.KeptUntil
 				h.by, h.at = p.Disabling()
 			}
 			if h.reason != "" {

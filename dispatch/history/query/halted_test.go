@@ -60,6 +60,10 @@ func TestHealth_haltedProfiles(t *testing.T) {
 	c.now = c.now.Add(48 * time.Hour)
 	const held, off = "held PAUSED dead=0 by= dated=false", "off DISABLED dead=0 by=user:ann dated=true"
 	want("", 1, "shop DISABLED dead=1 by=system dated=true", held, off)
+	set("shop", model.Profile{Disabled: true, DisabledReason: model.ReasonGone, KeptUntil: at})
+	if h, err := n.Health("shop"); err != nil || !h.Webhooks[0].KeptUntil.Equal(at) || h.Webhooks[0].Dead != 1 {
+		t.Errorf("a profile that has stopped keeping events: %+v, %v", h, err)
+	}
 	set("shop", model.Profile{})
 	want("", 0, held, off)
 }

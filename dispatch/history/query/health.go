@@ -228,7 +228,7 @@ func (c *suspect) trouble() event.Trouble {
 func (c *suspect) describe() (event.WebhookHealth, error) {
 	w := event.WebhookHealth{
 		Account: c.Account, ProfileID: c.ProfileID, Trouble: troubles[c.rank], Pending: c.pending, Dead: max(c.latest.Dead, c.halt.missed), LastSuccessAt: c.latest.Success,
-		AccountDisabled: c.account.disabled, DisabledBy: c.halt.by, DisabledAt: c.halt.at, DisabledReason: c.halt.reason, Remedy: c.remedy,
+		AccountDisabled: c.account.disabled, DisabledBy: c.halt.by, DisabledAt: c.halt.at, DisabledReason: c.halt.reason, KeptUntil: c.halt.keptUntil, Remedy: c.remedy,
 	}
 	if c.pending == 0 {
 		return w, nil

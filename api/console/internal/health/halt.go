@@ -16,7 +16,7 @@ const DisabledEffect = advice.DisabledEffect
 func HaltOf(p client.Profile) (word, effect string) {
 	disabled := !web.ProfileEnabled(p)
 	byBelfry := disabled && p.DisabledReason != ""
-	word, effect = advice.Halt(disabled, byBelfry && !p.DisabledAt.IsZero(), p.Paused) // without the time, a node runs a version that keeps no events
+	word, effect = advice.Halt(disabled, byBelfry && !p.DisabledAt.IsZero(), p.Paused, p.KeptUntil) // without the time, a node runs a version that keeps no events
 	if byBelfry {
 		effect = format.Sentence(p.DisabledReason) + ". " + effect
 	}

@@ -37,7 +37,8 @@ func wordsOf(w event.WebhookHealth) troubleWord {
 	case w.DisabledReason != "":
 		t.tone, t.what, t.why = "bad", "Disabled automatically", format.Sentence(w.DisabledReason)+"."
 		if !w.DisabledAt.IsZero() { // zero if a version that keeps no events disabled it
-			t.why += " " + advice.KeepsEvents
+			_, effect := advice.Halt(true, true, false, w.KeptUntil)
+			t.why += " " + effect
 		}
 	case w.DisabledBy != "":
 		t.what += " by " + w.DisabledBy

@@ -66,9 +66,12 @@ func TestVerdict_stopped(t *testing.T) {
 	t.Parallel()
 	for want, w := range map[string]event.WebhookHealth{
 		"answered 410 Gone. New events are kept": {Trouble: event.TroubleDisabled, DisabledBy: "system", DisabledAt: fakeapi.Now, DisabledReason: "the webhook answered 410 Gone"},
-		"New events are skipped":                 {Trouble: event.TroubleDisabled, DisabledBy: "user:ana", DisabledAt: fakeapi.Now},
-		"until the account is enabled":           {Trouble: event.TroublePaused, AccountDisabled: true},
-		">paused<":                               {Trouble: event.TroublePaused},
+		"410 Gone. Events since 2026-03-04 05:06:07 UTC are not kept; recover them from the history.": {
+			Trouble: event.TroubleDisabled, DisabledAt: fakeapi.Now, DisabledReason: "the webhook answered 410 Gone", KeptUntil: time.Date(2026, 3, 4, 5, 6, 7, 0, time.UTC),
+		},
+		"New events are skipped":       {Trouble: event.TroubleDisabled, DisabledBy: "user:ana", DisabledAt: fakeapi.Now},
+		"until the account is enabled": {Trouble: event.TroublePaused, AccountDisabled: true},
+		">paused<":                     {Trouble: event.TroublePaused},
 	} {
 		w.Account, w.ProfileID = "acme", "orders"
 		api := fakeapi.New()

@@ -43,7 +43,7 @@ func ReadWebhook(v *web.Visit, id string) Webhook {
 func (w Webhook) AsProfile(id string) client.Profile {
 	p := client.Profile{
 		ProfileID: id, Enabled: new(w.Entry.Trouble != event.TroubleDisabled), Paused: w.Entry.Trouble == event.TroublePaused && !w.Entry.AccountDisabled,
-		DisabledBy: w.Entry.DisabledBy, DisabledAt: w.Entry.DisabledAt, DisabledReason: w.Entry.DisabledReason,
+		DisabledBy: w.Entry.DisabledBy, DisabledAt: w.Entry.DisabledAt, DisabledReason: w.Entry.DisabledReason, KeptUntil: w.Entry.KeptUntil,
 	}
 	if w.Incident != nil && w.Incident.URL != "" {
 		p.Webhook = &client.Webhook{NotifyURL: w.Incident.URL}

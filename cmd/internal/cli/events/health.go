@@ -123,5 +123,9 @@ func disabling(r *cmdutil.Remote, x event.WebhookHealth) string {
 	if x.DisabledReason == "" {
 		return text + ". New events are skipped; \"belfry recover-events\" can send those that are still kept."
 	}
-	return text + ": " + cmdutil.Escape(x.DisabledReason) + ". Fix its URL and enable it; \"belfry recover-events\" then sends the missed events."
+	text += ": " + cmdutil.Escape(x.DisabledReason) + ". Fix its URL and enable it; \"belfry recover-events\" then sends the missed events."
+	if !x.KeptUntil.IsZero() {
+		text += "\nEvents since " + r.FormatTime(x.KeptUntil) + " are not kept; they can be recovered only while the history has them."
+	}
+	return text
 }

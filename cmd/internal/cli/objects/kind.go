@@ -96,7 +96,7 @@ func kinds() []*kind {
 		},
 		{
 			name: "profile", plural: "profiles", aliases: []string{"prof"},
-			path: "/subscriptions/1/profiles", id: "profileId", fixed: []string{"disabledReason", "disabledBy", "disabledAt", "clientCertificateProblem"},
+			path: "/subscriptions/1/profiles", id: "profileId", fixed: []string{"disabledReason", "disabledBy", "disabledAt", "keptUntil", "clientCertificateProblem"},
 			columns: []column{{"PROFILE", "profileId"}, {"WEBHOOK", "webhook.notifyUrl"}, {"SECURITY", "security.authId"}, {"CERTIFICATE", "clientCertificateId"}, {"ENABLED", "enabled"}, {"PAUSED", "paused"}},
 			filters: []Option{
 				search,
