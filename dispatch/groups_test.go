@@ -120,15 +120,15 @@ func TestDispatcher_limitsAcrossGroups(t *testing.T) {
 	}
 }
 
-// The retention and the rate of a replay are for all groups together.
+// The rate of a replay is for all groups together.
 func TestUpkeep_severalGroups(t *testing.T) {
 	bubble(t, func(w *world) {
 		gs := w.withGroups()
 		w.start()
-		w.bury("p", 90)
+		w.bury("p", 70)
 		w.grow(gs, 2)
 		for g := range 2 {
-			u, err := w.newUpkeep(UpkeepOptions{Groups: gs.Set, Group: g, Retention: outbox.Retention{Age: time.Hour, Bytes: 1 << 30, Count: 100}})
+			u, err := w.newUpkeep(UpkeepOptions{Groups: gs.Set, Group: g, DeadAge: time.Hour})
 			if err != nil {
 				w.t.Fatal(err)
 			}
@@ -138,12 +138,9 @@ func TestUpkeep_severalGroups(t *testing.T) {
 			pass(after)
 			return [2]int{gs.Store(0).Stats().DeadLetters, gs.Store(1).Stats().DeadLetters}
 		}
-		if got := dead(2 * time.Second); got != [2]int{90, 0} {
-			w.t.Errorf("dead letters below the limit: %v", got)
-		}
 		w.bury("p", 30)
 		if got := dead(2 * time.Second); got != [2]int{70, 30} {
-			w.t.Errorf("dead letters at the limit: %v", got)
+			w.t.Errorf("dead letters before the replay: %v", got)
 		}
 		w.sender.script(nil)
 		for g := range 2 {

@@ -18,12 +18,10 @@ import (
 const (
 	// MaxReplayBatch is how many dead letters one command replays.
 	MaxReplayBatch = 500
-	// replayInterval is the time between two batches of replay jobs,
-	// idleInterval between two checks for a job, and retentionInterval between
-	// two checks of the retention.
-	replayInterval    = 100 * time.Millisecond
-	idleInterval      = time.Second
-	retentionInterval = time.Minute
+	// replayInterval is the time between two batches of replay jobs, and
+	// idleInterval between two checks for a job.
+	replayInterval = 100 * time.Millisecond
+	idleInterval   = time.Second
 	// purgeInterval is the time between two searches for what deleted accounts have left.
 	purgeInterval = 15 * time.Second
 	// replayBurst: a job may replay this fraction 1/n of a second's worth at
@@ -39,11 +37,13 @@ const (
 
 // UpkeepOptions of NewUpkeep. Groups, Disabled, Deleted and Orphaned are required.
 type UpkeepOptions struct {
-	// Groups are all event groups, which share Retention and EventIDs. Group is the number of the one to keep.
+	// Groups are all event groups, which share EventIDs. Group is the number of the one to keep.
 	Groups *outbox.Set
 	Group  int
-	// Retention is this node's configuration; that of the leader applies.
-	Retention outbox.Retention
+	// DeadAge is how long dead letters are kept; that of the leader applies.
+	DeadAge time.Duration
+	// MaxBacklog is the limit on pending deliveries, at which the replay jobs of accounts that have their share wait; 0: none.
+	MaxBacklog int
 	// EventIDs is how many settled event ids are remembered; 0: unchanged.
 	EventIDs int
 	// Disabled reports whether an account is, which makes its replay jobs wait.
@@ -58,7 +58,7 @@ type UpkeepOptions struct {
 }
 
 // Upkeep is a duty of the event group's leader: it applies the configured
-// limits on dead letters and event ids, drives the replay jobs, and removes both
+// age of dead letters and limit on event ids, drives the replay jobs, and removes both
 // of deleted accounts.
 //
 // INV dispatch-replay-progress-replicated: a replay job advances only by
@@ -69,8 +69,6 @@ type Upkeep struct {
 	store    *outbox.Store
 	log      hclog.Logger
 	rates    map[string]*rate.Limiter // of running jobs, by account and id
-	looked   time.Time                // last check of the retention
-	asked    outbox.Retention         // at that check
 	purged   time.Time                // when deleted accounts last had nothing left
 	failed   model.Code
 	advanced int // rounds of advanceRetries since the time went back
@@ -97,7 +95,6 @@ func (u *Upkeep) Name() string { return "outbox upkeep" }
 // the event group only, after everything of previous terms has been applied.
 func (u *Upkeep) Run(ctx context.Context, term uint64) error {
 	log := u.log.With("term", term)
-	u.looked = time.Time{}
 	for pause := time.Duration(0); job.Sleep(ctx, pause); {
 		err := u.look(ctx)
 		code := model.CodeOf(err)
@@ -114,14 +111,10 @@ func (u *Upkeep) Run(ctx context.Context, term uint64) error {
 }
 
 func (u *Upkeep) look(ctx context.Context) error {
-	retention, n := u.opts.Groups.Allowance(u.opts.Group, u.opts.Retention, u.opts.EventIDs)
-	if now := u.opts.Now(); now.Sub(u.looked).Abs() >= retentionInterval || retention != u.asked {
-		if err := u.retain(ctx, now, retention); err != nil {
-			return err // retried with the next check
-		}
-		u.looked, u.asked = now, retention
+	if err := u.retain(ctx); err != nil {
+		return err // retried with the next look
 	}
-	if n > 0 && n != u.store.EventIDs() {
+	if n := u.opts.Groups.Allowance(u.opts.Group, u.opts.EventIDs); n > 0 && n != u.store.EventIDs() {
 		if err := u.propose(ctx, &outbox.Remember{At: u.opts.Now(), EventIDs: n}); err != nil {
 			return err
 		}
@@ -134,7 +127,7 @@ func (u *Upkeep) look(ctx context.Context) error {
 		if job.Filter.Walks() || job.Tally == event.TallyDue {
 			continue // it needs the history of all nodes, see package query
 		}
-		if u.opts.Disabled(job.Account) {
+		if u.opts.Disabled(job.Account) || u.opts.Groups.Crowded(job.Account, u.opts.MaxBacklog) {
 			continue
 		}
 		id := job.Account + "/" + job.ID
@@ -150,8 +143,9 @@ func (u *Upkeep) look(ctx context.Context) error {
 }
 
 // retain applies the configured retention, and removes expired dead letters
-// when no other command moves log time.
-func (u *Upkeep) retain(ctx context.Context, now time.Time, r outbox.Retention) error {
+// when no other command moves log time. The largest count and size keep a group below level 6 from removing any for room.
+func (u *Upkeep) retain(ctx context.Context) error {
+	now, r := u.opts.Now(), outbox.Retention{Age: u.opts.DeadAge, Bytes: outbox.MaxRetainBytes, Count: outbox.MaxRetainCount}
 	if u.store.Retention() == r && !u.store.RetentionDue(now) {
 		return nil
 	}

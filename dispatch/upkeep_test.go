@@ -18,7 +18,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-var testRetention = outbox.Retention{Age: 24 * time.Hour, Bytes: 1 << 30, Count: 100_000}
+var testRetention = outbox.Retention{Age: 24 * time.Hour, Bytes: outbox.MaxRetainBytes, Count: outbox.MaxRetainCount}
 
 // newUpkeep is NewUpkeep with the world's config and dispatcher.
 func (w *world) newUpkeep(o UpkeepOptions) (*Upkeep, error) {
@@ -33,7 +33,7 @@ func (w *world) newUpkeep(o UpkeepOptions) (*Upkeep, error) {
 // lead runs the upkeep as the leader of a term; the result ends the term.
 func (w *world) lead(term uint64) (resign func()) {
 	w.t.Helper()
-	u, err := w.newUpkeep(UpkeepOptions{Groups: outbox.Single(w.store, w.group), Retention: testRetention})
+	u, err := w.newUpkeep(UpkeepOptions{Groups: outbox.Single(w.store, w.group), DeadAge: testRetention.Age})
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -258,7 +258,7 @@ func TestUpkeep_eventIDs(t *testing.T) {
 	bubble(t, func(w *world) {
 		t := w.t
 		w.start()
-		u, err := w.newUpkeep(UpkeepOptions{Groups: outbox.Single(w.store, w.group), Retention: testRetention, EventIDs: 7_000_000})
+		u, err := w.newUpkeep(UpkeepOptions{Groups: outbox.Single(w.store, w.group), DeadAge: testRetention.Age, EventIDs: 7_000_000})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -326,6 +326,31 @@ func TestUpkeep_orphanedDeadLetters(t *testing.T) {
 			if n := w.store.Stats(); job.State != event.ReplayDone || job.Replayed != step.replayed || n.DeadLetters != step.left || n.Pending != 0 {
 				w.t.Errorf("%+v left %+v", job, n)
 			}
+		}
+	})
+}
+
+// Dead letters take less memory than pending deliveries, so a replay must not make all of them pending.
+func TestUpkeep_replayWaitsForTheBacklog(t *testing.T) {
+	bubble(t, func(w *world) {
+		w.start()
+		w.bury("p", 100)
+		w.profile("p", func(p *model.Profile) { p.Paused = true })
+		u, err := w.newUpkeep(UpkeepOptions{Groups: outbox.Single(w.store, w.group), DeadAge: time.Hour, MaxBacklog: 30})
+		if err != nil {
+			w.t.Fatal(err)
+		}
+		go u.Run(w.t.Context(), 1)
+		w.startReplay(event.ReplayJob{ID: "j1", Rate: 10})
+		pass(time.Minute)
+		if got := w.job(); got.State != event.ReplayRunning || got.Replayed < 30 || got.Replayed > 31 {
+			w.t.Errorf("while the backlog is full: %+v", got)
+		}
+		w.sender.script(nil)
+		w.profile("p", func(p *model.Profile) { p.Paused = false })
+		pass(time.Minute)
+		if got := w.job(); got.State != event.ReplayDone || got.Replayed != 100 {
+			w.t.Errorf("once it drains: %+v", got)
 		}
 	})
 }

@@ -11,24 +11,22 @@ import (
 type accountState struct {
 	pending int
 	lanes   map[*lane]struct{}
-	events  eventList     // with a pending or dead delivery, in acceptance order
-	dead    ageList[*row] // dead letters, by DeadAt
-	// Some of them, in the same order: those with the flag kept, and by destination those with the flag missed.
-	kept   ageList[*row]
-	missed map[string]*ageList[*row]
+	events  eventList // with a pending or dead delivery, in acceptance order
+	dead    graveList // dead letters
+	kept    graveList // those with that flag, which are in acceptance order too
 
 	dated timeline.Dates // the dates of events that were resent, caught up on, made up for or backdated
 
-	deadByDestination map[string]*ageList[*row] // the rows of dead, grouped by destination
-	deadBytes         int64
-	cutAt             int64         // like deadLetters.cutAt, of this account
-	places            [rankings]int // in deadLetters.ranks, from 1; 0: no dead letters
+	deadLanes map[string]*deadLane // by destination
+	load      Load                 // of dead
+	oldest    int64                // DeadAt of its first
+	places    [rankings]int        // in deadLetters.ranks, from 1; 0: no dead letters
 }
 
 func (st *state) account(name string) *accountState {
 	a := st.accounts[name]
 	if a == nil {
-		a = &accountState{lanes: map[*lane]struct{}{}, deadByDestination: map[string]*ageList[*row]{}}
+		a = &accountState{lanes: map[*lane]struct{}{}, deadLanes: map[string]*deadLane{}}
 		st.accounts[name] = a
 	}
 	return a
@@ -99,7 +97,7 @@ const ageSlack = 16
 // ageList is a queue, oldest first, whose elements can become stale anywhere.
 // Stale ones are dropped from the front at once and from the middle when there
 // are many. Its methods never overwrite an element, so what rest returned can
-// be read without the lock.
+// be read without the lock. They call stale once for each element that they drop.
 type ageList[T any] struct {
 	items []T
 	head  int

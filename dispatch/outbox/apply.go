@@ -50,6 +50,8 @@ func (st *state) apply(c Command) any {
 		return st.inherit(c)
 	case *Purge:
 		return answerEmpty(st.purge(c))
+	case *Discard:
+		return st.discardDead(c)
 	case *Erase:
 		return answerVerdicts(st.erase(c))
 	case *Tally:

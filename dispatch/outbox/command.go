@@ -51,6 +51,8 @@ const (
 	tagInherit byte = 23
 	// tagUndecided is an Accept with undecided deliveries. It needs feature level 6.
 	tagUndecided byte = 24
+	// tagDiscard needs feature level 6 too.
+	tagDiscard byte = 25
 )
 
 // Limits of a command's parts. They bound what a decoder allocates; proposers
@@ -73,7 +75,7 @@ const (
 var ErrUnknownCommand = errors.New("outbox: unknown command")
 
 // Command is one of *Accept, *Settle, *Claim, *Retain, *Revive, *StartReplay,
-// *CancelReplay, *Hasten, *Resend, *Raise, *Remember, *Fence, *Inherit, *Purge, *Erase and *Tally.
+// *CancelReplay, *Hasten, *Resend, *Raise, *Remember, *Fence, *Inherit, *Purge, *Discard, *Erase and *Tally.
 //
 //sumtype:decl
 type Command interface{ command() }
@@ -125,6 +127,8 @@ func Encode(c Command) []byte {
 		return codec.AppendTime([]byte{format, tagInherit}, c.LogTime)
 	case *Purge:
 		return appendPurge([]byte{format, tagPurge}, c)
+	case *Discard:
+		return appendDiscard([]byte{format, tagDiscard}, c)
 	case *Erase:
 		return appendErase([]byte{format, tagErase}, c)
 	case *Tally:
@@ -182,6 +186,8 @@ func (d *decoder) decode(b []byte) (Command, error) {
 		c = &Inherit{LogTime: r.Time()}
 	case tagPurge:
 		c = readPurge(r)
+	case tagDiscard:
+		c = readDiscard(r)
 	case tagErase:
 		c = readErase(r)
 	case tagTally:

@@ -112,6 +112,7 @@ func sampleCommands() map[string]Command {
 		"fence":        &Fence{Group: 1, Count: 4},
 		"inherit":      &Inherit{LogTime: testEpoch},
 		"raise":        &Raise{Level: 2},
+		"discard":      &Discard{At: testEpoch, Account: "acme", Destination: "p:shop", Before: testEpoch.Add(-time.Hour)},
 		"purge":        &Purge{At: testEpoch, Accounts: []string{"acme", "bank"}},
 		"erase":        &Erase{At: testEpoch, IDs: []string{"d1", "d2"}},
 		"eraseOf":      &Erase{At: testEpoch, Accounts: []string{"acme"}},

@@ -21,8 +21,8 @@ const (
 	DeadOverhead = 512
 )
 
-// Retention limits the dead letters that are kept. All accounts share Bytes and
-// Count, see retain.
+// Retention says how long dead letters are kept. Bytes and Count remove some earlier below feature level 6, see
+// trimDead.
 type Retention struct {
 	Age   time.Duration
 	Bytes int64 // payload, and DeadOverhead for each
@@ -50,20 +50,15 @@ var forgetNames = [forgetReasons]string{"age", "bytes", "count"}
 
 // deadLetters are the totals over all accounts; each account has its own list.
 type deadLetters struct {
-	count  int
-	bytes  int64
-	ranks  [rankings]ranking
-	last   int64     // the latest DeadAt so far
-	due    int64     // due time of the last replayed request
-	set    Retention // by Retain; zero: the defaults
-	forgot [forgetReasons]uint64
-	owed   map[key]*row // kept ones of events with an id of the client, by debtKey
-	// cutAt is the latest DeadAt among those removed before their age, of any
-	// account; 0: none was. Not replicated.
-	cutAt int64
+	load          Load
+	counts, sizes spread // of the accounts' loads
+	ranks         [rankings]ranking
+	last          int64     // the latest DeadAt so far
+	due           int64     // due time of the last replayed request
+	set           Retention // by Retain; zero: the defaults
+	forgot        [forgetReasons]uint64
+	cutAt         int64
 }
-
-func deadBytes(r *row) int64 { return int64(r.ev.size.int()) + DeadOverhead }
 
 // retention returns the limits in force.
 func (st *state) retention() Retention {
@@ -104,100 +99,41 @@ func (st *state) addDead(r *row, now int64, joined bool) {
 		ends[len(ends)-1].At = fromNano(st.dead.last) // the same time as in the row
 	}
 	r.flags |= deadFlags(r.hot.failure.Outcome)
-	st.dead.rank(st.listDead(r))
-	st.retain()
-}
-
-// listDead adds a dead letter to its account's list. The caller ranks the
-// account again.
-func (st *state) listDead(r *row) *accountState {
-	a, n := st.account(r.lane.key.Account), deadBytes(r)
-	a.dead.push(r)
-	st.listMissed(a, r)
-	to := r.lane.key.Destination
-	if a.deadByDestination[to] == nil {
-		a.deadByDestination[to] = &ageList[*row]{}
+	st.rank(st.listDead(st.dig(r)))
+	if st.level < model.LevelSix {
+		st.trimDead()
 	}
-	a.deadByDestination[to].push(r)
-	a.deadBytes += n
-	st.dead.count++
-	st.dead.bytes += n
-	return a
 }
 
-// retain removes the dead letters that exceed the retention.
+// retain removes the dead letters that have reached their age, by log time. A command removes MaxPurge at most, so
+// that its work is bounded.
 //
-// INV outbox-dead-letters-bounded: dead letters stay within the retention's
-// count, bytes and age (by log time). Over the count or the bytes, the account
-// with the most loses its oldest, so no account loses any while it is within
-// its equal share. What is kept for disabled profiles goes before its others. Below feature level 2 the oldest of all accounts goes.
+// INV outbox-dead-letters-stay: from feature level 6, no dead letter is removed to make room. Posts are refused instead.
 func (st *state) retain() {
-	for {
-		a, why := st.overRetention()
-		if a == nil {
-			return
-		}
-		r := a.dead.first()
-		st.dead.forgot[why]++
-		if why != forgetAge {
-			if a.kept.live > 0 {
-				r = a.kept.first()
-			}
-			st.dead.cutAt, a.cutAt = max(st.dead.cutAt, r.when.deadAt()), max(a.cutAt, r.when.deadAt())
-		}
-		st.noteLost(r)
-		st.discard(r)
+	if st.level < model.LevelSix {
+		st.trimDead()
+		return
 	}
+	for n := 0; n < MaxPurge && st.expired(st.lastAt); n++ {
+		st.dead.forgot[forgetAge]++
+		st.discard(st.dead.first(byAge).dead.first())
+	}
+}
+
+// expired reports whether the oldest dead letter has reached its age at a time.
+func (st *state) expired(now int64) bool {
+	a := st.dead.first(byAge)
+	return a != nil && a.oldest <= now-int64(st.retention().Age)
 }
 
 // discard removes a dead letter for good.
-func (st *state) discard(r *row) {
+func (st *state) discard(place uint32) {
+	r := st.exhume(place)
 	st.markRow(r)
 	st.remove(r)
 	st.removeDead(r)
 	st.tidyAccount(r.lane.key.Account)
-}
-
-// overRetention returns the account that has to lose its oldest dead letter,
-// and the limit that was exceeded; nil: none.
-func (st *state) overRetention() (*accountState, forgetReason) {
-	d, keep := &st.dead, st.retention()
-	oldest := d.first(byAge)
-	if oldest == nil {
-		return nil, 0
-	}
-	most, largest := d.first(byCount), d.first(byBytes)
-	tooOld := oldest.dead.first().when.deadAt() <= st.lastAt-int64(keep.Age)
-	if !st.levelTwo() {
-		most, largest = oldest, oldest
-	}
-	switch {
-	case tooOld && st.levelTwo(): // expired ones must not displace others
-		return oldest, forgetAge
-	case d.count > keep.Count:
-		return most, forgetCount
-	case d.bytes > keep.Bytes:
-		return largest, forgetBytes
-	case tooOld:
-		return oldest, forgetAge
-	}
-	return nil, 0
-}
-
-// removeDead removes a row with the flag gone from the dead letters.
-func (st *state) removeDead(r *row) {
-	a, n := st.account(r.lane.key.Account), deadBytes(r)
-	a.dead.dropped((*row).forgotten)
-	st.unlistMissed(a, r)
-	to := r.lane.key.Destination
-	a.deadByDestination[to].dropped((*row).forgotten)
-	if a.deadByDestination[to].live == 0 {
-		delete(a.deadByDestination, to)
-	}
-	a.deadBytes -= n
-	st.dead.count--
-	st.dead.bytes -= n
-	st.dead.rank(a)
+	st.dirtyBytes += DeadOverhead
 }
 
 // Retention returns the limits for dead letters that are in force.
@@ -213,6 +149,5 @@ func (s *Store) Retention() Retention {
 func (s *Store) RetentionDue(now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	a := s.st.dead.first(byAge)
-	return a != nil && a.dead.first().when.deadAt() <= unixNano(now)-int64(s.st.retention().Age)
+	return s.st.expired(unixNano(now))
 }

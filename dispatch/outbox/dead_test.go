@@ -45,7 +45,7 @@ func (d *driver) refused(c Command) model.Code {
 
 // TestRetain checks INV outbox-dead-letters-bounded at each bound and one
 // above.
-func TestRetain(t *testing.T) {
+func TestOldData_retain(t *testing.T) {
 	t.Parallel()
 	const size = 100 + DeadOverhead
 	wide := Retention{Age: time.Hour, Bytes: 1 << 20, Count: 100}
@@ -65,7 +65,7 @@ func TestRetain(t *testing.T) {
 		{"all", func(r *Retention) { r.Bytes = 1 }, 0, []string{}},
 	} {
 		reg := prometheus.NewRegistry()
-		d := drive(t, openTest(t, Options{Registerer: reg}))
+		d := driveAt(t, model.LevelFive, openTest(t, Options{Registerer: reg}))
 		for i := range 3 {
 			d.die(testEpoch.Add(time.Duration(i)*time.Minute), "acme", fmt.Sprint("d", i), 100, 1)
 		}
@@ -183,31 +183,6 @@ func TestDeadLetters_bounded(t *testing.T) {
 	}
 	if n, err := d.s.CountDead("acme", f, nil); n != 1 || err != nil {
 		t.Errorf("CountDead = %d, %v", n, err)
-	}
-}
-
-// When dead letters go before their age it is told how long they are kept.
-func TestStore_DeadWindow(t *testing.T) {
-	t.Parallel()
-	d := drive(t, openTest(t, Options{Limits: Limits{DeadLetters: 3}}))
-	at := testEpoch
-	for i := range 5 {
-		if w := d.s.DeadWindow(at); w.Short() != (i > 3) || w.Promised != DefaultDeadAge {
-			t.Errorf("with %d dead letters: %+v", i, w)
-		}
-		id := fmt.Sprint("d", i)
-		d.accept(at.Add(-1), given(id), 1, time.Hour, id) // which takes a nanosecond of log time
-		d.settle(at, Settlement{DeliveryID: id, Status: event.StatusDead, Attempt: 1, WebhookID: id})
-		at = at.Add(time.Hour)
-	}
-	if w := d.s.DeadWindow(at); w.Now != 4*time.Hour {
-		t.Errorf("they are kept for %s, want 4 h", w.Now)
-	}
-	at = at.Add(DefaultDeadAge)
-	d.apply(&Claim{Partition: 1, Owner: "n1", Epoch: 1})
-	d.accept(at, given("late"), 1, time.Hour, "late")
-	if w := d.s.DeadWindow(at); w.Short() {
-		t.Errorf("when what went would be too old: %+v", w)
 	}
 }
 

@@ -2,39 +2,25 @@ package outbox
 
 import (
 	"cmp"
-	"slices"
+	"math"
 	"sort"
 	"time"
 )
 
-// DeadByDestination counts an account's dead letters for each destination. It reads nothing from disk.
+// DeadByDestination counts an account's dead letters for each destination.
 func (set *Set) DeadByDestination(account string) map[string]int {
-	held := map[string]int{}
-	for _, s := range set.Of(account) {
-		s.mu.Lock()
-		if a := s.st.accounts[account]; a != nil {
-			for to, dead := range a.deadByDestination {
-				held[to] += dead.live
-			}
-		}
-		s.mu.Unlock()
-	}
-	return held
+	return counts(set.DeadLoads(account))
 }
 
 // DeadByAccount counts the dead letters of every account that has any.
-func (set *Set) DeadByAccount() map[string]int {
-	held := map[string]int{}
-	for _, s := range set.Stores() {
-		s.mu.Lock()
-		for name, a := range s.st.accounts {
-			if a.dead.live > 0 {
-				held[name] += a.dead.live
-			}
-		}
-		s.mu.Unlock()
+func (set *Set) DeadByAccount() map[string]int { return counts(set.deadOfAccounts()) }
+
+func counts(held map[string]Load) map[string]int {
+	n := make(map[string]int, len(held))
+	for name, l := range held {
+		n[name] = int(l.Count)
 	}
-	return held
+	return n
 }
 
 // DeadOfNamesakes counts the dead letters of deleted profiles that had the same id as the profile created at
@@ -42,50 +28,30 @@ func (set *Set) DeadByAccount() map[string]int {
 func (set *Set) DeadOfNamesakes(account, profileID string, createdIndex uint64) (n int, err error) {
 	to := Target{ProfileID: profileID}.Destination()
 	for _, s := range set.Of(account) {
-		var rows []*row
-		s.mu.Lock()
-		if a := s.st.accounts[account]; a != nil && a.deadByDestination[to] != nil {
-			rows = a.deadByDestination[to].rest()
-		}
-		s.mu.Unlock()
-		own := func(i int) bool {
-			first, failed := s.fill(s.copyFirstLive(rows[i:]))
+		own := func(since int) bool {
+			x := deadRange{account, to, int64(since), math.MaxInt64}
+			copies, left := s.oldest(&x, 1)
+			for len(copies) == 0 && left {
+				copies, left = s.oldest(&x, deadStep)
+			}
+			first, failed := s.fill(copies[:min(1, len(copies))])
 			err = cmp.Or(err, failed)
 			return len(first) == 0 || first[0].ConfigIndex >= createdIndex
 		}
 		if own(0) {
 			continue
 		}
-		earlier := slices.Clone(rows[:sort.Search(len(rows), own)])
+		earlier := deadRange{account, to, 0, int64(sort.Search(math.MaxInt, own)) - 1}
 		s.mu.Lock()
-		n += len(slices.DeleteFunc(earlier, (*row).forgotten))
+		for _, place := range s.st.find(earlier) {
+			if s.st.graves.at(place).flags&gone == 0 {
+				n++
+			}
+		}
 		s.mu.Unlock()
 	}
 	return n, err
 }
 
-// copyFirstLive returns a copy of the first of rows that is still in the store, or nil if there is none.
-func (s *Store) copyFirstLive(rows []*row) []rowCopy {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, r := range rows {
-		if !r.forgotten() {
-			return []rowCopy{s.st.copyRow(r)}
-		}
-	}
-	return nil
-}
-
-// DeadCut reports whether the limits on count or bytes have removed dead letters of an account that
-// died at or after a time. It knows nothing from before this process started, or from before the
-// account last had nothing in a group.
-func (set *Set) DeadCut(account string, since time.Time) (cut bool) {
-	for _, s := range set.Of(account) {
-		s.mu.Lock()
-		if a := s.st.accounts[account]; a != nil && a.cutAt > 0 {
-			cut = cut || !fromNano(a.cutAt).Before(since)
-		}
-		s.mu.Unlock()
-	}
-	return cut
-}
+// DeadCut is gone.
+func (set *Set) DeadCut(string, time.Time) bool { return false }

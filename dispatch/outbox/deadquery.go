@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"sort"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
@@ -27,40 +28,50 @@ const (
 // deadRange selects an account's dead letters by DeadAt, from lo to hi
 // inclusive.
 type deadRange struct {
-	account string
-	lo, hi  int64
+	account     string
+	destination string // empty: all
+	lo, hi      int64
 }
 
-// rangeOf is the range that f's times allow.
-func rangeOf(account string, f *event.DeadFilter) deadRange {
-	x := deadRange{account: account, hi: math.MaxInt64}
-	if !f.From.IsZero() {
-		x.lo = unixNano(f.From)
-	}
-	if !f.To.IsZero() {
-		x.hi = unixNano(f.To) - 1
+// before ends the range before a time; the zero time: never.
+func (x deadRange) before(t time.Time) deadRange {
+	if x.hi = math.MaxInt64; !t.IsZero() {
+		x.hi = unixNano(t) - 1
 	}
 	return x
 }
 
-// find returns the dead letters in the range, oldest first. Read it under the
-// lock.
-func (st *state) find(x deadRange) []*row {
-	a := st.accounts[x.account]
-	if a == nil || x.lo > x.hi {
+// rangeOf is the range that f's times and profile allow.
+func rangeOf(account string, f *event.DeadFilter) deadRange {
+	x := deadRange{account: account, lo: unixNano(f.From)}
+	if f.ProfileID != "" {
+		x.destination = Target{ProfileID: f.ProfileID}.Destination()
+	}
+	return x.before(f.To)
+}
+
+// deadList returns the list that the range is a part of; nil: there is none.
+func (st *state) deadList(x deadRange) *graveList {
+	switch a := st.accounts[x.account]; {
+	case a != nil && x.destination == "":
+		return &a.dead
+	case a != nil && a.deadLanes[x.destination] != nil:
+		return &a.deadLanes[x.destination].all
+	}
+	return nil
+}
+
+// find returns the places of the graves in the range, oldest first; some may be gone. Read it under the lock.
+func (st *state) find(x deadRange) []uint32 {
+	list := st.deadList(x)
+	if list == nil || x.lo > x.hi {
 		return nil
 	}
-	rows := a.dead.rest()
+	places := list.rest()
 	after := func(at int64) int {
-		i, _ := slices.BinarySearchFunc(rows, at, func(r *row, at int64) int {
-			if r.when.deadAt() <= at {
-				return -1
-			}
-			return 1
-		})
-		return i
+		return sort.Search(len(places), func(i int) bool { return st.graves.at(places[i]).at > at })
 	}
-	return rows[after(x.lo-1):after(x.hi)]
+	return places[after(x.lo-1):after(x.hi)]
 }
 
 // youngest copies the n youngest of the range and shrinks the range to the
@@ -68,12 +79,13 @@ func (st *state) find(x deadRange) []*row {
 func (s *Store) youngest(x *deadRange, n int) (copies []rowCopy, left bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	rows := s.st.find(*x)
-	from := max(0, len(rows)-n)
-	for _, r := range slices.Backward(rows[from:]) {
-		x.hi = r.when.deadAt() - 1
-		if !r.forgotten() {
-			copies = append(copies, s.st.copyRow(r))
+	places := s.st.find(*x)
+	from := max(0, len(places)-n)
+	for _, place := range slices.Backward(places[from:]) {
+		g := s.st.graves.at(place)
+		x.hi = g.at - 1
+		if g.flags&gone == 0 {
+			copies = append(copies, s.st.copyDead(place))
 		}
 	}
 	return copies, from > 0
@@ -84,14 +96,14 @@ func (s *Store) youngest(x *deadRange, n int) (copies []rowCopy, left bool) {
 func (s *Store) oldest(x *deadRange, n int) (copies []rowCopy, left bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	rows := s.st.find(*x)
-	for i, r := range rows {
-		if i >= n && r.when.deadAt() != rows[i-1].when.deadAt()+1 {
+	for i, place := range s.st.find(*x) {
+		g := s.st.graves.at(place)
+		if i >= n && g.at != x.lo {
 			return copies, true
 		}
-		x.lo = r.when.deadAt() + 1
-		if !r.forgotten() {
-			copies = append(copies, s.st.copyRow(r))
+		x.lo = g.at + 1
+		if g.flags&gone == 0 {
+			copies = append(copies, s.st.copyDead(place))
 		}
 	}
 	return copies, false
@@ -164,12 +176,12 @@ func (s *Store) DeadLetters(account string, f event.DeadFilter, before time.Time
 func (s *Store) DeadLetter(account, deliveryID string) (event.DeadLetter, error) {
 	none := model.Errorf(model.CodeNotFound, "there is no dead letter of delivery %q", deliveryID)
 	s.mu.Lock()
-	r := s.st.row(deliveryKey(deliveryID))
-	if r == nil || r.status != deadNo || r.lane.key.Account != account {
+	place, ok := s.st.graveOf(account, deliveryID)
+	if !ok {
 		s.mu.Unlock()
 		return event.DeadLetter{}, none
 	}
-	x := s.st.copyRow(r)
+	x := s.st.copyDead(place)
 	s.mu.Unlock()
 	found, err := s.fillDead([]rowCopy{x})
 	switch {

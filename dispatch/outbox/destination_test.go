@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
@@ -85,14 +86,16 @@ func TestOldData_ownURLsAreGathered(t *testing.T) {
 	check("reopened")
 }
 
-// originIn returns an origin whose lane is in partition p at every feature level.
-func originIn(p int, account, name string) string {
-	for n := 0; ; n++ {
-		if t := (Target{URL: fmt.Sprintf("https://%s-%d.example.org", name, n)}); partition.Of(account, t.Destination()) == p {
-			return t.URL
+// originsIn has, for each partition of the model, an origin whose lanes are there at every feature level.
+var originsIn = sync.OnceValue(func() (origins [3]string) {
+	for n := 0; slices.Contains(origins[:], ""); n++ {
+		t := Target{URL: fmt.Sprintf("https://host%d.example.org", n)}
+		if p := partition.Of("a0", t.Destination()); p < len(origins) && p == partition.Of("a1", t.Destination()) {
+			origins[p] = t.URL
 		}
 	}
-}
+	return origins
+})
 
 // elsewhere is the verdict on a delivery of another partition.
 func (m *reference) elsewhere(d *Delivery) Verdict {

@@ -63,12 +63,13 @@ func (st *state) erase(c *Erase) ([]Verdict, *model.Error) {
 		if place, parked := st.depot.place(id); parked {
 			st.unpark(place)
 		}
+		place, dead := st.graves.place(id)
 		switch r := st.row(id); {
+		case dead:
+			st.journalEnd(st.exhume(place), name, st.graves.at(place).at)
+			st.discard(place) // one that was kept is no longer owed
 		case r == nil:
 			vs[i] = Superseded
-		case r.status == deadNo:
-			st.journalEnd(r, name, r.when.deadAt())
-			st.discard(r) // one that was kept is no longer owed
 		default:
 			st.resolve(r, name, droppedNo, now)
 		}

@@ -4,16 +4,18 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"slices"
+	"sort"
 	"strings"
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
 )
 
 // An event for a profile that belfry has disabled is kept as a dead letter that was never tried.
 // Its id must not stand in the way of a client that posts it again once the profile is enabled,
-// and must still keep that from reaching other profiles twice. So the delivery is owed: while the
-// dead letter exists, and by a note among the event ids if that had to make room.
+// and must still keep that from reaching other profiles twice. So the delivery is owed while the
+// dead letter exists.
 
 const (
 	// OutcomeDisabled is the outcome of a delivery that is kept because belfry has disabled its profile.
@@ -40,12 +42,11 @@ func displayFailure(f event.Failure) event.Failure {
 	return f
 }
 
-// The kinds of keys that a debt has.
+// The kinds of notes. They are part of the format.
 const (
-	debtKept     byte = iota // in deadLetters.owed
-	debtLost                 // a note: the dead letter was removed before it was replayed
-	debtMadeUp               // a note: that was made up for; notes may be in files, which never change
-	debtCaughtUp             // a note: a catch-up has made the delivery with this key
+	debtLost     byte = iota + 1 // see trimDead
+	debtMadeUp                   // see redeemLost; notes may be in files, which never change
+	debtCaughtUp                 // a catch-up has made the delivery with this key
 )
 
 // debtKey names what is owed of an event to a destination. No eventKey begins like it, as no
@@ -79,58 +80,6 @@ func (st *state) keep(r *row, now int64) {
 	st.addDead(r, now, false)
 }
 
-// listMissed adds a dead letter to the lists that its flags ask for.
-func (st *state) listMissed(a *accountState, r *row) {
-	if r.flags&missed == 0 {
-		return
-	}
-	to := r.lane.key.Destination
-	if a.missed[to] == nil {
-		if a.missed == nil {
-			a.missed = map[string]*ageList[*row]{}
-		}
-		a.missed[to] = &ageList[*row]{}
-	}
-	a.missed[to].push(r)
-	if r.flags&kept == 0 {
-		return
-	}
-	a.kept.push(r)
-	if rec := st.receipts.ofEvent(r.ev); rec != nil {
-		if st.dead.owed == nil {
-			st.dead.owed = map[key]*row{}
-		}
-		st.dead.owed[debtKey(debtKept, rec.key, to)] = r
-	}
-}
-
-// unlistMissed undoes listMissed for a row with the flag gone.
-func (st *state) unlistMissed(a *accountState, r *row) {
-	if r.flags&missed == 0 {
-		return
-	}
-	to := r.lane.key.Destination
-	a.missed[to].dropped((*row).forgotten)
-	if a.missed[to].live == 0 {
-		delete(a.missed, to)
-	}
-	if r.flags&kept == 0 {
-		return
-	}
-	a.kept.dropped((*row).forgotten)
-	if rec := st.receipts.ofEvent(r.ev); rec != nil {
-		delete(st.dead.owed, debtKey(debtKept, rec.key, to))
-		st.settledOne(r.ev, st.lastAt)
-	}
-}
-
-// noteLost records that a kept dead letter, which the retention is about to remove, is still owed.
-func (st *state) noteLost(r *row) {
-	if rec := st.receipts.ofEvent(r.ev); rec != nil && r.flags&kept != 0 {
-		st.note(debtKey(debtLost, rec.key, r.lane.key.Destination), rec.forgetAt)
-	}
-}
-
 // note remembers a key like a settled event id. Its digest is its end, which recall does not tell.
 func (st *state) note(k key, end int64) {
 	if end <= st.lastAt {
@@ -139,15 +88,6 @@ func (st *state) note(k key, end int64) {
 	e := AcceptedEvent{ForgetAt: fromNano(end)}
 	binary.BigEndian.PutUint64(e.Digest[:], uint64(end)) //nolint:gosec // never negative
 	st.retire(st.newReceipt(k, &e), st.lastAt)
-}
-
-// lost reports whether a delivery is owed by a note, and when that ends.
-func (st *state) lost(eventID key, destination string) (end int64, ok bool) {
-	note := st.recall(debtKey(debtLost, eventID, destination), st.lastAt)
-	if !note.ok || st.recall(debtKey(debtMadeUp, eventID, destination), st.lastAt).ok {
-		return 0, false
-	}
-	return int64(binary.BigEndian.Uint64(note.digest[:])), true //nolint:gosec // written from an int64
 }
 
 // makeUp makes those targets of repeated events pending that are owed. Like a replay it also
@@ -160,7 +100,7 @@ func (st *state) makeUp(now int64, c *Accept) []Result {
 		again := AcceptedEvent{Event: e.Event, FirstAt: e.FirstAt}
 		again.Event.GivenID = false // the receipt belongs to the first event
 		for _, t := range e.Targets {
-			if st.redeem(k, t.Destination(), unixNano(e.ForgetAt)) {
+			if st.redeem(e.Event.Account, k, t.Destination(), unixNano(e.ForgetAt)) {
 				again.Targets = append(again.Targets, t)
 			}
 		}
@@ -173,33 +113,46 @@ func (st *state) makeUp(now int64, c *Accept) []Result {
 	return results
 }
 
-// redeem ends a debt, and reports whether there was one.
-func (st *state) redeem(eventID key, destination string, forgetAt int64) bool {
-	if r := st.dead.owed[debtKey(debtKept, eventID, destination)]; r != nil {
-		// The window may have ended long ago, and this post may be repeated too.
-		rec := st.receipts.ofEvent(r.ev)
-		rec.forgetAt = max(rec.forgetAt, forgetAt)
-		st.discard(r)
-		return true
+// owed returns the kept dead letter of an event and a destination, with the event's receipt; nil: there is none. The
+// deliveries of an event follow its receipt in the sequence.
+func (st *state) owed(account string, eventID key, destination string) (place uint32, _ *receipt) {
+	a, y := st.accounts[account], &st.graves
+	_, rec := st.receipts.of(eventID)
+	if a == nil || rec == nil {
+		return 0, nil
 	}
-	end, ok := st.lost(eventID, destination)
-	if ok {
-		st.note(debtKey(debtMadeUp, eventID, destination), end)
+	places := a.kept.rest()
+	for i := sort.Search(len(places), func(i int) bool { return y.at(places[i]).seq > rec.born }); i < len(places); i++ {
+		switch g := y.at(places[i]); {
+		case g.flags&gone != 0:
+		case st.copyDead(places[i]).eventSeq != rec.born+1 || st.receipts.get(g.receipt) != rec:
+			return 0, nil
+		case y.lanes[g.lane].destination == destination:
+			return places[i], rec
+		}
 	}
-	return ok
+	return 0, nil
 }
 
-// Owes returns the group in which a delivery of an event is owed to a target, see Accept.MakeUp. It
-// may read the disk.
+// redeem ends a debt, and reports whether there was one.
+func (st *state) redeem(account string, eventID key, destination string, forgetAt int64) bool {
+	place, rec := st.owed(account, eventID, destination)
+	if rec == nil {
+		return st.level < model.LevelSix && st.redeemLost(eventID, destination)
+	}
+	rec.forgetAt = max(rec.forgetAt, forgetAt) // the window may have ended long ago, and this post may be repeated too
+	st.discard(place)
+	return true
+}
+
+// Owes returns the group in which a delivery of an event is owed to a target, see Accept.MakeUp.
 func (set *Set) Owes(account, eventID string, t Target) (group int, ok bool) {
 	k, to := eventKey(account, eventID), t.Destination()
 	for g, s := range set.Of(account) {
 		s.mu.Lock()
-		if ok = s.st.dead.owed[debtKey(debtKept, k, to)] != nil; !ok {
-			_, ok = s.st.lost(k, to)
-		}
+		_, rec := s.st.owed(account, k, to)
 		s.mu.Unlock()
-		if ok {
+		if rec != nil {
 			return g, true
 		}
 	}
@@ -230,20 +183,20 @@ func (set *Set) Missed(account, profileID string, since time.Time) (m event.Miss
 func (s *Store) missed(account, destination string, since int64) (n int, first, last int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	a := s.st.accounts[account]
-	if a == nil || a.missed[destination] == nil {
+	a, y := s.st.accounts[account], &s.st.graves
+	if a == nil || a.deadLanes[destination] == nil {
 		return 0, 0, 0
 	}
-	rows := a.missed[destination].rest()
-	n = a.missed[destination].live
-	for ; n > 0 && (rows[0].forgotten() || rows[0].when.deadAt() < since); rows = rows[1:] {
-		if !rows[0].forgotten() {
+	list := &a.deadLanes[destination].missed
+	places := list.rest()
+	for n = list.live; n > 0 && (y.at(places[0]).flags&gone != 0 || y.at(places[0]).at < since); places = places[1:] {
+		if y.at(places[0]).flags&gone == 0 {
 			n--
 		}
 	}
-	for _, r := range slices.Backward(rows) {
-		if !r.forgotten() {
-			return n, rows[0].when.deadAt(), r.when.deadAt()
+	for _, place := range slices.Backward(places) {
+		if g := y.at(place); g.flags&gone == 0 {
+			return n, y.at(places[0]).at, g.at
 		}
 	}
 	return 0, 0, 0

@@ -44,10 +44,9 @@ func (d *driver) post(at time.Time, e event.Event, id string, makeUp bool) Resul
 	return rs[0]
 }
 
-// INV outbox-dead-letters-bounded.
-func TestKept_makesRoomFirst(t *testing.T) {
+func TestOldData_keptMakesRoomFirst(t *testing.T) {
 	t.Parallel()
-	d := keeping(t, Options{}, 5)
+	d := keepingAt(t, model.LevelFive, Options{}, 5)
 	d.die(testEpoch, "quiet", "q1", 10, 1)
 	d.post(testEpoch, event.Event{Account: "quiet", ID: "q2"}, "q2", false)
 	d.die(testEpoch, "acme", "tried", 10, 1)
@@ -89,7 +88,7 @@ func TestKept_holdsItsID(t *testing.T) {
 	}
 }
 
-// INV outbox-kept-is-owed, whatever the retention removes, on replicas that restart, restore and move
+// INV outbox-kept-is-owed, on replicas that restart, restore and move
 // ids to files at different times.
 //
 //test:long seed[1-3]
@@ -100,6 +99,7 @@ func TestKept_isMadeOnce(t *testing.T) {
 			t.Parallel()
 			rnd := rand.New(rand.NewPCG(seed, 24))
 			o := Options{Path: filepath.Join(t.TempDir(), "outbox.db"), TableIDs: 2}
+			o.MemoryBytes = 1 // so that its dead letters have no rows
 			a, b := keeping(t, o, 6), keeping(t, Options{}, 6)
 			owed := map[string]bool{} // by the ids of the events so far
 			for step := range 250 {

@@ -150,9 +150,8 @@ type loading struct {
 	rk, rv    []byte
 	moves     *bolt.Cursor // of progress
 	mk, mv    []byte
-	dead      []*row // ordered by DeadAt instead of seq
-	again     []*row // replayed, ordered by their series
-	deadLanes map[LaneKey]*lane
+	dead      []uint32 // places of graves, ordered by DeadAt instead of seq
+	again     []*row   // replayed, ordered by their series
 	ofAnEvent []*row
 	named     int    // deliveries that need a byEvent entry
 	receipts  uint32 // how far the table has been scannedEvent
@@ -162,7 +161,7 @@ type loading struct {
 // follow it in the sequence.
 func (st *state) loadRows(tx *bolt.Tx) error {
 	l := loading{
-		st: st, rows: tx.Bucket(bucketDeliveries).Cursor(), moves: tx.Bucket(bucketProgress).Cursor(), deadLanes: map[LaneKey]*lane{},
+		st: st, rows: tx.Bucket(bucketDeliveries).Cursor(), moves: tx.Bucket(bucketProgress).Cursor(),
 	}
 	l.rk, l.rv = l.rows.First()
 	l.mk, l.mv = l.moves.First()
@@ -179,12 +178,12 @@ func (st *state) loadRows(tx *bolt.Tx) error {
 		return err
 	}
 	st.loadReplayed(l.again)
-	slices.SortFunc(l.dead, func(x, y *row) int { return cmp.Compare(x.when.deadAt(), y.when.deadAt()) })
-	for _, r := range l.dead {
-		st.listDead(r)
+	slices.SortFunc(l.dead, func(x, y uint32) int { return cmp.Compare(st.graves.at(x).at, st.graves.at(y).at) })
+	for _, place := range l.dead {
+		st.listDead(place)
 	}
 	for _, a := range st.accounts {
-		st.dead.rank(a)
+		st.rank(a)
 	}
 	return nil
 }
@@ -290,10 +289,7 @@ func (l *loading) lane(r *row, k LaneKey) {
 		r.lane = l.st.laneOf(k)
 		return
 	}
-	if r.lane = l.deadLanes[k]; r.lane == nil {
-		r.lane = &lane{key: k}
-		l.deadLanes[k] = r.lane
-	}
+	r.lane = &lane{key: k}
 }
 
 // place puts a row into the index and its lists.
@@ -301,7 +297,8 @@ func (l *loading) place(r *row) {
 	l.st.addRow(r)
 	switch {
 	case r.status == deadNo:
-		l.dead = append(l.dead, r)
+		l.dead = append(l.dead, l.st.dig(r))
+		l.st.bury(r)
 	case r.flags&revived != 0:
 		l.again = append(l.again, r)
 	case l.st.parkLoaded(r):

@@ -89,7 +89,7 @@ func (m *reference) payKept(e *event.Event, t Target, end time.Time) bool {
 // payLost ends the debt for a kept dead letter that the retention has removed, and reports whether there was one.
 func (m *reference) payLost(e *event.Event, t Target) bool {
 	lost := m.noted(lostNote(e, t))
-	if lost == nil || m.noted(paidNote(e, t)) != nil {
+	if lost == nil || m.noted(paidNote(e, t)) != nil || m.level >= model.LevelSix {
 		return false
 	}
 	m.note(paidNote(e, t), lost.forgetAt)

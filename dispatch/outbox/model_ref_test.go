@@ -120,6 +120,8 @@ func (m *reference) retain() {
 		switch {
 		case !m.dead[0].at.Add(m.keep.Age).After(m.now):
 			goes = 0
+		case m.level >= model.LevelSix: // INV outbox-dead-letters-stay
+			return
 		case len(m.dead) > m.keep.Count:
 			of(count)
 		case bytes > m.keep.Bytes:
@@ -128,7 +130,7 @@ func (m *reference) retain() {
 			return
 		}
 		d := m.deliveries[m.dead[goes].id]
-		if r := m.receiptOf[d.ID]; r != nil && m.dead[goes].kept() {
+		if r := m.receiptOf[d.ID]; r != nil && m.dead[goes].kept() && m.level < model.LevelSix {
 			m.note(lostNote(&d.Event, d.Target), r.forgetAt)
 		}
 		m.unlist(goes)

@@ -27,6 +27,11 @@ func content(t *testing.T, s *Store) []Delivery {
 	for r := range maps.Values(s.st.rows) {
 		copies = append(copies, s.st.copyRow(r))
 	}
+	for _, e := range s.st.graves.index {
+		if e != 0 && s.st.row(s.st.graves.at(e-1).id) == nil {
+			copies = append(copies, s.st.copyDead(e-1))
+		}
+	}
 	for _, e := range s.st.depot.index {
 		if e != 0 {
 			x, _ := s.st.copyParked(s.st.depot.at(e - 1).id)
@@ -103,6 +108,8 @@ func (g *stream) command() Command {
 		return g.settle()
 	case n < 32:
 		return g.bundles()
+	case n == 32 && g.r.IntN(4) == 0:
+		return g.discard()
 	case n < 37:
 		return g.replay()
 	case n < 40:
@@ -194,7 +201,7 @@ func (g *stream) accept() *Accept {
 			}
 			t := Target{DeliveryID: id, Partition: p, ProfileID: fmt.Sprint("p", p, g.r.IntN(2)), SubscriptionIDs: []string{"s"}}
 			if g.r.IntN(5) == 0 {
-				t.ProfileID, t.URL, t.SubscriptionIDs = "", originIn(p, e.Event.Account, t.ProfileID), nil
+				t.ProfileID, t.URL, t.SubscriptionIDs = "", originsIn()[p], nil
 			} else if g.ref.level >= model.LevelFive && g.r.IntN(4) == 0 {
 				t.Outranked, t.Groups = [][]string{nil, {"other"}}[g.r.IntN(2)], [][]string{nil, {"group"}}[g.r.IntN(2)]
 			}
@@ -493,6 +500,11 @@ func checkAnswer(t *testing.T, ref *reference, cmd Command, answer any) {
 	case *StartReplay:
 		j, code := ref.startReplay(c)
 		want, got = replayAnswer{j, code}, decodeReplayAnswer(t, answer)
+	case *Discard:
+		want, got = ref.discard(c), answer
+		if err, refused := answer.(*model.Error); refused {
+			got = err.Code
+		}
 	case *Raise:
 		ref.raise(c)
 	case *Remember: // the model has limits below its bounds, see TestRemember_bounds

@@ -5,6 +5,7 @@ package outbox
 // conditions on the level.
 
 import (
+	"encoding/binary"
 	"errors"
 
 	"example.com/belfry/fsm/model"
@@ -63,7 +64,7 @@ func (st *state) hasOwnURLs() bool {
 				return true
 			}
 		}
-		for to := range a.deadByDestination {
+		for to := range a.deadLanes {
 			if ProfileOf(to) == "" {
 				return true
 			}
@@ -93,4 +94,51 @@ func (s *Store) reload() error {
 	}
 	s.adopt(st)
 	return err
+}
+
+// trimDead removes the dead letters that exceed the retention, below level 6. Over the count or the bytes, the account
+// with the most loses its oldest, and first what is kept for disabled profiles. Below level 2 the oldest of all goes.
+func (st *state) trimDead() {
+	for a, why := st.overRetention(); a != nil; a, why = st.overRetention() {
+		place := a.dead.first()
+		if why != forgetAge && a.kept.live > 0 {
+			place = a.kept.first()
+		}
+		st.dead.forgot[why]++
+		r := st.exhume(place)
+		if rec := st.receipts.ofEvent(r.ev); rec != nil && r.flags&kept != 0 { // it is still owed
+			st.note(debtKey(debtLost, rec.key, r.lane.key.Destination), rec.forgetAt)
+		}
+		st.discard(place)
+	}
+}
+
+// overRetention returns the account that has to lose its oldest dead letter, and the limit that was exceeded; nil: none.
+func (st *state) overRetention() (*accountState, forgetReason) {
+	d, keep, tooOld := &st.dead, st.retention(), st.expired(st.lastAt)
+	oldest, most, largest := d.first(byAge), d.first(byCount), d.first(byBytes)
+	if !st.levelTwo() {
+		most, largest = oldest, oldest
+	}
+	switch {
+	case tooOld && st.levelTwo(): // expired ones must not displace others
+		return oldest, forgetAge
+	case d.load.Count > int64(keep.Count):
+		return most, forgetCount
+	case d.load.Bytes > keep.Bytes:
+		return largest, forgetBytes
+	case tooOld:
+		return oldest, forgetAge
+	}
+	return nil, 0
+}
+
+// redeemLost ends the debt for a kept dead letter that trimDead has removed, and reports whether there was one.
+func (st *state) redeemLost(eventID key, destination string) bool {
+	note, madeUp := st.recall(debtKey(debtLost, eventID, destination), st.lastAt), debtKey(debtMadeUp, eventID, destination)
+	if !note.ok || st.recall(madeUp, st.lastAt).ok {
+		return false
+	}
+	st.note(madeUp, int64(binary.BigEndian.Uint64(note.digest[:]))) //nolint:gosec // written from an int64
+	return true
 }

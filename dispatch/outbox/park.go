@@ -97,11 +97,8 @@ func (st *state) park(r *row) {
 		id: r.id, seqHigh: uint32(r.seq >> 32), seqLow: uint32(r.seq), //nolint:gosec // its halves
 		lane: st.laneNumber(r.lane), receipt: ev.receipt, size: ev.size,
 	}
-	back := r.seq - ev.seq
-	alone := ev.refs == 1 && ev.hot == nil && ev.flags == onDisk && back <= 255
-	if alone {
-		p.back = uint8(back) //nolint:gosec // at most 255
-	}
+	var alone bool
+	p.back, alone = r.alone()
 	st.dropRow(r)
 	r.flags |= gone
 	place := st.depot.add(p)
@@ -111,6 +108,13 @@ func (st *state) park(r *row) {
 	q := &r.lane.parked
 	q.places, q.last = append(q.places, place), r.seq
 	q.live++
+}
+
+// alone reports whether the row's event can be made again from back, the difference of their sequence numbers: it is
+// on disk, and no other delivery shares it.
+func (r *row) alone() (back uint8, ok bool) {
+	ev := r.ev
+	return uint8(r.seq - ev.seq), ev.refs == 1 && ev.hot == nil && ev.flags == onDisk && r.seq-ev.seq <= 255 //nolint:gosec // checked
 }
 
 func (st *state) laneNumber(l *lane) uint32 {
@@ -167,14 +171,18 @@ func (st *state) known(id key) bool {
 	if st.row(id) != nil {
 		return true
 	}
-	_, ok := st.depot.place(id)
-	return ok
+	_, parked := st.depot.place(id)
+	_, dead := st.graves.place(id)
+	return parked || dead
 }
 
 // look is the rowCopy of a delivery, if there is one.
 func (st *state) look(id key) (rowCopy, bool) {
 	if r := st.row(id); r != nil {
 		return st.copyRow(r), true
+	}
+	if place, dead := st.graves.place(id); dead {
+		return st.copyDead(place), true
 	}
 	return st.copyParked(id)
 }

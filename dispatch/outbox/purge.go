@@ -12,7 +12,7 @@ import (
 // What one Purge names and removes at most. They are part of the replicated rules: equal on all nodes.
 const (
 	MaxPurgeAccounts = 1000
-	MaxPurge         = 10_000 // dead letters
+	MaxPurge         = 10_000 // dead letters; also those of one Discard, and those that expire with one command
 )
 
 // Purge is the command that removes the replay jobs and the dead letters of deleted accounts, which

@@ -156,6 +156,9 @@ func (x *rowCopy) complete(tx *bolt.Tx) (Delivery, bool, error) {
 				return Delivery{}, false, fmt.Errorf("outbox: progress %d: %w", x.seq, err)
 			}
 			x.p.webhookID, x.p.failure = p.webhookID, p.failure
+			if x.p.status == deadNo { // which a grave lacks
+				x.p.base, x.p.series = p.base, p.series
+			}
 		}
 	}
 	if x.event == nil {
@@ -226,7 +229,7 @@ type Stats struct {
 	FlushedIndex uint64 // the file is complete up to here
 	Pending      int    // pending deliveries, taken ones included
 	DeadLetters  int
-	DeadBytes    int64 // as Retention counts them
+	DeadBytes    int64 // see Load
 	Receipts     int
 	MemoryBytes  int // heavy parts held in memory
 }
@@ -237,7 +240,7 @@ func (s *Store) Stats() Stats {
 	defer s.mu.Unlock()
 	return Stats{
 		AppliedIndex: s.st.applied, FlushedIndex: s.flushed, Pending: s.st.pending,
-		DeadLetters: s.st.dead.count, DeadBytes: s.st.dead.bytes, Receipts: s.st.remembered(),
+		DeadLetters: int(s.st.dead.load.Count), DeadBytes: s.st.dead.load.Bytes, Receipts: s.st.remembered(),
 		MemoryBytes: s.st.hotBytes,
 	}
 }

@@ -6,7 +6,7 @@ import (
 )
 
 // Accounts with dead letters are in three rankings, so that finding the one
-// that has to lose a dead letter takes O(log accounts).
+// that has to lose a dead letter takes O(log accounts). Only byAge matters from feature level 6 on.
 const (
 	byAge   = iota // who has the oldest one
 	byCount        // who has most
@@ -33,9 +33,9 @@ func (h *ranking) Less(i, j int) bool {
 	case byCount:
 		more = cmp.Compare(b.dead.live, a.dead.live)
 	case byBytes:
-		more = cmp.Compare(b.deadBytes, a.deadBytes)
+		more = cmp.Compare(b.load.Bytes, a.load.Bytes)
 	}
-	return cmp.Or(more, cmp.Compare(a.dead.first().when.deadAt(), b.dead.first().when.deadAt())) < 0
+	return cmp.Or(more, cmp.Compare(a.oldest, b.oldest)) < 0
 }
 
 // Swap implements heap.Interface.
@@ -62,9 +62,12 @@ func (h *ranking) Pop() any {
 }
 
 // rank updates the rankings after the dead letters of an account changed.
-func (d *deadLetters) rank(a *accountState) {
-	for by := range d.ranks {
-		h := &d.ranks[by]
+func (st *state) rank(a *accountState) {
+	if a.dead.live > 0 {
+		a.oldest = st.graves.at(a.dead.first()).at
+	}
+	for by := range st.dead.ranks {
+		h := &st.dead.ranks[by]
 		h.by = by
 		switch place := a.places[by]; {
 		case place == 0 && a.dead.live > 0:

@@ -153,15 +153,16 @@ func (st *state) revive(c *Revive) ([]Verdict, *model.Error) {
 	vs := make([]Verdict, len(c.IDs))
 	before, settled := int64(-1), 0
 	for i, id := range c.IDs {
-		r := st.row(deliveryKey(id))
+		place, ok := st.graveOf(c.Account, id)
 		switch {
-		case r == nil || r.status != deadNo || r.lane.key.Account != c.Account:
+		case !ok:
 			vs[i] = Superseded
 			continue
-		case r.attempt > MaxReplayAttempt:
+		case st.graves.at(place).attempt > MaxReplayAttempt:
 			vs[i] = Exhausted
 			continue
 		}
+		r := st.exhume(place)
 		// Each request gets a due time of its own, so that Take keeps its
 		// members together and splits only between requests.
 		if before < 0 || r.when.deadAt() != before+1 {

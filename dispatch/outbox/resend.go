@@ -242,9 +242,8 @@ func (st *state) addCopy(now int64, ev *eventRow, x *Copy, catchUp time.Duration
 		return
 	}
 	st.note(caughtUpKey(t.DeliveryID), now+int64(catchUp))
-	k := eventKey(e.Account, e.ID)
-	if end, owed := st.lost(k, t.Destination()); owed { // or posting it again would send it once more
-		st.note(debtKey(debtMadeUp, k, t.Destination()), end)
+	if st.level < model.LevelSix { // or posting it again would send it once more
+		st.redeemLost(eventKey(e.Account, e.ID), t.Destination())
 	}
 }
 

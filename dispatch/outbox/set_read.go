@@ -71,13 +71,17 @@ func (set *Set) Share(total int) int {
 	var all spread
 	for _, s := range set.list() {
 		s.mu.Lock()
-		for i, step := range &s.st.spread {
-			all[i].accounts += step.accounts
-			all[i].pending += step.pending
-		}
+		all.add(&s.st.spread)
 		s.mu.Unlock()
 	}
 	return all.share(total)
+}
+
+// Crowded reports whether all accounts together have reached a limit on pending deliveries, and an account its share of
+// that. A limit of 0 is none.
+func (set *Set) Crowded(account string, limit int) bool {
+	own, all := set.Backlog(account)
+	return limit > 0 && all >= limit && own >= set.Share(limit)
 }
 
 // PendingIn is Store.PendingIn over all groups. destinations is that of the group with

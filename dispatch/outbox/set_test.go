@@ -220,17 +220,14 @@ func TestSet_deadLetterPages(t *testing.T) {
 // INV outbox-limits-shared.
 func TestAllowance(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct {
-		all  []demand
-		want []int64
-	}{
-		{[]demand{{100, 1}, {0, 1}, {0, 1}}, []int64{100, 50, 50}},
-		{[]demand{{100, 1}, {10, 1}, {5, 1}}, []int64{85, 47, 45}},
-		{[]demand{{100, 1}, {100, 3}, {20, 1}}, []int64{20, 60, 20}},
+	for _, c := range []struct{ used, want []int }{
+		{[]int{100, 0, 0}, []int{100, 50, 50}},
+		{[]int{100, 10, 5}, []int{85, 47, 45}},
+		{[]int{100, 100, 20}, []int{40, 40, 33}},
 	} {
 		for g, want := range c.want {
-			if got := allowance(100, c.all, g); got != want {
-				t.Errorf("group %d of %v gets %d, want %d", g, c.all, got, want)
+			if got := allowance(100, slices.Delete(slices.Clone(c.used), g, g+1)); got != want {
+				t.Errorf("group %d of %v gets %d, want %d", g, c.used, got, want)
 			}
 		}
 	}

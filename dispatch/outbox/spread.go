@@ -2,7 +2,7 @@ package outbox
 
 import "math/bits"
 
-// spread is a histogram of accounts by pending deliveries, in powers of two:
+// spread is a histogram of accounts by pending deliveries, or by dead letters, in powers of two:
 // accounts with 1, with 2 to 3, with 4 to 7 and so on, and their deliveries in
 // total. It yields the share of an account without looking at the others.
 type spread [bits.UintSize + 1]struct{ accounts, pending int }
@@ -14,6 +14,14 @@ func (s *spread) move(from, to int) {
 	was.pending -= from
 	is.accounts++
 	is.pending += to
+}
+
+// add adds the accounts of another histogram.
+func (s *spread) add(o *spread) {
+	for i, step := range o {
+		s[i].accounts += step.accounts
+		s[i].pending += step.pending
+	}
 }
 
 // share is how many of total each account may have: at least an equal part, and

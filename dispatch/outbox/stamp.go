@@ -14,7 +14,7 @@ func Stamp(cmd []byte) (at time.Time, ok bool) {
 	}
 	switch cmd[1] {
 	case tagAccept, tagOverflow, tagKept, tagMakeUp, tagSettle, tagBundle, tagRetain, tagRevive, tagStart, tagCancel, tagRemember, tagPurge, tagHasten, tagResend:
-	case tagResendThree, tagStartThree, tagErase, tagTally, tagOutages, tagUndecided:
+	case tagResendThree, tagStartThree, tagErase, tagTally, tagOutages, tagUndecided, tagDiscard:
 	default:
 		return at, false
 	}

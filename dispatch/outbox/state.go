@@ -156,12 +156,13 @@ type state struct {
 
 	rows  map[uint64]*row // by the first half of the key; collisions are in clash
 	clash map[key]*row    // rows whose half key was in use
-	depot depot           // deliveries that have no row
+	depot depot           // pending deliveries that have no row
 	lanes [model.Partitions]map[laneName]*lane
 
 	receipts  receipts
 	parts     idParts
 	dead      deadLetters
+	graves    graveyard
 	series    map[*row]series // replayed rows
 	throttled map[*row]Throttling
 
@@ -203,6 +204,7 @@ func newState(limits Limits) *state {
 		out: map[*row]struct{}{}, rows: map[uint64]*row{}, clash: map[key]*row{},
 		series: map[*row]series{}, throttled: map[*row]Throttling{}, accounts: map[string]*accountState{}, replays: map[string][]*replay{},
 		awaited: map[LaneKey][]chan struct{}{}, used: usageChanges{}, outages: outage.New(),
+		graves:       graveyard{lanes: map[uint32]*deadLane{}, events: map[uint32]*eventRow{}},
 		dirtyReplays: map[uint64]*replay{}, depot: newDepot(), parts: idParts{dirty: map[uint64]*part{}},
 	}
 	for p := range st.lanes {
@@ -289,7 +291,11 @@ func (st *state) evict(target int) {
 		if r.ev.flags&(onDisk|dirty) == onDisk {
 			st.dropEventHot(r.ev)
 		}
-		if r.flags&gone == 0 {
+		switch {
+		case r.flags&gone != 0:
+		case r.status == deadNo:
+			st.bury(r)
+		default:
 			st.parkLane(r.lane)
 		}
 	}

@@ -50,7 +50,7 @@ const (
 type Limits struct {
 	Receipts    int // below feature level 2; 0: MaxReceipts
 	EventIDs    int // from level 2 on, before any Remember; 0: DefaultEventIDs
-	DeadLetters int // before any Retain; 0: MaxDeadLetters
+	DeadLetters int // below feature level 6, before any Retain; 0: MaxDeadLetters
 }
 
 // Hooks are fault points for tests; nil in production.
@@ -139,9 +139,10 @@ type Store struct {
 	flushed uint64
 
 	// Copies of st for readers that must not wait for Apply; written under mu.
-	fenced, pending atomic.Int64
-	erasures        atomic.Uint64
-	urged           atomic.Bool
+	fenced, pending      atomic.Int64
+	deadCount, deadBytes atomic.Int64
+	erasures             atomic.Uint64
+	urged                atomic.Bool
 }
 
 var (
@@ -195,6 +196,8 @@ func open(o Options, sh *shared) (*Store, error) {
 func (s *Store) mirror() {
 	s.fenced.Store(int64(s.st.fence.Count))
 	s.pending.Store(int64(s.st.pending))
+	s.deadCount.Store(s.st.dead.load.Count)
+	s.deadBytes.Store(s.st.dead.load.Bytes)
 	s.erasures.Store(s.st.erasures.Count())
 	s.urged.Store(len(s.st.urged) > 0)
 }

@@ -472,29 +472,6 @@ func TestStore_restoreTellsTheDispatcher(t *testing.T) {
 	}
 }
 
-func TestStore_deadLettersAreBounded(t *testing.T) {
-	t.Parallel()
-	d := drive(t, openTest(t, Options{Limits: Limits{DeadLetters: 2}}))
-	for i := range 3 {
-		id := fmt.Sprint("d", i)
-		d.accept(testEpoch, given(id), 1, time.Hour, id)
-		d.settle(testEpoch, Settlement{DeliveryID: id, Status: event.StatusDead, Attempt: 21, WebhookID: id})
-		if got, want := d.s.Stats().DeadLetters, min(i+1, 2); got != want {
-			t.Errorf("after %d: %d kept, want %d", i+1, got, want)
-		}
-	}
-	if _, ok, _ := d.s.Delivery("d0"); ok {
-		t.Error("the oldest was kept")
-	}
-	dl, ok, err := d.s.Delivery("d2")
-	if !ok || err != nil || dl.Status != event.StatusDead || dl.Attempt != 21 || string(dl.Event.Payload) != "{}" {
-		t.Errorf("the youngest: %+v, %v, %v", dl, ok, err)
-	}
-	if got := d.forgotten(); got != 1 {
-		t.Errorf("forgotten: got %d, want 1", got)
-	}
-}
-
 // TestStore_evictionSparesWhatChanged settles a delivery while the flush that
 // makes it evictable commits: what is not on disk yet must stay in memory.
 func TestStore_evictionSparesWhatChanged(t *testing.T) {

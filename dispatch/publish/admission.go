@@ -12,6 +12,7 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/cache"
+	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
 
@@ -20,6 +21,8 @@ const (
 	DefaultAccountRate       = 20_000
 	DefaultMaxAccountBacklog = 2_000_000
 	DefaultMaxBacklog        = 4_000_000
+	DefaultDeadLetters       = 1_000_000
+	DefaultDeadBytes         = 1 << 30
 
 	// maxRates is how many accounts' rates are remembered. A forgotten one
 	// starts again with a full bucket.
@@ -50,6 +53,9 @@ type Admission struct {
 	// destinations that have their share of it are full, see spill. 0:
 	// DefaultMaxAccountBacklog, DefaultMaxBacklog.
 	MaxAccountBacklog, MaxBacklog int
+	// DeadLetters limits the dead letters of all accounts. At the limit, an account that has its share is refused, see
+	// refuseDead. 0: DefaultDeadLetters, DefaultDeadBytes.
+	DeadLetters outbox.Load
 	// Disk returns nil while there is room on the disk, else an error with
 	// CodeUnavailable. nil: not checked.
 	Disk func() error
@@ -114,6 +120,9 @@ func (g *admission) admit(es []*event.Event) error {
 		if err := g.Disk(); err != nil {
 			return err
 		}
+	}
+	if es[0].Channel == event.ChannelOperator { // a notice may tell of these very limits
+		return nil
 	}
 	now := time.Now()
 	parts := partsOf(len(es), func(i int) string { return es[i].Account })

@@ -49,7 +49,7 @@ func (p *Publisher) makeUp(ctx context.Context, q *matched) error {
 				owed.Targets, group = append(owed.Targets, t), g
 			}
 		}
-		if len(owed.Targets) == 0 || !p.resume(ctx, &owed) {
+		if len(owed.Targets) == 0 || !p.resume(&owed) {
 			continue
 		}
 		i := slices.IndexFunc(parts, func(s *proposal) bool { return s.eventGroup == group })
@@ -67,10 +67,9 @@ func (p *Publisher) makeUp(ctx context.Context, q *matched) error {
 }
 
 // resume gives the missed deliveries of a reposted event the ids and the time of the dead letters that
-// were kept for them, so that the history shows the same deliveries as after a replay. A delivery that
-// neither the outbox nor the history knows any more keeps its new id. resume returns false if the event
-// was erased, and nothing is to be delivered.
-func (p *Publisher) resume(ctx context.Context, owed *outbox.AcceptedEvent) bool {
+// were kept for them, so that the history shows the same deliveries as after a replay. It returns false if
+// the event was erased, and nothing is to be delivered.
+func (p *Publisher) resume(owed *outbox.AcceptedEvent) bool {
 	e, ids := &owed.Event, map[string]string{}      // by profile
 	held, _ := p.opts.Groups.Event(e.Account, e.ID) // unreadable is as good as removed
 	for i := range held {
@@ -79,17 +78,6 @@ func (p *Publisher) resume(ctx context.Context, owed *outbox.AcceptedEvent) bool
 				return false
 			}
 			ids[d.Target.ProfileID], owed.FirstAt = d.ID, d.AcceptedAt
-		}
-	}
-	if slices.ContainsFunc(owed.Targets, func(t outbox.Target) bool { return ids[t.ProfileID] == "" }) {
-		rec, _ := p.opts.First(ctx, e.Account, e.ID) // likewise
-		if p.opts.ErasedOnRequest(e.Account, &rec) {
-			return false
-		}
-		for _, d := range rec.Deliveries {
-			if d.Status == event.StatusDead && len(d.Attempts) == 0 && ids[d.ProfileID] == "" {
-				ids[d.ProfileID], owed.FirstAt = d.DeliveryID, cmp.Or(owed.FirstAt, rec.AcceptedAt)
-			}
 		}
 	}
 	for i := range owed.Targets {

@@ -1,7 +1,6 @@
 package publish
 
 import (
-	"context"
 	"strings"
 	"testing"
 	"time"
@@ -69,22 +68,14 @@ func TestPublish_kept(t *testing.T) {
 // Posting an erased event again does not bring it back, although its delivery is owed.
 func TestPublish_keptAndErased(t *testing.T) {
 	atDesk(t, func(d *desk) {
-		d.opts.First = func(_ context.Context, _, id string) (event.Record, error) {
-			return event.Record{Event: event.Event{ID: id, Erased: true}}, nil
-		}
-		d.opts.ErasedOnRequest = func(account string, rec *event.Record) bool { return account == "acme" && rec.ID == "erased" }
 		d.subscribe("s", "shop")
 		d.switchTo("shop", gone)
 	}, func(d *desk) {
-		lastOnly := outbox.Encode(&outbox.Retain{Retention: outbox.Retention{Age: time.Hour, Bytes: 1 << 20, Count: 1}})
-		if _, _, err := d.group.Propose(d.t.Context(), lastOnly); err != nil {
-			d.t.Fatal(err)
-		}
-		es := []*event.Event{sms("DELIVERY", "erased", `{}`), sms("DELIVERY", "past-retention", `{}`), sms("DELIVERY", "being-erased", `{}`)}
+		es := []*event.Event{sms("DELIVERY", "whole", `{}`), sms("DELIVERY", "being-erased", `{}`)}
 		d.must(es...)
 		d.p.opts.Groups.Hide(func(e *event.Event, _ time.Time) (bool, error) { return e.ID == "being-erased", nil })
 		d.switchTo("shop", model.Profile{})
-		d.wantReceipts("DUPLICATE/1 ACCEPTED/1 DUPLICATE/1", es...)
+		d.wantReceipts("ACCEPTED/1 DUPLICATE/1", es...)
 		d.wantOutbox(1, 1)
 	})
 }

@@ -22,14 +22,14 @@ type shares interface {
 // backlog: its own or, while the cluster is at its limit, its share of that.
 // Only the destinations that have their share of the limit are then full. A
 // request that also goes elsewhere, in whatever account, is accepted, and its
-// deliveries to full destinations become dead letters at once.
+// deliveries to full destinations become dead letters at once. So is one that must be accepted.
 //
 // INV publish-destinations-independent: a destination that accepts nothing does
 // not keep events from others.
 //
 // INV publish-parts-share-backlog: once a part of a request has deliveries, no
 // backlog refuses the rest.
-func (g *admission) spill(s *proposal, of shares, request *parts) error {
+func (g *admission) spill(s *proposal, of shares, request *parts, must bool) error {
 	full := map[outbox.LaneKey]bool{} // those of other accounts are not full
 	var refusal error
 	for _, p := range partsOf(len(s.events), func(i int) string { return s.events[i].Event.Account }) {
@@ -52,7 +52,7 @@ func (g *admission) spill(s *proposal, of shares, request *parts) error {
 	if refusal == nil {
 		return nil
 	}
-	if !s.goesBeyond(full) && (request == nil || !request.stored) {
+	if !must && !s.goesBeyond(full) {
 		return refusal
 	}
 	for i := range s.events {
@@ -156,10 +156,6 @@ func (g *admission) refuseFull(targets []outbox.Target, pending []int, own int) 
 			most = i
 		}
 	}
-	name := "the webhook.url of the event"
-	if id := targets[most].ProfileID; id != "" {
-		name = "the webhook of profile " + strconv.Quote(id)
-	}
 	others := ""
 	if n := len(targets) - 1; n > 0 {
 		others = fmt.Sprintf(" (and %d others)", n)
@@ -169,7 +165,7 @@ func (g *admission) refuseFull(targets []outbox.Target, pending []int, own int) 
 		limit = "the account has reached its share of what the service can hold"
 	}
 	return refuse(backlogWait, "%d deliveries are pending for %s%s, out of %d in the account, and %s: if the webhook is down, fix it or correct the URL; if the profile is paused or not enabled, resume or enable it",
-		pending[most], name, others, own, limit)
+		pending[most], nameOf(targets[most].Destination()), others, own, limit)
 }
 
 // overflowError is the reason given in dead letters that overflowed.

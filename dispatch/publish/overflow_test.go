@@ -102,7 +102,7 @@ func TestAdmission_spill(t *testing.T) {
 		}
 		err := g.admit([]*event.Event{&s.events[0].Event})
 		if err == nil {
-			err = g.spill(s, tc.waiting, nil)
+			err = g.spill(s, tc.waiting, nil, false)
 		}
 		if tc.refused == "" && err != nil || tc.refused != "" && (model.CodeOf(err) != model.CodeLimit || !strings.Contains(err.Error(), tc.refused)) {
 			t.Errorf("%s: got %v, want %q", tc.name, err, tc.refused)

@@ -106,7 +106,7 @@ func TestAdmission_partsExcess(t *testing.T) {
 	for excess, overflow := range map[int]int{maxPartsExcess - 1: 0, maxPartsExcess: 1} {
 		g := newAdmission(Admission{MaxAccountBacklog: 100, MaxBacklog: DefaultMaxBacklog}, fakeBacklog{"me": 100 + excess})
 		s := &proposal{events: []outbox.AcceptedEvent{{Event: event.Event{Account: "me"}, Targets: []outbox.Target{{ProfileID: "p"}}}}}
-		err := g.spill(s, fakeShares{"me": {"p": 100 + excess}}, &parts{belowLimit: map[string]bool{"me": true}, stored: true})
+		err := g.spill(s, fakeShares{"me": {"p": 100 + excess}}, &parts{belowLimit: map[string]bool{"me": true}, stored: true}, true)
 		if err != nil || s.overflow != overflow {
 			t.Errorf("%d beyond the limit: %d deliveries overflow, %v", excess, s.overflow, err)
 		}

@@ -67,9 +67,9 @@ type Options struct {
 	// known any more. It is asked when an id was remembered by release 0.1, and the event comes in another
 	// spelling.
 	First func(ctx context.Context, account, eventID string) (event.Record, error)
-	// ErasedOnRequest reports whether an erasure has removed the payload of a record that First
-	// has returned. Posting such an event again delivers nothing.
-	ErasedOnRequest func(account string, rec *event.Record) bool
+	// Profile returns a profile of an account, and StopKeeping ends the collecting of one that belfry has disabled.
+	Profile     func(account, profileID string) (model.Profile, error)
+	StopKeeping func(ctx context.Context, account, profileID string) error
 
 	// Staleness is how old the local config may be.
 	// A node that is cut off would match against outdated subscriptions, so it has to refuse.
@@ -112,13 +112,13 @@ func (o *Options) validate() error {
 	switch {
 	case o.NodeID == "":
 		return errors.New("publish: Options.NodeID is required")
-	case o.Index == nil, o.Groups == nil, o.First == nil, o.ErasedOnRequest == nil, o.Staleness == nil, o.Refresh == nil,
+	case o.Index == nil, o.Groups == nil, o.First == nil, o.Profile == nil, o.StopKeeping == nil, o.Staleness == nil, o.Refresh == nil,
 		o.Tail == nil, o.Unmatched == nil, o.Censors == nil, o.History == nil, o.OnNotice == nil, o.Figures == nil:
 		return errors.New("publish: Options lacks a collaborator")
 	}
 	a := &o.Admission
 	if o.IdempotencyWindow < 0 || min(o.MaxGroupEvents, o.MaxGroups, o.MaxQueuedEvents, o.MaxQueuedBytes) < 0 ||
-		min(a.AccountRate, a.MaxAccountBacklog, a.MaxBacklog) < 0 {
+		min(a.AccountRate, a.MaxAccountBacklog, a.MaxBacklog) < 0 || min(a.DeadLetters.Count, a.DeadLetters.Bytes) < 0 {
 		return errors.New("publish: Options must not be negative")
 	}
 	o.IdempotencyWindow = cmp.Or(o.IdempotencyWindow, DefaultIdempotencyWindow)
@@ -129,6 +129,7 @@ func (o *Options) validate() error {
 	a.AccountRate = cmp.Or(a.AccountRate, DefaultAccountRate)
 	a.MaxAccountBacklog = cmp.Or(a.MaxAccountBacklog, DefaultMaxAccountBacklog)
 	a.MaxBacklog = cmp.Or(a.MaxBacklog, DefaultMaxBacklog)
+	a.DeadLetters = outbox.Load{Count: cmp.Or(a.DeadLetters.Count, DefaultDeadLetters), Bytes: cmp.Or(a.DeadLetters.Bytes, DefaultDeadBytes)}
 	if o.MaxQueuedEvents < event.MaxBatchEvents || o.MaxQueuedBytes < MaxRequestBytes {
 		return errors.New("publish: Options.MaxQueuedEvents and MaxQueuedBytes must have room for one request")
 	}
@@ -239,7 +240,7 @@ func New(o Options) (*Publisher, error) {
 // *model.Error. CodeConflict: an id given by the client belongs to another event of its account, known
 // or earlier in es; the violations name each "/<i>/eventId", and only those events are counted.
 // CodeTooLarge: over MaxTargets or MaxRequestBytes. CodeLimit: too many events
-// are in flight, pending or per second; with several accounts Field is
+// are in flight, pending, dead or per second; with several accounts Field is
 // "/<i>/accountId", the first event of the account at its limit.
 // CodeUnavailable: nothing was accepted. CodeUnknownOutcome: the events may
 // have been accepted, or those of some accounts only; those with an id given by
@@ -423,16 +424,15 @@ func (p *Publisher) publish(ctx context.Context, s *sifted, of *parts) ([]event.
 	if err := q.conflict(); err != nil { // among its own events
 		return nil, 0, err
 	}
-	if len(q.propose.events) > 0 {
-		if err := p.admission.spill(q.propose, p.opts.Groups, of); err != nil {
-			return nil, 0, err
-		}
+	if err := p.makeRoom(q.propose, of); err != nil {
+		return nil, 0, err
 	}
 	// INV publish-receipt-after-commit: receipts are returned only after the
 	// event group has answered, which is after a quorum has the events on disk.
 	if err := p.commit(ctx, q); err != nil {
 		return nil, 0, err
 	}
+	p.stopKeeping(ctx, q.propose)
 	p.requestEvents.Put(q.propose.events) // not after an error, when they may still be proposed
 	if err := p.settleRepeats(ctx, q, s.events); err != nil {
 		return nil, 0, partlyAccepted(err)

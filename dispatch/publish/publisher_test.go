@@ -86,8 +86,10 @@ func newDesk(tb testing.TB) *desk {
 		First: func(context.Context, string, string) (event.Record, error) {
 			return event.Record{}, model.Errorf(model.CodeNotFound, "there is no such event")
 		},
-		ErasedOnRequest: func(string, *event.Record) bool { return false }, Censors: func(*event.Event, time.Time) bool { return false },
-		Tail: tail.New(), History: noHistory{}, Figures: stats.New(stats.Options{}), Unmatched: func(*event.Event) {}, OnNotice: func(report.Notice) {},
+		Profile:     func(string, string) (model.Profile, error) { return model.Profile{}, nil },
+		StopKeeping: func(context.Context, string, string) error { return nil },
+		Censors:     func(*event.Event, time.Time) bool { return false },
+		Tail:        tail.New(), History: noHistory{}, Figures: stats.New(stats.Options{}), Unmatched: func(*event.Event) {}, OnNotice: func(report.Notice) {},
 	}
 	d.beginAt(model.FeatureLevel)
 	return d

@@ -184,20 +184,10 @@ func TestPublish_tallyOfManyAccounts(t *testing.T) {
 	})
 }
 
-// Whether the outbox or only the history knows its dead letter, an event that is posted again resumes its delivery.
+// An event that is posted again resumes its delivery.
 func TestPublish_makeUpResumesTheDelivery(t *testing.T) {
 	l := &recorder{}
-	atDesk(t, func(d *desk) {
-		recorded(l)(d)
-		d.opts.First = func(context.Context, string, string) (event.Record, error) {
-			e := l.entries[0]
-			return event.Record{AcceptedAt: e.AcceptedAt, Deliveries: []event.Delivery{{DeliveryID: e.DeliveryID, ProfileID: e.ProfileID, Status: e.Status}}}, nil
-		}
-	}, func(d *desk) {
-		one := outbox.Encode(&outbox.Retain{Retention: outbox.Retention{Age: time.Hour, Bytes: 1 << 20, Count: 1}})
-		if _, _, err := d.group.Propose(d.t.Context(), one); err != nil {
-			d.t.Fatal(err)
-		}
+	atDesk(t, recorded(l), func(d *desk) {
 		es := []*event.Event{sms("DELIVERY", "1", `{}`), sms("DELIVERY", "2", `{}`)}
 		d.switchTo("shop", gone)
 		d.must(es...)

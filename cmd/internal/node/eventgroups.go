@@ -17,8 +17,8 @@ import (
 func (n *Node) eventGroupSpec(group int) (cluster.GroupSpec, error) {
 	cleanup, err := dispatch.NewUpkeep(dispatch.UpkeepOptions{
 		Groups: n.outboxes, Group: group, Now: func() time.Time { return n.cluster.Now() }, Logger: n.log,
-		Retention: outbox.Retention{Age: n.cfg.DeadLetterAge, Bytes: int64(n.cfg.DeadLetterBytes), Count: n.cfg.MaxDeadLetters},
-		EventIDs:  int(n.cfg.EventIDBytes / outbox.EventIDBytes),
+		DeadAge: n.cfg.DeadLetterAge, MaxBacklog: n.cfg.MaxBacklog,
+		EventIDs: int(n.cfg.EventIDBytes / outbox.EventIDBytes),
 		Disabled: func(account string) bool {
 			a, err := n.resolver.ReadAccount(account)
 			return err == nil && a.Disabled

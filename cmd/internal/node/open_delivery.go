@@ -16,6 +16,7 @@ import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/history/query"
 	"example.com/belfry/dispatch/index"
+	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/publish"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/job"
@@ -111,12 +112,12 @@ func (n *Node) openDelivery() (err error) {
 	n.run("names in http URLs", func(ctx context.Context) error {
 		return n.plainHTTP.Run(ctx, n.sender.AllowsPlain, func() { n.dispatcher.Committed(model.ChangeSet{}) })
 	})
-	limits := publish.Admission{AccountRate: n.cfg.AccountEventRate, MaxAccountBacklog: n.cfg.MaxAccountBacklog, MaxBacklog: n.cfg.MaxBacklog, Disk: n.disk.Admit}
-	querying := n.openQueries(limits)
+	limits := publish.Admission{AccountRate: n.cfg.AccountEventRate, MaxAccountBacklog: n.cfg.MaxAccountBacklog, MaxBacklog: n.cfg.MaxBacklog, DeadLetters: n.deadLimit(), Disk: n.disk.Admit}
+	n.openQueries(limits)
 	if n.publisher, err = publish.New(publish.Options{
 		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Index: n.index, Groups: n.outboxes, IdempotencyWindow: n.cfg.IdempotencyWindow,
 		Staleness: n.cluster.Staleness, Refresh: refreshOnce(n.cluster), Tail: n.tail, History: n.attempts, Figures: n.stats, OnNotice: n.notices.Notify, First: n.questions.Event, Unmatched: n.keepUnmatched,
-		Censors: n.attempts.Censors, ErasedOnRequest: querying.ErasedOnRequest, Processors: n.processors, Admission: limits, Registerer: n.reg, Logger: n.log,
+		Censors: n.attempts.Censors, Profile: n.resolver.Profile, StopKeeping: n.writer.StopKeeping, Processors: n.processors, Admission: limits, Registerer: n.reg, Logger: n.log,
 	}); err != nil {
 		return err
 	}
@@ -128,6 +129,11 @@ func (n *Node) openDelivery() (err error) {
 	n.closers.add("partitions and leadership", n.handOver)
 	n.run("dispatcher", n.dispatcher.Run)
 	return nil
+}
+
+// deadLimit is the limit on the dead letters of all accounts.
+func (n *Node) deadLimit() outbox.Load {
+	return outbox.Load{Count: int64(n.cfg.MaxDeadLetters), Bytes: int64(n.cfg.DeadLetterBytes)}
 }
 
 // signingTime returns the clock for webhook signatures, which receivers compare with their own clocks. That is the

@@ -44,14 +44,14 @@ func (n *Node) openHistory() (err error) {
 }
 
 // openQueries starts what reads, repairs and erases the history.
-func (n *Node) openQueries(limits publish.Admission) query.Options {
+func (n *Node) openQueries(limits publish.Admission) {
 	settled := settledHistory{n.attempts, n.dispatcher}
 	querying := query.Options{
 		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Caller: n.cluster.Caller(), Peers: n.members.others, Down: n.members.down, Whole: n.members.copies.Whole, CatchUp: n.members.catchUpEvents, Recall: n.repair.Repair, Recovered: n.repair.Recovered,
 		Deliveries: n.dispatcher, Attempts: settled, LookupHistory: settled.Lookup, Outbox: n.outboxes, Serves: n.servesHistory,
 		Stats: n.stats, Tail: n.tail, Index: n.index, Config: n.store, Profile: n.resolver.Profile, Room: admitResend(n.outboxes, limits), EndIncident: n.dispatcher.EndIncident,
 		Unmatched: n.unmatched, Uncopied: n.repair.Gaps, Subscription: n.store.Subscription, ListProfiles: n.store.ListProfiles, Processors: n.processors, Account: n.store.Account, PlainHTTP: n.plainHTTP,
-		IdempotencyWindow: n.cfg.IdempotencyWindow, HadNamesake: fsm.Shared{Store: n.store}.HadNamesake, HasErasures: fsm.Shared{Store: n.store}.HasErasures,
+		MaxBacklog: limits.MaxBacklog, IdempotencyWindow: n.cfg.IdempotencyWindow, HadNamesake: fsm.Shared{Store: n.store}.HadNamesake, HasErasures: fsm.Shared{Store: n.store}.HasErasures,
 	}
 	n.questions = query.New(querying)
 	repairing := repair.Options{NodeID: n.cfg.NodeID, Peers: n.members.others, History: n.attempts, Recorded: n.questions.Recorded, Logger: n.log.Named("attempts")}
@@ -61,7 +61,6 @@ func (n *Node) openQueries(limits publish.Admission) query.Options {
 	n.repair.Connect(repairing)
 	n.run("recall", n.repair.Run)
 	n.openErasures()
-	return querying
 }
 
 // newStats makes what counts the figures.

@@ -343,7 +343,7 @@ func (n *simNode) start(c *cluster.Node) {
 		First: func(context.Context, string, string) (event.Record, error) {
 			return event.Record{}, model.Errorf(model.CodeNotFound, "there is no such event")
 		},
-		ErasedOnRequest: func(string, *event.Record) bool { return false }, Censors: func(*event.Event, time.Time) bool { return false },
+		Profile: n.resolver.Profile, StopKeeping: n.writer.StopKeeping, Censors: func(*event.Event, time.Time) bool { return false },
 		Tail: tail.New(), History: noHistory{}, Figures: stats.New(stats.Options{}), Unmatched: func(*event.Event) {}, OnNotice: func(report.Notice) {},
 	}); err != nil {
 		t.Fatal(err)

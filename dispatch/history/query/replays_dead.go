@@ -41,13 +41,10 @@ func (w *walk) countDead(ctx context.Context, most time.Duration) (n event.Repla
 	return n, parts, nil
 }
 
-// countGone counts the dead letters that a job of dead letters would skip, because only the history still has
-// them. It ignores errors of the history, since everything that the job sends is in the outbox.
+// countGone counts the dead letters that a job of dead letters would skip, because they have expired or
+// were erased or discarded. It ignores errors of the history, since everything that the job sends is in the outbox.
 func (w *walk) countGone(ctx context.Context, most time.Duration) event.ReplayCount {
-	n, err := w.count(ctx, most)
-	if (n.More || err != nil) && w.deadTrimmed { // the oldest go first, and are counted last
-		w.lacks.Add(event.Gap{Reason: event.GapNotKept, To: w.job.CreatedAt.UTC()})
-	}
+	n, _ := w.count(ctx, most)
 	return event.ReplayCount{Skipped: n.Skipped, MayRepeat: n.MayRepeat, Coverage: w.lacks}
 }
 

@@ -132,6 +132,8 @@ type Options struct {
 	// account's backlog must not grow now. Resends need both.
 	Profile func(account, id string) (model.Profile, error)
 	Room    func(account string) error
+	// MaxBacklog is the limit on pending deliveries, at which the replay jobs of accounts that have their share wait; 0: none.
+	MaxBacklog int
 	// IdempotencyWindow is how long the outbox remembers the deliveries of a catch-up.
 	IdempotencyWindow time.Duration
 	// Account reads an account by its id, for the EventName of disabled and paused profiles.

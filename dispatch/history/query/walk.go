@@ -33,9 +33,8 @@ type walk struct {
 	grace    time.Duration // how long to wait for needed nodes that do not answer
 	slot     slot
 
-	// begin sets the following fields.
-	historyGaps []event.Gap // of the histories in the job's range, whether or not the job needs these
-	deadTrimmed bool        // retention limits are known to have removed dead letters of the account
+	// historyGaps are those of the histories in the job's range, whether or not the job needs these. begin sets them.
+	historyGaps []event.Gap
 
 	lacks     event.Coverage
 	mayRepeat bool
@@ -49,8 +48,7 @@ func (w *walk) level() uint64 { return w.s.o.Outbox.Store(w.group).Level() }
 
 // begin reads the gaps of the history and the job's subscriptions, which stay fixed for the whole walk.
 func (w *walk) begin(ctx context.Context) (err error) {
-	o, f := &w.s.o, &w.job.Filter
-	w.deadTrimmed = o.Outbox.DeadCut(w.job.Account, f.From)
+	f := &w.job.Filter
 	rest := event.Filter{Status: event.StatusDelivered, From: cmp.Or(f.From, time.Unix(0, 0)), To: f.To} // with a From, horizons count
 	if w.at.AcceptedAt.After(rest.From) {
 		rest.From = w.at.AcceptedAt
@@ -330,10 +328,10 @@ func (w *walk) insist(ctx context.Context, ask func() (c event.Coverage, unreach
 }
 
 // needsHistory reports whether the job depends on the history. A job that selects only undelivered events does
-// not, because the outbox replicates them, unless dead letters were removed.
+// not, because the outbox replicates them.
 func (w *walk) needsHistory() bool {
 	f := &w.job.Filter
-	return f.Matching() || f.Status.Includes(event.StatusDelivered) || w.deadTrimmed && cmp.Or(f.Status, event.StatusDead).Includes(event.StatusDead)
+	return f.Matching() || f.Status.Includes(event.StatusDelivered)
 }
 
 // note records what an answer lacked. A job without a range is for what is kept, however much that is.

@@ -37,6 +37,8 @@ func (s *Service) whyWait(group int, job *event.ReplayJob) string {
 	switch {
 	case s.account(job.Account).disabled:
 		return "the account is disabled"
+	case o.Outbox.Crowded(job.Account, o.MaxBacklog):
+		return waitBacklog
 	case !job.Filter.Matching():
 		return ""
 	case o.Index.ConfigIndex() < job.ConfigIndex:
