@@ -152,8 +152,8 @@ func TestBundle_verdicts(t *testing.T) {
 	if diff := cmp.Diff(want, d.states("d0", "d1", "d2")); diff != "" {
 		t.Errorf("afterwards (-want +got):\n%s", diff)
 	}
-	if rows, parked := parkedNow(d.s); parked != 4 || rows != 3 {
-		t.Errorf("%d rows and %d parked, want those of the bundles and the dead letter, and 4", rows, parked)
+	if rows, parked := parkedNow(d.s); parked != 4 || rows != 2 {
+		t.Errorf("%d rows and %d parked, want those of the bundles, and 4", rows, parked)
 	}
 }
 

@@ -31,7 +31,7 @@ func (d *driver) catchUp(at time.Time, jobID, eventID, deliveryID string) Verdic
 func TestCatchUp_once(t *testing.T) {
 	t.Parallel()
 	o := Options{Path: filepath.Join(t.TempDir(), "outbox.db")}
-	d := keeping(t, o, 5)
+	d := keeping(t, o)
 	d.apply(startCatchUp("r1"))
 	d.apply(startCatchUp("r2"))
 	d.catchUp(testEpoch, "r1", "e1", "d1")
@@ -58,10 +58,10 @@ func TestCatchUp_once(t *testing.T) {
 	}
 }
 
-// A catch-up neither takes nor frees the id of an event, and pays what is owed of it.
+// A catch-up neither takes nor frees the id of an event, and below level 6 pays what is owed of it.
 func TestCatchUp_eventIDs(t *testing.T) {
 	t.Parallel()
-	d := keeping(t, Options{}, 1)
+	d := keepingAt(t, model.LevelFive, Options{}, 1)
 	d.post(testEpoch, given("kept"), "d1", false)
 	d.post(testEpoch, given("other"), "d2", false) // pushes the first dead letter out
 	d.catchUp(testEpoch, "", "kept", "d3")
@@ -94,19 +94,5 @@ func TestCatchUp_refused(t *testing.T) {
 	}
 	if code := d.refused(&Resend{At: testEpoch, Account: "acme", CatchUp: time.Hour, Step: Step{JobID: "r"}}); code != model.CodeConflict {
 		t.Errorf("a step after the end: %q", code)
-	}
-}
-
-func TestSet_DeadCut(t *testing.T) {
-	t.Parallel()
-	d := keeping(t, Options{}, 1)
-	set := Single(d.s, nil)
-	d.post(testEpoch, given("first"), "d1", false)
-	if set.DeadCut("acme", time.Time{}) {
-		t.Error("cut within the limit")
-	}
-	d.post(testEpoch, given("second"), "d2", false)
-	if !set.DeadCut("acme", testEpoch) || set.DeadCut("acme", testEpoch.Add(time.Second)) || set.DeadCut("bank", time.Time{}) {
-		t.Error("the cut is not that of acme's first dead letter")
 	}
 }

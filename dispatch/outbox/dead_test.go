@@ -43,7 +43,7 @@ func (d *driver) refused(c Command) model.Code {
 	return codeOf(d.apply(c))
 }
 
-// TestRetain checks INV outbox-dead-letters-bounded at each bound and one
+// TestOldData_retain checks the retention below level 6 at each bound and one
 // above.
 func TestOldData_retain(t *testing.T) {
 	t.Parallel()

@@ -49,7 +49,7 @@ func TestErase(t *testing.T) {
 	if err, _ := raisedTo(t, model.LevelTwo, Options{}).apply(&Erase{}).(*model.Error); err == nil || err.Code != model.CodeConflict {
 		t.Errorf("at feature level 2: %v", err)
 	}
-	d := keeping(t, Options{MemoryBytes: 4 << 10}, MaxDeadLetters)
+	d := keeping(t, Options{MemoryBytes: 4 << 10})
 	set, late := Single(d.s, nil), testEpoch.Add(time.Minute)
 	accept := func(at time.Time, e event.Event, more AcceptedEvent) Result {
 		more.Event, more.ForgetAt, more.Targets = e, at.Add(time.Hour), []Target{{DeliveryID: e.Account + e.ID, ProfileID: "p"}}
@@ -134,7 +134,7 @@ func TestErase(t *testing.T) {
 func TestErase_releasesTheNextInOrder(t *testing.T) {
 	t.Parallel()
 	for _, order := range []Order{OrderKey, OrderStrict} {
-		d := keeping(t, Options{}, MaxDeadLetters)
+		d := keeping(t, Options{})
 		for _, e := range []event.Event{about("first", erasedNumber), about("second", "385917654321")} {
 			e.OrderingKey = "k"
 			d.accept(testEpoch, e, 1, 0, e.ID)
@@ -159,7 +159,7 @@ func TestErase_releasesTheNextInOrder(t *testing.T) {
 // INV outbox-erased-stays-erased.
 func TestErase_refusesResendsReadBefore(t *testing.T) {
 	t.Parallel()
-	d := keeping(t, Options{}, MaxDeadLetters)
+	d := keeping(t, Options{})
 	c := &Resend{At: testEpoch, Account: "acme", Events: []ResentEvent{{Event: given("e"), Copies: []Copy{{Target: Target{DeliveryID: "d", ProfileID: "p"}}}}}}
 	d.apply(&Erase{At: testEpoch})
 	if err, _ := d.apply(c).(*model.Error); err == nil || err.Code != model.CodeUnavailable || d.s.Pending() != 0 {

@@ -41,7 +41,7 @@ func TestFollowing_Share(t *testing.T) {
 func TestFollow(t *testing.T) {
 	t.Parallel()
 	for proposals, want := range map[int]int{maxFollowed: 1, maxFollowed + 1: 0} {
-		d := keeping(t, Options{}, MaxDeadLetters)
+		d := keeping(t, Options{})
 		d.accept(testEpoch, given("e"), 0, time.Hour, "d")
 		ends := 0
 		f := Single(d.s, nil).Follow(func(t Transitions) { ends += len(t.Ends) })

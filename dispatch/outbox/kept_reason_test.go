@@ -10,7 +10,7 @@ import (
 // Readers get a reason that suits customers.
 func TestKept_reason(t *testing.T) {
 	t.Parallel()
-	d := keeping(t, Options{}, 5)
+	d := keeping(t, Options{})
 	d.post(testEpoch, given("e"), "d1", false)
 	page, err := d.s.DeadLetters("acme", event.DeadFilter{}, time.Time{}, 1)
 	if err != nil || len(page.DeadLetters) != 1 || page.DeadLetters[0].Failure.Error != keptReason {

@@ -16,12 +16,12 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// keeping is a store with room for so many dead letters.
-func keeping(t *testing.T, o Options, dead int) *driver {
+func keeping(t *testing.T, o Options) *driver {
 	t.Helper()
-	return keepingAt(t, model.FeatureLevel, o, dead)
+	return raisedTo(t, model.FeatureLevel, o)
 }
 
+// keepingAt is a store below level 6 with room for so many dead letters.
 func keepingAt(t *testing.T, level uint64, o Options, dead int) *driver {
 	t.Helper()
 	d := raisedTo(t, level, o)
@@ -66,7 +66,7 @@ func TestOldData_keptMakesRoomFirst(t *testing.T) {
 // A repetition long after the window of the id still finds the dead letter, and can be repeated.
 func TestKept_holdsItsID(t *testing.T) {
 	t.Parallel()
-	d := keeping(t, Options{}, 5)
+	d := keeping(t, Options{})
 	d.post(testEpoch, given("e"), "d1", false)
 	d.end("d1-other", event.StatusDelivered)
 	late := testEpoch.Add(72 * time.Hour)
@@ -100,7 +100,7 @@ func TestKept_isMadeOnce(t *testing.T) {
 			rnd := rand.New(rand.NewPCG(seed, 24))
 			o := Options{Path: filepath.Join(t.TempDir(), "outbox.db"), TableIDs: 2}
 			o.MemoryBytes = 1 // so that its dead letters have no rows
-			a, b := keeping(t, o, 6), keeping(t, Options{}, 6)
+			a, b := keeping(t, o), keeping(t, Options{})
 			owed := map[string]bool{} // by the ids of the events so far
 			for step := range 250 {
 				at, id, delivery := testEpoch.Add(time.Duration(step)*time.Second), fmt.Sprint("e", rnd.IntN(40)), fmt.Sprint("d", step)
@@ -155,7 +155,7 @@ func TestKept_isMadeOnce(t *testing.T) {
 
 func TestSet_Missed(t *testing.T) {
 	t.Parallel()
-	d := keeping(t, Options{}, 10)
+	d := keeping(t, Options{})
 	minute := func(n int) time.Time { return testEpoch.Add(time.Duration(n) * time.Minute) }
 	d.die(minute(0), "acme", "before", 10, 1)
 	d.accept(minute(1), given("gone"), 1, time.Hour, "gone")

@@ -152,6 +152,7 @@ type loading struct {
 	mk, mv    []byte
 	dead      []uint32 // places of graves, ordered by DeadAt instead of seq
 	again     []*row   // replayed, ordered by their series
+	deadLane  *lane    // of the last dead letter
 	ofAnEvent []*row
 	named     int    // deliveries that need a byEvent entry
 	receipts  uint32 // how far the table has been scannedEvent
@@ -289,16 +290,21 @@ func (l *loading) lane(r *row, k LaneKey) {
 		r.lane = l.st.laneOf(k)
 		return
 	}
-	r.lane = &lane{key: k}
+	if l.deadLane == nil || l.deadLane.key != k {
+		l.deadLane = &lane{key: k}
+	}
+	r.lane = l.deadLane
 }
 
 // place puts a row into the index and its lists.
 func (l *loading) place(r *row) {
-	l.st.addRow(r)
-	switch {
-	case r.status == deadNo:
+	if r.status == deadNo {
 		l.dead = append(l.dead, l.st.dig(r))
 		l.st.bury(r)
+		return
+	}
+	l.st.addRow(r)
+	switch {
 	case r.flags&revived != 0:
 		l.again = append(l.again, r)
 	case l.st.parkLoaded(r):

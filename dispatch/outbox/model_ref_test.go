@@ -467,11 +467,11 @@ func (m *reference) settle(c *Settle) []Verdict {
 		switch {
 		case s.Epoch != m.claims[s.Partition].Epoch:
 			vs = append(vs, Fenced)
-		case d == nil:
+		case d == nil || d.Status.Final():
 			vs = append(vs, Superseded)
 		case d.Partition != s.Partition:
 			vs = append(vs, m.elsewhere(d))
-		case d.Status.Final(), s.Attempt < d.Attempt, s.Attempt == d.Attempt && !s.Status.Final():
+		case s.Attempt < d.Attempt, s.Attempt == d.Attempt && !s.Status.Final():
 			vs = append(vs, Superseded)
 		default:
 			vs = append(vs, Settled)

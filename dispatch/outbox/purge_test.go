@@ -17,7 +17,7 @@ func TestPurge(t *testing.T) {
 	if err, _ := raisedTo(t, model.LevelTwo, Options{}).apply(purge).(*model.Error); err == nil || err.Code != model.CodeConflict {
 		t.Errorf("at feature level 2: %v", err)
 	}
-	d := keeping(t, Options{}, MaxDeadLetters)
+	d := keeping(t, Options{})
 	d.die(testEpoch, "stays", "s", 10, 1)
 	d.post(testEpoch, given("kept"), "kept", false)
 	full := &Accept{At: testEpoch}

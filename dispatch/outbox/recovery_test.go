@@ -49,7 +49,7 @@ func TestRecovery_doubleClick(t *testing.T) {
 		"another profile": {func(c *StartReplay) { c.Job.Filter.ProfileID = "q" }, "r2"},
 		"another range":   {func(c *StartReplay) { c.Job.Filter.From = testEpoch.Add(-time.Hour) }, "r2"},
 	} {
-		d := keeping(t, Options{}, 5)
+		d := keeping(t, Options{})
 		d.apply(startRecovery("r1", testEpoch))
 		again := startRecovery("r2", testEpoch.Add(doubleClick))
 		tc.change(again)

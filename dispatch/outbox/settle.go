@@ -38,7 +38,7 @@ func (st *state) settleOne(now int64, s *Settlement, died string) Verdict {
 	id := deliveryKey(s.DeliveryID)
 	attempt := uint16(min(s.Attempt, math.MaxUint16)) //nolint:gosec // bounded by min
 	r := st.row(id)
-	if r == nil {
+	if r == nil || r.status == deadNo { // replicas differ in which dead letters have a row
 		place, ok := st.depot.place(id)
 		switch l := st.laneHolding(nil, id); {
 		case !ok:
@@ -56,7 +56,7 @@ func (st *state) settleOne(now int64, s *Settlement, died string) Verdict {
 	// INV outbox-resolved-is-final: a resolved delivery stays resolved until it
 	// is replayed, and attempts never go back; the same settlement once more
 	// changes nothing.
-	if r.status > retryingNo || attempt < r.attempt || !s.Status.Final() && attempt == r.attempt {
+	if attempt < r.attempt || !s.Status.Final() && attempt == r.attempt {
 		return Superseded
 	}
 	//mutant:attempts-not-replicated

@@ -10,7 +10,7 @@ import (
 // INV outbox-ends-in-order: here all commands have the same time.
 func TestEnded_inOrder(t *testing.T) {
 	t.Parallel()
-	d := keeping(t, Options{}, MaxDeadLetters)
+	d := keeping(t, Options{})
 	d.accept(testEpoch, given("e"), 0, time.Hour, "d")
 	var last time.Time
 	for i, status := range []event.Status{event.StatusDead, event.StatusDead, event.StatusDelivered, event.StatusDelivered, event.StatusDead, event.StatusDropped} {

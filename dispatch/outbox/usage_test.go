@@ -166,7 +166,7 @@ func (m *meter) check(s *Store, first time.Time) {
 // A clock that was ahead neither removes usage nor moves it.
 func TestUsage_days(t *testing.T) {
 	t.Parallel()
-	d := keeping(t, Options{}, MaxDeadLetters)
+	d := keeping(t, Options{})
 	post := func(day int) {
 		d.accept(testEpoch.AddDate(0, 0, day), given(fmt.Sprint(day)), 0, time.Hour, fmt.Sprint(day))
 	}
