@@ -50,7 +50,7 @@ func (r Recovery) Total() int { return r.Failed + r.Waiting + r.NeverSent }
 type Skipped struct { //nolint:recvcheck // templates call its other methods on values
 	Retention int `json:"retention,omitempty"` // older than the account's payload retention
 	Erased    int `json:"erased,omitempty"`    // removed by an erasure
-	NotKept   int `json:"notKept,omitempty"`   // such as a dead letter that a limit has removed
+	NotKept   int `json:"notKept,omitempty"`   // such as a dead letter that has expired
 	Deleted   int `json:"deleted,omitempty"`   // its profile or subscriptions were deleted or replaced
 	Filtered  int `json:"filtered,omitempty"`  // its filter fails, or had failed and is false now
 }
