@@ -63,7 +63,7 @@ type answer struct {
 // they leave undone is no failure: see ending for when it sends again.
 func (s *Sender) exchange(ctx context.Context, via route, o *outgoing) (answer, *failure) {
 	receiver := o.url.origin
-	began, untaken, refused, lost := time.Now(), 0, 0, false
+	began, untaken, refused, lost, madeWay := time.Now(), 0, 0, false, false
 	for first := true; ; first = false {
 		h := s.quirks.get(receiver)
 		// The first repetition may find a kept connection; what fails again goes over
@@ -72,7 +72,7 @@ func (s *Sender) exchange(ctx context.Context, via route, o *outgoing) (answer, 
 		from.key.origin, from.key.http1 = receiver, h.http1
 		w := s.watches.Get()
 		w.start(ctx, o.gap, o.ends)
-		a, f, end := s.roundTrip(w, from, o, o.alone || h.single || lost || untaken > 1)
+		a, f, end := s.roundTrip(w, from, o, o.alone || h.single || lost || untaken > 1, madeWay)
 		a.over = w.stop() && a.over && first
 		a.timing, a.unasked = w.timing(), w.unasked()
 		verdict := egress.OfDestination
@@ -102,6 +102,11 @@ func (s *Sender) exchange(ctx context.Context, via route, o *outgoing) (answer, 
 			if !judged && (from.proxied.Load() || w.proxied()) && s.dialer.proxyFailed(cmp.Or(f, a.broken), began, a.timing == nil) {
 				return answer{}, errProxyDown
 			}
+			repeatable := a.timing == nil || end == endUntaken || end == endDropped && !lost && !o.alone
+			if f != nil && repeatable && !madeWay && turnedAway(f, r) && s.pool.MakeWay(ctx, from.request()) {
+				madeWay = true
+				continue
+			}
 			if f != nil || a.status >= http.StatusMultipleChoices {
 				s.pool.Doubt(from.key, from.owner)
 			}
@@ -114,11 +119,11 @@ func (s *Sender) exchange(ctx context.Context, via route, o *outgoing) (answer, 
 	}
 }
 
-// roundTrip sends o once; alone: over a connection of its own.
-func (s *Sender) roundTrip(w *watch, from *source, o *outgoing, alone bool) (answer, *failure, ending) {
-	conn, reused, err := s.pool.Get(w.ctx, connpool.Request[transportKey, user]{
-		Key: from.key, Owner: from.owner, User: from.user, Source: from, Alone: alone, LookUp: o.lookUp, Fresh: o.fresh, Retry: o.retry,
-	})
+// roundTrip sends o once; alone: over a connection of its own; entitled: over one that another has made way for.
+func (s *Sender) roundTrip(w *watch, from *source, o *outgoing, alone, entitled bool) (answer, *failure, ending) {
+	wish := from.request()
+	wish.Alone, wish.Entitled, wish.LookUp, wish.Fresh, wish.Retry = alone, entitled, o.lookUp, o.fresh, o.retry
+	conn, reused, err := s.pool.Get(w.ctx, wish)
 	if err != nil {
 		return answer{}, w.describe(err), endFinal
 	}
@@ -146,7 +151,7 @@ func (s *Sender) roundTrip(w *watch, from *source, o *outgoing, alone bool) (ans
 	resp, err := conn.RoundTrip(req)
 	if err != nil {
 		f, end := w.describe(err), w.ending(err)
-		if end == endFinal && f.where != ErrorCut {
+		if (end == endFinal || end == endDropped) && f.where != ErrorCut {
 			outcome = connpool.Failed
 		}
 		return answer{}, f, end

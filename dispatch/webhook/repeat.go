@@ -4,6 +4,8 @@ import (
 	"errors"
 	"net/http"
 	"strings"
+
+	"example.com/belfry/dispatch/webhook/internal/egress"
 )
 
 // maxUntaken is how often a request goes out again that receivers refuse
@@ -23,6 +25,9 @@ const (
 	endLost
 	endGarbled // endLost: what came belongs to the answer before
 	endHTTP1   // the receiver wants it over HTTP/1.1
+	// endDropped: a new connection ended before an answer began. The receiver may have had
+	// no room for it, or have read the request.
+	endDropped
 )
 
 // What net/http says when an HTTP/2 receiver refuses a request. It has no types
@@ -52,7 +57,8 @@ const (
 // ending judges an error of the transport.
 //
 // INV webhook-safe-repeat: a request goes out again where the receiver cannot have
-// processed it, and once where a kept connection ended before an answer began.
+// processed it, and once where a connection ended before an answer began: a kept one, or a
+// new one for which another has then made way.
 func (w *watch) ending(err error) ending {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -63,6 +69,8 @@ func (w *watch) ending(err error) ending {
 		return w.endingHTTP2(err)
 	case w.conn.ignored.Load():
 		return endUntaken
+	case !w.reused && !w.answered:
+		return endDropped
 	case !w.reused:
 		return endFinal
 	case w.answered && w.early:
@@ -90,12 +98,20 @@ func (w *watch) endingHTTP2(err error) ending {
 		return endHTTP1
 	case isReset && reset.Code == codeRefusedStream, strings.Contains(text, textGoAway), strings.Contains(text, textUnusable):
 		return endUntaken
-	case w.answered || !w.reused || isReset:
+	case w.answered || isReset:
 		return endFinal
+	case !w.reused:
+		return endDropped
 	case w.body.Size() > 0 && !w.taken.Load():
 		return endUntaken
 	}
 	return endLost
+}
+
+// turnedAway reports whether f, the failure of a request, is what a server without room for another
+// connection causes. r is the proxy's refusal, or nil; some proxies do not tell refused from unreachable.
+func turnedAway(f *failure, r *egress.RefusalError) bool {
+	return f == errRefusedUnread || f.hint == hintRefused || f.hint == hintClosed || r != nil && r.Kind == egress.Unreachable
 }
 
 // answerEnding judges an answer. On a kept connection it may be one to the request

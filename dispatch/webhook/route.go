@@ -86,6 +86,11 @@ type source struct {
 	conn    atomic.Pointer[meteredConn]
 }
 
+// request asks the pool for a connection from s.
+func (s *source) request() connpool.Request[transportKey, user] {
+	return connpool.Request[transportKey, user]{Key: s.key, Owner: s.owner, Server: s.key.origin, User: s.user, Source: s}
+}
+
 // Dial implements connpool.Source.
 func (s *source) Dial(ctx context.Context, sessions tls.ClientSessionCache, wanted func() bool) (connpool.Dialed, error) {
 	if s.to.Scheme != "https" {

@@ -25,6 +25,7 @@ type Conn[K comparable, U any] struct {
 	conn    attachedConn
 	quiet   func() bool // Dialed.Quiet; nil: the connection is never parked
 	host    *host[K, U]
+	server  *server[K, U]
 	addr    netip.Addr
 	yield   func(idle bool) bool // Dialed.Yield
 	number  int                  // the sequence number of its dial within the host
@@ -128,6 +129,9 @@ func (c *Conn[K, U]) Done(keep time.Duration, o Outcome) {
 		case !open:
 			c.until = time.Time{}
 		}
+		if c.requests == 0 && c.answered.Load() && c.server.claimed(c) {
+			c.until = time.Time{}
+		}
 		c.recordOutcome(o)
 		c.offer(min(keep, IdleTimeout))
 	})
@@ -227,6 +231,7 @@ func (c *Conn[K, U]) discard() {
 		c.forget()
 		go c.close()
 	}
+	c.server.leave(c) // if it ended during a request, forget has not
 }
 
 // forget stops counting it.
@@ -238,6 +243,9 @@ func (c *Conn[K, U]) forget() {
 	delete(c.host.pool.untried, c)
 	c.wake()
 	c.withdraw()
+	if c.requests == 0 {
+		c.server.leave(c)
+	}
 	c.host.open--
 	if c.host.pool.open--; c.host.pool.open == 0 {
 		c.host.pool.h1Clients.closeSpares()

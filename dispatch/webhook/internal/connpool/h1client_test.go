@@ -16,8 +16,8 @@ import (
 	"time"
 )
 
-// server is a host in memory that responds with its name.
-type server struct {
+// namedServer is a host in memory that responds with its name.
+type namedServer struct {
 	name   string
 	takes  time.Duration
 	extra  string // follows each response
@@ -25,11 +25,11 @@ type server struct {
 	dials  atomic.Int32
 }
 
-func (s *server) Resolve(context.Context) []netip.Addr { return nil }
+func (s *namedServer) Resolve(context.Context) []netip.Addr { return nil }
 
-func (s *server) SilentSince() time.Time { return time.Time{} }
+func (s *namedServer) SilentSince() time.Time { return time.Time{} }
 
-func (s *server) Dial(context.Context, tls.ClientSessionCache, func() bool) (Dialed, error) {
+func (s *namedServer) Dial(context.Context, tls.ClientSessionCache, func() bool) (Dialed, error) {
 	s.dials.Add(1)
 	near, far := net.Pipe()
 	go func() {
@@ -59,7 +59,7 @@ func newPool(t *testing.T) *testPool {
 }
 
 // visit sends a request, and returns the h1Client that sent it.
-func (s *server) visit(t *testing.T, p *testPool) *h1Client {
+func (s *namedServer) visit(t *testing.T, p *testPool) *h1Client {
 	t.Helper()
 	c, _, err := p.Get(t.Context(), Request[string, int]{Key: s.name, Source: s})
 	if err != nil {
@@ -91,9 +91,9 @@ func TestH1Client_moves(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		p := newPool(t)
-		a, b := &server{name: "a"}, &server{name: "b"}
+		a, b := &namedServer{name: "a"}, &namedServer{name: "b"}
 		only := a.visit(t, p)
-		for _, s := range []*server{b, a, b, a, a} {
+		for _, s := range []*namedServer{b, a, b, a, a} {
 			time.Sleep(busyIdle)
 			if s.visit(t, p) != only || s.dials.Load() != 1 || spares(p) != 1 {
 				t.Errorf("%s: another h1Client, %d dials or %d spares", s.name, s.dials.Load(), spares(p))
@@ -111,7 +111,7 @@ func TestH1Client_carriesNothing(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		p := newPool(t)
-		liar, other := &server{name: "liar", extra: response("forged")}, &server{name: "other"}
+		liar, other := &namedServer{name: "liar", extra: response("forged")}, &namedServer{name: "other"}
 		for range 20 {
 			time.Sleep(busyIdle)
 			if liar.visit(t, p) == other.visit(t, p) {
@@ -129,7 +129,7 @@ func TestH1Client_closedWhileParked(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		p := newPool(t)
-		gone, stays := &server{name: "gone"}, &server{name: "stays"}
+		gone, stays := &namedServer{name: "gone"}, &namedServer{name: "stays"}
 		stays.visit(t, p)
 		gone.visit(t, p)
 		gone.hungUp.Store(true)
@@ -153,7 +153,7 @@ func TestH1Client_closedTwice(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		p := newPool(t)
-		c, _, err := p.Get(t.Context(), Request[string, int]{Source: &server{}})
+		c, _, err := p.Get(t.Context(), Request[string, int]{Source: &namedServer{}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -171,7 +171,7 @@ func TestH1Client_sparesBounded(t *testing.T) {
 	for _, n := range []int{maxSpareClients, maxSpareClients + 1} {
 		synctest.Test(t, func(t *testing.T) {
 			p := newPool(t)
-			s := &server{name: "slow", takes: time.Second}
+			s := &namedServer{name: "slow", takes: time.Second}
 			var all sync.WaitGroup
 			for range n {
 				all.Go(func() { s.visit(t, p) })

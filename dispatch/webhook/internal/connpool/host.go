@@ -24,6 +24,7 @@ type host[K comparable, U any] struct {
 	streams int           // requests at a time that its last connection took, if that spoke HTTP/2
 	waiters []*waiter[K, U]
 	dials   int // for any of the waiters
+	delayed int // those of them that are in awaitTurn
 	dialing context.Context
 	hangUp  context.CancelFunc // ends dialing
 
@@ -52,10 +53,12 @@ func (s *session) Put(_ string, state *tls.ClientSessionState) { s.Store(state) 
 // waiter is a request that takes the first connection to become free, or the error of its own dial.
 type waiter[K comparable, U any] struct {
 	host         *host[K, U]
+	server       string
 	source       Source
 	granted      chan grant[K, U]
 	alone        bool // it takes no other connection than its own
-	trial, asked bool // as in Conn; other requests may use the new connection too
+	once         bool // no other request uses that
+	trial, asked bool // as in Conn
 	dialed       bool
 	served       bool
 }
@@ -142,15 +145,28 @@ func (h *host[K, U]) dial(ctx context.Context, w *waiter[K, U]) {
 	h.dialed++
 	c, wanted := &Conn[K, U]{host: h, number: h.dialed, lookups: h.lookups, trial: w.trial, asked: w.asked}, true
 	p.untried[c] = w.source
+	p.server(w.server).join(c)
+	// The pause covers the dials that take the place of one that was turned away when the hold ended.
+	held := !w.alone && time.Since(c.server.held) < MakeWayPause
+	if held {
+		h.delayed++
+	}
+	isWanted := func() bool {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		wanted = !w.served || !w.alone && !h.supplied(h.dials-1)
+		return wanted
+	}
 	go func() {
-		d, err := w.source.Dial(ctx, &h.session, func() bool {
-			p.mu.Lock()
-			defer p.mu.Unlock()
-			wanted = !w.served || !w.alone && !h.supplied(h.dials-1)
-			return wanted
-		})
+		if held {
+			c.awaitTurn(ctx)
+		}
+		d, err := Dialed{}, ErrUnwanted
+		if !held || isWanted() {
+			d, err = w.source.Dial(ctx, &h.session, isWanted)
+		}
 		if err == nil {
-			err = c.start(ctx, d, w.alone && !w.trial)
+			err = c.start(ctx, d, w.once)
 		}
 		p.mu.Lock()
 		defer p.mu.Unlock()

@@ -12,6 +12,11 @@ type place[K comparable] struct {
 	common bool // the host serves all owners, over HTTP/2 only
 }
 
+// serves reports whether the requests of other may use the connections of this place.
+func (at place[K]) serves(other place[K]) bool {
+	return at == other || at.common && at.key == other.key
+}
+
 // find returns the host at a place, or nil.
 func (p *Pool[K, U]) find(at place[K]) *host[K, U] {
 	if h := p.active[at]; h != nil {

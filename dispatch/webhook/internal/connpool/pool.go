@@ -83,10 +83,13 @@ type Dialed struct {
 type Request[K comparable, U any] struct {
 	Key    K
 	Owner  string
-	User   U // for Drop
+	Server string // the same for all keys whose connections count against one server's limit
+	User   U      // for Drop
 	Source Source
 	Alone  bool // it gets a new connection, which nobody else uses
-	LookUp bool // look the name up before that is due
+	// Entitled is set after MakeWay. It gets a new connection at once, which then stays in the pool.
+	Entitled bool
+	LookUp   bool // look the name up before that is due
 	// Fresh asks for a new connection, which then stays in the pool. Retry does so only if the host has
 	// failed repeatedly. Both are rate-limited for each host; see FreshSpacing.
 	Fresh, Retry bool
@@ -103,9 +106,10 @@ type Pool[K comparable, U any] struct {
 	mu       sync.Mutex
 	active   map[place[K]]*host[K, U] // those with a connection, a dial or a request that waits
 	resting  cache.LRU[place[K], *host[K, U]]
-	idle     list.List              // of *Conn, the oldest first
-	untried  map[*Conn[K, U]]Source // dials, and connections that have not been without a request yet
-	open     int                    // connections and dials
+	idle     list.List                // of *Conn, the oldest first
+	untried  map[*Conn[K, U]]Source   // dials, and connections that have not been without a request yet
+	servers  map[string]*server[K, U] // those with a connection, a dial or a claim
+	open     int                      // connections and dials
 	evicted  uint64
 	sweeping bool // a sweep is scheduled
 	closed   bool
@@ -121,7 +125,7 @@ func New[K comparable, U any](o Options) *Pool[K, U] {
 	}
 	return &Pool[K, U]{
 		max: o.MaxConnections, active: map[place[K]]*host[K, U]{}, resting: cache.New[place[K], *host[K, U]](o.MaxResting, nil),
-		untried: map[*Conn[K, U]]Source{},
+		untried: map[*Conn[K, U]]Source{}, servers: map[string]*server[K, U]{},
 		h1Clients: h1Pool{protocol: &http.Transport{
 			// INV webhook-no-redirect-no-proxy: no proxy of the environment; the guard would see the
 			// proxy's address instead of the receiver's. The operator's proxy is the dialer's business.
@@ -171,15 +175,16 @@ func (p *Pool[K, U]) ask(ctx context.Context, r Request[K, U], again bool) (gran
 	if !again {
 		h.user, h.gap, h.used = r.User, now.Sub(h.used), now
 	}
-	trial := !r.Alone && h.renewal.grants(r.Fresh, r.Retry, now)
+	own := r.Alone || r.Entitled
+	trial := !own && h.renewal.grants(r.Fresh, r.Retry, now)
 	if trial {
 		h.replace(now, false)
-	} else if !r.Alone {
+	} else if !own {
 		if c := h.pick(now); c != nil {
 			return c.grant(), nil
 		}
 	}
-	w := &waiter[K, U]{host: h, source: r.Source, granted: make(chan grant[K, U], 1), alone: r.Alone || trial, trial: trial, asked: r.Fresh}
+	w := &waiter[K, U]{host: h, server: r.Server, source: r.Source, granted: make(chan grant[K, U], 1), alone: own || trial, once: r.Alone, trial: trial, asked: r.Fresh}
 	if w.alone {
 		h.dial(ctx, w)
 	} else {
@@ -258,7 +263,7 @@ func (p *Pool[K, U]) expire(now time.Time) (due []*Conn[K, U]) {
 			c.checked, due = now, append(due, c)
 		}
 	}
-	p.makeWay(now)
+	p.makeWayForIgnored(now)
 	p.sweeping = false
 	p.sweepLater()
 	return due
@@ -325,6 +330,7 @@ func (p *Pool[K, U]) Close() {
 type Stats struct {
 	Open    int    // connections and dials
 	Hosts   int    // that are remembered
+	Servers int    // that are in use
 	Evicted uint64 // idle connections that were closed because of MaxConnections
 }
 
@@ -332,5 +338,5 @@ type Stats struct {
 func (p *Pool[K, U]) Stats() Stats {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return Stats{p.open, len(p.active) + p.resting.Len(), p.evicted}
+	return Stats{p.open, len(p.active) + p.resting.Len(), len(p.servers), p.evicted}
 }
