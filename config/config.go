@@ -9,6 +9,7 @@ package config
 //go:generate go run ../cmd/internal/gendocs ../docs/reference/configuration.md
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"path/filepath"
@@ -21,9 +22,10 @@ import (
 // defaults in it; the zero value is not valid.
 //
 // Tags: flag is the name from which all others are made; default is parsed as
-// if it had been typed; enum, min and max bound the value; secret fields have
-// no flag, unless the tag says so, and are never printed; reload says what becomes of a change while a node runs;
-// shared fields must be the same on every node. The first field of a section carries its title.
+// if it had been typed; fixed marks a limit that may be Auto, and is its value in Default; enum, min and max
+// bound the value; secret fields have no flag, unless the tag says so, and are never printed; reload says what
+// becomes of a change while a node runs; shared fields must be the same on every node. The first field of a section
+// carries its title.
 type Config struct {
 	NodeID    string       `section:"Node" flag:"node-id" arg:"ID" help:"Name of this node. It must be unique in the cluster and never change. 1 to 64 characters of A-Z a-z 0-9 - _ ."`
 	DataDir   string       `flag:"data-dir" arg:"DIR" help:"Directory for everything the node stores. It is created if it does not exist."`
@@ -88,12 +90,12 @@ type Config struct {
 	EventIDBytes      Bytes         `flag:"event-id-bytes" shared:"true" default:"5GiB" min:"64MiB" max:"1TiB" help:"Disk space for remembered eventIds: 50 bytes each, plus 2 bytes of memory. When it is full, the oldest are forgotten before --idempotency-window has passed. The leader's value applies."`
 	AccountEventRate  int           `flag:"account-event-rate" default:"20000" min:"1" max:"10000000" help:"Maximum number of events per second that this node accepts from one account. Requests above the limit return 429."`
 	KeyRequestRate    int           `flag:"key-request-rate" default:"100000" min:"1" max:"10000000" help:"Maximum number of requests per second, of all kinds, that this node accepts from one API key or user. Requests above the limit return 429."`
-	MaxAccountBacklog int           `flag:"max-account-backlog" shared:"true" default:"2000000" min:"1" max:"100000000" help:"Maximum number of pending deliveries of one account. When it is reached, events for destinations that already have their equal share are rejected with 429."`
-	MaxBacklog        int           `flag:"max-backlog" shared:"true" default:"4000000" min:"1" max:"100000000" help:"Maximum number of pending deliveries of all accounts. Each uses about 70 bytes of memory on every node, or 150 with an orderingKey or after a first attempt. When it is reached, events of accounts that already have their share are rejected with 429; other accounts may exceed the limit by 50%."`
+	MaxAccountBacklog int           `flag:"max-account-backlog" shared:"true" default:"auto" fixed:"2000000" min:"1" max:"100000000" help:"Maximum number of pending deliveries of one account. When it is reached, events for destinations that already have their equal share are rejected with 429. auto: as --max-backlog."`
+	MaxBacklog        int           `flag:"max-backlog" shared:"true" default:"auto" fixed:"4000000" min:"1" max:"100000000" help:"Maximum number of pending deliveries of all accounts. Each uses 70 to 260 bytes of memory on every node. When it is reached, events of accounts that already have their share are rejected with 429; other accounts may exceed the limit by 50%. auto: by memory and disk, 1100000 with 1GiB of memory."`
 	MinFreeDisk       Bytes         `flag:"min-free-disk" default:"512MiB" min:"0B" max:"1TiB" help:"Minimum free space in the file system of --data-dir. Below it, this node rejects events with 503; configuration changes are still accepted."`
 	DeadLetterAge     time.Duration `flag:"dead-letter-age" shared:"true" default:"336h" min:"1m" max:"8760h" help:"How long dead letters are kept. The leader's values of this and the next two apply."`
-	DeadLetterBytes   Bytes         `flag:"dead-letter-bytes" shared:"true" default:"1GiB" min:"1MiB" max:"1TiB" help:"Maximum space for dead letters with their events. When it is full, the account that uses the most loses its oldest dead letter."`
-	MaxDeadLetters    int           `flag:"max-dead-letters" shared:"true" default:"100000" min:"1" max:"10000000" help:"Maximum number of dead letters. When there are more, the account that has the most loses its oldest one."`
+	DeadLetterBytes   Bytes         `flag:"dead-letter-bytes" shared:"true" default:"auto" fixed:"1GiB" min:"1MiB" max:"1TiB" help:"Maximum space for dead letters with their events. It deletes none: when it is full, events of accounts above their share are rejected with 429. auto: an eighth of the disk, from 1GiB to 32GiB."`
+	MaxDeadLetters    int           `flag:"max-dead-letters" shared:"true" default:"auto" fixed:"100000" min:"1" max:"100000000" help:"Maximum number of dead letters. It deletes none: when it is reached, events of accounts above their share are rejected with 429. auto: as many as fit into a sixteenth of the memory, at least 100000."`
 	DeliverySlots     int           `section:"Delivery" flag:"delivery-slots" default:"0" min:"0" max:"65536" help:"Maximum number of concurrent webhook requests on this node. With 0, memory and the open file limit decide, up to 12288."`
 	MemoryBudget      Bytes         `flag:"memory-budget" default:"32MiB" min:"1MiB" max:"64GiB" help:"Memory for the events of pending deliveries. The rest stays on disk."`
 	EgressAllow       []string      `flag:"egress-allow" shared:"true" arg:"CIDR" help:"Private or special-purpose network that webhooks may use, also with plain HTTP. Can be repeated. The node's own addresses are always blocked."`
@@ -103,8 +105,8 @@ type Config struct {
 	HMACHeader        string        `flag:"hmac-header" shared:"true" arg:"NAME" help:"Header of the HMAC signature, for authentication settings that do not set their own. Without it, both X-Ib-Hmac-Signature and X-Hub-Signature are sent."`
 	HMACEncoding      string        `flag:"hmac-encoding" shared:"true" default:"hex" enum:"hex,base64" help:"Encoding of the HMAC signature, for authentication settings that do not set their own."`
 	AttemptLogAge     time.Duration `flag:"attempt-log-age" shared:"true" default:"168h" min:"1m" max:"8760h" help:"How long events and their delivery attempts are kept."`
-	AttemptLogBytes   Bytes         `flag:"attempt-log-bytes" shared:"true" default:"1GiB" min:"1MiB" max:"1TiB" help:"Maximum disk space for the history of attempts on a node, with its copies from other nodes. When it is full, accounts that use more than their equal share lose their oldest attempts."`
-	UnmatchedBytes    Bytes         `flag:"unmatched-bytes" shared:"true" default:"256MiB" min:"0B" max:"1TiB" help:"Maximum disk space for events that matched no subscription, which are kept for a day. When it is full, accounts that use more than their equal share lose their oldest ones. 0 keeps none."`
+	AttemptLogBytes   Bytes         `flag:"attempt-log-bytes" shared:"true" default:"auto" fixed:"1GiB" min:"1MiB" max:"1TiB" help:"Maximum disk space for the history of attempts on a node, with its copies from other nodes. When it is full, accounts that use more than their equal share lose their oldest attempts. auto: a quarter of the disk, from 1GiB to 64GiB."`
+	UnmatchedBytes    Bytes         `flag:"unmatched-bytes" shared:"true" default:"auto" fixed:"256MiB" min:"0B" max:"1TiB" help:"Maximum disk space for events that matched no subscription, which are kept for a day. When it is full, accounts that use more than their equal share lose their oldest ones. 0 keeps none. auto: a sixteenth of the disk, from 256MiB to 16GiB."`
 
 	BackupTo       string        `section:"Scheduled backups" flag:"backup-to" shared:"true" arg:"DIR|URL" help:"Turns on scheduled backups: s3://BUCKET/PREFIX or a directory, such as /var/backups/belfry. Needs a --master-key-file outside the data directory. One node takes and verifies each backup. Credentials, region and endpoint come from the AWS variables, files or role. Empty: off."`
 	BackupInterval time.Duration `flag:"backup-interval" shared:"true" default:"24h" min:"1s" max:"720h" help:"Time between scheduled backups. The first is taken at once, the others at multiples of this time in UTC."`
@@ -126,16 +128,25 @@ type Config struct {
 	LogLevel      string        `flag:"log-level" reload:"taken" default:"info" enum:"trace,debug,info,warn,error" help:"Minimum severity of logged messages."`
 	LogFormat     string        `flag:"log-format" default:"auto" enum:"auto,text,json" help:"Format of the log on standard error. auto: text on a terminal, otherwise JSON."`
 	LogAudit      bool          `flag:"log-audit" shared:"true" help:"Also write every audit record to the log, for a collector. Needs --log-level info or lower."`
+
+	// Fitted is no setting. It has the flags of the limits whose values Fit has chosen.
+	Fitted []string
 }
 
-// Default returns a configuration in which every field has its default.
-func Default() Config {
+// Default returns a configuration in which every field has its default, but no limit is Auto. A node that is made
+// of it, as in a test, is the same on every machine.
+func Default() Config { return fill(func(f *field) string { return cmp.Or(f.fixed, f.def) }) }
+
+// unset returns the configuration of a node to which no setting is given.
+func unset() Config { return fill(func(f *field) string { return f.def }) }
+
+func fill(text func(*field) string) Config {
 	var c Config
 	for _, f := range table {
-		if f.def == "" {
+		if text(f) == "" {
 			continue
 		}
-		if err := f.set(&c, f.def); err != nil {
+		if err := f.set(&c, text(f)); err != nil {
 			panic("config: default of --" + f.flag + ": " + err.Error()) // a fault of the struct above; the tests reach it
 		}
 	}

@@ -60,7 +60,7 @@ func TestTable_namesAreUniqueAndDocumented(t *testing.T) {
 			t.Errorf("--%s has no section", f.flag)
 		}
 	}
-	if len(table) != reflect.TypeFor[Config]().NumField() {
+	if len(table) != reflect.TypeFor[Config]().NumField()-1 { // all but Fitted
 		t.Errorf("%d rows for %d fields", len(table), reflect.TypeFor[Config]().NumField())
 	}
 }
@@ -125,11 +125,11 @@ func TestLoad_everyFieldFromEverySource(t *testing.T) {
 		}
 		t.Run(f.flag, func(t *testing.T) {
 			t.Parallel()
-			want := Default()
+			want := unset()
 			if err := f.set(&want, sample(f)); err != nil {
 				t.Fatal(err)
 			}
-			if cmp.Equal(want, Default(), cmpSecret) {
+			if cmp.Equal(want, unset(), cmpSecret) {
 				t.Fatal("the sample is the default")
 			}
 			if want.Dev {
@@ -290,7 +290,7 @@ func TestLoad_limits(t *testing.T) {
 	if _, err := load(t, []string{"--config", t.TempDir() + "/none.yaml"}, nil); err == nil || !strings.Contains(err.Error(), "no such file") {
 		t.Errorf("a missing file: %v", err)
 	}
-	if got, err := load(t, []string{"--config", writeFile(t, 0o600, "# nothing\n")}, nil); err != nil || !cmp.Equal(got.Config, Default(), cmpSecret) {
+	if got, err := load(t, []string{"--config", writeFile(t, 0o600, "# nothing\n")}, nil); err != nil || !cmp.Equal(got.Config, unset(), cmpSecret) {
 		t.Errorf("an empty file: %v", err)
 	}
 }

@@ -66,6 +66,7 @@ type field struct {
 	arg     string
 	help    string
 	def     string
+	fixed   string // empty: it cannot be Auto
 	enum    []string
 	min     string
 	max     string
@@ -90,10 +91,13 @@ func buildTable(t reflect.Type) []*field {
 	section := ""
 	for i := range t.NumField() {
 		sf := t.Field(i)
+		if sf.Tag == "" {
+			continue
+		}
 		section = cmp.Or(sf.Tag.Get("section"), section)
 		f := &field{
 			index: i, section: section, flag: sf.Tag.Get("flag"), arg: sf.Tag.Get("arg"), help: sf.Tag.Get("help"),
-			def: sf.Tag.Get("default"), min: sf.Tag.Get("min"), max: sf.Tag.Get("max"), shared: sf.Tag.Get("shared") != "",
+			def: sf.Tag.Get("default"), fixed: sf.Tag.Get("fixed"), min: sf.Tag.Get("min"), max: sf.Tag.Get("max"), shared: sf.Tag.Get("shared") != "",
 			secret: sf.Tag.Get("secret") != "", hidden: sf.Tag.Get("secret") == "true", reload: sf.Tag.Get("reload"), typ: sf.Type,
 		}
 		if e := sf.Tag.Get("enum"); e != "" {
@@ -158,6 +162,10 @@ func (f *field) set(c *Config, text string) error {
 		return f.setScalar(f.value(c), unwrapPath(text))
 	}
 	text = unwrap(text)
+	if f.fixed != "" && text == autoText {
+		f.value(c).SetInt(Auto)
+		return nil
+	}
 	if !f.list() {
 		return f.setScalar(f.value(c), text)
 	}
@@ -246,6 +254,9 @@ func (f *field) setScalar(v reflect.Value, text string) error {
 // come out redacted.
 func (f *field) entries(c *Config) []string {
 	v := f.value(c)
+	if f.auto(c) {
+		return []string{autoText}
+	}
 	if !f.list() {
 		return []string{scalarText(v)}
 	}
@@ -288,7 +299,7 @@ func (f *field) inRange(c *Config) error {
 	if f.enum != nil && !slices.Contains(f.enum, v.String()) {
 		return fmt.Errorf("must be one of %s", strings.Join(f.enum, ", "))
 	}
-	if f.min == "" {
+	if f.min == "" || f.auto(c) {
 		return nil
 	}
 	lo, hi := reflect.New(f.typ).Elem(), reflect.New(f.typ).Elem()

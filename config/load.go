@@ -66,7 +66,7 @@ const ListAnnotation = "belfry-list"
 // Bind registers a flag for every field that may have one, and --config.
 // Parse the flags before Load.
 func Bind(fs *pflag.FlagSet) *Loader {
-	l := &Loader{flags: fs, typed: Default()}
+	l := &Loader{flags: fs, typed: unset()}
 	fs.StringVar(&l.file, fileFlag, "", "YAML `FILE` with the same settings; unknown keys are rejected ["+fileEnv+"]")
 	for _, f := range table {
 		if f.hidden {
@@ -125,7 +125,7 @@ func (l *Loader) File(environ []string) string {
 // form of os.Environ. It does not call Validate. Errors name the field and,
 // for the file, the line.
 func (l *Loader) Load(environ []string) (Loaded, error) {
-	out := Loaded{Config: Default(), sources: map[string]Source{}}
+	out := Loaded{Config: unset(), sources: map[string]Source{}}
 	env := lookup(environ)
 	if path := l.File(environ); path != "" {
 		if err := out.readFile(path); err != nil {

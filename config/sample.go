@@ -19,7 +19,7 @@ func WriteSample(w io.Writer, dataDir string) error {
 # Check this file with "belfry config check --config FILE".
 `)
 	section := ""
-	c := Default()
+	c := unset()
 	c.DataDir = dataDir
 	for _, f := range table {
 		if f.section != section {

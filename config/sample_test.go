@@ -39,7 +39,7 @@ func TestWriteSample(t *testing.T) {
 	if err := WriteSample(&b, "/var/lib/belfry"); err != nil {
 		t.Fatal(err)
 	}
-	want := Default()
+	want := unset()
 	want.DataDir = "/var/lib/belfry"
 	secrets := cmp.Options{cmpopts.EquateEmpty(), cmp.Comparer(func(a, b model.Secret) bool { return a.Reveal() == b.Reveal() })}
 	if diff := cmp.Diff(want, loadText(t, b.Bytes()), secrets); diff != "" {

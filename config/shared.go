@@ -4,12 +4,14 @@ import (
 	"net/netip"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 )
 
 // SharedSetting is a setting that must be the same on every node. It is never a secret.
 type SharedSetting struct {
-	// Flag is the name of the setting's flag, without dashes in front.
+	// Flag is the name of the setting's flag, without dashes in front. With "=auto" after it, Value says whether
+	// that limit is left to the machine.
 	Flag string
 	// Value is the value in a canonical spelling. A list is sorted and joined with commas.
 	Value string
@@ -24,6 +26,15 @@ func (c Config) Shared() []SharedSetting {
 	for _, f := range table {
 		if !f.shared {
 			continue
+		}
+		// A limit that fits the machine has no value to compare, neither with a larger machine's nor with the
+		// default of the previous release. Nodes only have to agree that it is not set.
+		if f.fixed != "" {
+			auto := f.auto(&c) || slices.Contains(c.Fitted, f.flag)
+			settings = append(settings, SharedSetting{Flag: f.flag + "=" + autoText, Value: strconv.FormatBool(auto)})
+			if auto {
+				continue
+			}
 		}
 		entries := f.entries(&c)
 		for i, e := range entries {

@@ -21,7 +21,7 @@ func TestConfig_Shared(t *testing.T) {
 	}{
 		{"--node-id n1 --memory-budget 1GiB --log-level debug", "--node-id n2", true},
 		{"--egress-allow 10.0.0.0/8,FD00::/8", "--egress-allow fd00::/8 --egress-allow 10.1.2.3/8,10.0.0.0/8", true},
-		{"--attempt-log-age 7d --attempt-log-bytes 1024MiB", "", true},
+		{"--attempt-log-age 7d --attempt-log-bytes 1024MiB", "--attempt-log-bytes 1GiB", true},
 		{"--backup-to s3://backups/belfry/", "--backup-to s3://backups/belfry", true},
 		{"--history-archive /mnt/archive/", "--history-archive /mnt/archive", true},
 		{"--egress-proxy http://n1:first@Proxy:3128/", "--egress-proxy http://n2:second@proxy:3128", true},

@@ -1,11 +1,13 @@
-// Package capacity chooses delivery limits that fit the machine. [Choose] scales requests in
+// Package capacity chooses limits that fit the machine. [Choose] scales requests in
 // flight, open connections and cached destination state with the memory and the file descriptor
-// limit. [Watch] reports which of them a node has reached.
+// limit. [Watch] reports which of them a node has reached. [StorageFor] scales the history, the dead
+// letters and the backlog with the memory and the disk.
 //
 // Delivery gets half of the memory that remains after the node itself and --memory-budget. The
-// other half is for garbage, the backlog, the bodies of API requests and the page cache. A
-// quarter of the descriptors is left for files, peers and API clients. These are upper bounds:
-// nothing is allocated before it is used.
+// backlog with its reserve gets the other half, and dead letters a sixteenth. A quarter of the
+// descriptors is left for files, peers and API clients. These are upper bounds, each for its worst
+// case: nothing is allocated before it is used, and garbage, the bodies of API requests and the
+// page cache have what is not.
 package capacity
 
 import (
@@ -142,8 +144,11 @@ func measure(system, cgroup, high memlimit.Provider) machine {
 	return m
 }
 
+// spareMemory is what remains after the node itself and --memory-budget.
+func spareMemory(memory, outboxBytes int64) int64 { return max(0, memory-nodeBytes-outboxBytes) }
+
 func (m machine) sizes(slots int, outboxBytes int64) Sizes {
-	budget := max(0, m.memory-nodeBytes-outboxBytes) / 2
+	budget := spareMemory(m.memory, outboxBytes) / 2
 	// part is how many things of a size fit into the fraction 1/n of the budget.
 	part := func(n, size, least, most int64) int { return int(max(least, min(budget/n/size, most))) }
 	sockets := max(1, m.descriptors/2, m.descriptors-max(ownDescriptors, m.descriptors/4))

@@ -262,6 +262,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 		}
 	}
 	n.sizes = capacity.Choose(n.cfg.DeliverySlots, int64(n.cfg.MemoryBudget), n.log)
+	n.dataDir().FitLimits(ctx, &n.cfg, capacity.Memory())
 	n.dataDir().DropHistoryIfFull()
 	// INV node-read-is-durable: what a node has read at its start survives a power failure.
 	//mutant:read-before-durable
