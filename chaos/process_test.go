@@ -3,6 +3,7 @@
 package chaos
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -53,7 +54,7 @@ func openCluster(tb testing.TB, o process.Options) *cluster {
 			tb.Fatal(err)
 		}
 	}
-	o.Dir, o.Nodes, o.AdminKey = tb.TempDir(), 3, adminKey
+	o.Dir, o.Nodes, o.AdminKey = tb.TempDir(), cmp.Or(o.Nodes, 3), adminKey
 	c, err := process.Open(ctx, o)
 	if err != nil {
 		tb.Fatal(err)

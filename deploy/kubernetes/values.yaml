@@ -44,7 +44,7 @@ peerTls:
   existingSecret: ""
 
 # The size of the volume and the memory limit decide how much history, how many dead letters and
-# how many pending deliveries a node keeps: here about 5 GiB, 700,000 and 1,100,000.
+# how many pending deliveries a node keeps: here about 5 GiB, 600,000 and 1,100,000.
 storage:
   size: 20Gi # when it is raised, Helm prints the commands that enlarge the volumes
   className: "" # default: the cluster's

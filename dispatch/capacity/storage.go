@@ -1,12 +1,12 @@
 package capacity
 
-import "example.com/belfry/dispatch/outbox"
-
 const (
 	// pendingBytes is the most memory that a pending delivery takes: 150 bytes, and 110 for an event id of the client.
 	pendingBytes = 260
 	// deadLetterBytes is the memory of a dead letter.
-	deadLetterBytes = 80
+	deadLetterBytes = 90
+	// maxDeadLetters is the most that --max-dead-letters may be.
+	maxDeadLetters = 100_000_000
 	// pendingDiskBytes is what a pending delivery is assumed to take on disk. Larger ones meet --min-free-disk first.
 	pendingDiskBytes = 1 << 10
 
@@ -44,7 +44,7 @@ func StorageFor(memory, outboxBytes, disk int64) Storage {
 		HistoryBytes:    max(minHistoryBytes, disk/4),
 		UnmatchedBytes:  max(minUnmatchedBytes, disk/16),
 		DeadLetterBytes: max(minDeadBytes, disk/8),
-		DeadLetters:     count(min(left/16/deadLetterBytes, outbox.MaxRetainCount)),
+		DeadLetters:     count(min(left/16/deadLetterBytes, maxDeadLetters)),
 		Backlog:         count(min(backlog, onDisk/8/pendingDiskBytes)),
 	}
 }

@@ -14,12 +14,12 @@ func TestStorageFor(t *testing.T) {
 		want         Storage
 	}{
 		{"less than a node needs", 64 * mib, gib, Storage{gib, 256 * mib, gib, 100_000, 100_000}},
-		{"the chart", gib, 20*gib - 500*mib, Storage{19 * gib / 4, 19 * gib / 16, 19 * gib / 8, 700_000, 1_100_000}},
-		{"a disk of unknown size", gib, 0, Storage{gib, 256 * mib, gib, 700_000, 1_100_000}},
-		{"a small disk", 4 * gib, 8 * gib, Storage{2 * gib, 512 * mib, gib, 3_200_000, 1_000_000}},
-		{"4 GiB", 4 * gib, 100 * gib, Storage{25 * gib, 25 * gib / 4, 25 * gib / 2, 3_200_000, 5_200_000}},
-		{"the largest disk", 4 * gib, maxDisk, Storage{64 * gib, 16 * gib, 32 * gib, 3_200_000, 5_200_000}},
-		{"the largest machine", 1024 * gib, maxDisk + gib, Storage{64 * gib, 16 * gib, 32 * gib, outbox.MaxRetainCount, 33_500_000}},
+		{"the chart", gib, 20*gib - 500*mib, Storage{19 * gib / 4, 19 * gib / 16, 19 * gib / 8, 600_000, 1_100_000}},
+		{"a disk of unknown size", gib, 0, Storage{gib, 256 * mib, gib, 600_000, 1_100_000}},
+		{"a small disk", 4 * gib, 8 * gib, Storage{2 * gib, 512 * mib, gib, 2_800_000, 1_000_000}},
+		{"4 GiB", 4 * gib, 100 * gib, Storage{25 * gib, 25 * gib / 4, 25 * gib / 2, 2_800_000, 5_200_000}},
+		{"the largest disk", 4 * gib, maxDisk, Storage{64 * gib, 16 * gib, 32 * gib, 2_800_000, 5_200_000}},
+		{"the largest machine", 1024 * gib, maxDisk + gib, Storage{64 * gib, 16 * gib, 32 * gib, maxDeadLetters, 33_500_000}},
 	} {
 		if got := StorageFor(tt.memory, 32*mib, tt.disk); got != tt.want {
 			t.Errorf("%s: got %+v, want %+v", tt.name, got, tt.want)

@@ -34,7 +34,7 @@ const (
 
 // soakLimits are all reached in the first half. Five minutes of ids are enough for them to move to files.
 var soakLimits = []string{
-	"--attempt-log-bytes=8MiB", "--idempotency-window=5m", "--max-dead-letters=2000", "--max-account-backlog=200",
+	"--attempt-log-bytes=8MiB", "--idempotency-window=5m", "--dead-letter-age=2m", "--max-account-backlog=200",
 	"--memory-budget=4MiB", "--snapshot-threshold=64",
 }
 

@@ -96,5 +96,8 @@ func serves(now, before string) bool {
 	if slices.Contains([]string{"--require-https", "--backup-events", "--events"}, n[1]) && b[4] == "" && n[4] == "true" {
 		b[4] = n[4] // since release 0.6, with an upgrade step in the changelog
 	}
+	if n[4] == "auto" && slices.Contains([]string{"--max-account-backlog", "--max-backlog", "--dead-letter-bytes", "--max-dead-letters", "--attempt-log-bytes", "--unmatched-bytes"}, n[1]) {
+		b[4] = n[4] // likewise
+	}
 	return slices.Equal(n, b)
 }
