@@ -23,9 +23,13 @@ type (
 	OutageSubject = outage.Subject
 	// OutageNotice says that a webhook is failing, or has recovered.
 	OutageNotice = outage.Notice
+	// DeathNotice says that deliveries have become dead letters.
+	DeathNotice = outage.DeathNotice
+	// DeathsTold says that an account has got its DeathNotices.
+	DeathsTold = outage.DeathsTold
 )
 
-// MaxOutageStep is how many subjects one OutageChange may forget.
+// MaxOutageStep is how many entries the Forget and DeathsTold of an OutageChange may have.
 const MaxOutageStep = outage.MaxStep
 
 // Outage returns a webhook's run of failures and the event group that stores it. A run stays in the group

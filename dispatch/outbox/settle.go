@@ -5,6 +5,7 @@ import (
 	"unicode/utf8"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/outage"
 	"example.com/belfry/fsm/model"
 )
 
@@ -65,14 +66,14 @@ func (st *state) settleOne(now int64, s *Settlement, died string) Verdict {
 	case event.StatusPending, event.StatusRetrying:
 		st.postpone(r, s)
 	case event.StatusDelivered:
-		st.resolve(r, s.DeliveryID, deliveredNo, now)
+		st.finish(r, s.DeliveryID, deliveredNo, now)
 	case event.StatusDropped:
-		st.resolve(r, s.DeliveryID, droppedNo, now)
+		st.finish(r, s.DeliveryID, droppedNo, now)
 	case event.StatusDead:
 		f := s.Failure
 		f.Error = cutText(f.Error)
 		st.setTrace(r, s.WebhookID, &f)
-		st.resolve(r, s.DeliveryID, deadNo, now)
+		st.finish(r, s.DeliveryID, deadNo, now)
 		st.addDead(r, now, died != "" && died == s.WebhookID)
 	}
 	return Settled
@@ -117,9 +118,20 @@ func (st *state) setTrace(r *row, webhookID string, f *event.Failure) {
 	r.hot.webhookID, r.hot.failure = webhookID, f
 }
 
-// resolve ends a pending delivery. A dead letter stays as a row, outside of its
-// lane.
+// resolve ends a pending delivery without a settlement. Only a new row may die so, because its event is in
+// memory on every replica. A Settle lists its own deaths.
 func (st *state) resolve(r *row, id string, status uint8, now int64) {
+	if status == deadNo && st.level >= model.LevelSix {
+		if e, f := &r.ev.hot.e, r.hot.failure; e.Channel != event.ChannelOperator && f.Outcome != OutcomeDisabled {
+			st.outages.Died(new(outage.DeathOf(e, id, r.hot.target.ProfileID, 0, f)))
+		}
+	}
+	st.finish(r, id, status, now)
+}
+
+// finish ends a pending delivery. A dead letter stays as a row, outside of its
+// lane.
+func (st *state) finish(r *row, id string, status uint8, now int64) {
 	wasFirst := r.lane.leads(r)
 	r.status = status
 	st.noteEnd(r, id)

@@ -8,7 +8,9 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/history"
+	"example.com/belfry/dispatch/internal/outage"
 	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/fsm/model"
 )
 
 // MaxHold is how long history records wait for their command to be applied. After that they are written with
@@ -60,7 +62,7 @@ type Recorder struct {
 	Figures Figures
 	Tail    Tail
 	Now     func() time.Time // for Tail
-	// Ended is called for each finished delivery, for logs and notices. It must not block.
+	// Ended is called for each finished delivery, for logs and metrics. It must not block.
 	Ended func(*End)
 
 	mu   sync.Mutex
@@ -187,12 +189,34 @@ func (r *Recorder) Hold(ends []End) *Held {
 	return h
 }
 
-// Encode encodes command c for one proposal, so that the outbox recognises it when it is applied.
+// Encode encodes command c for one proposal, so that the outbox recognises it when it is applied. It gives a
+// Settle the list of its dead letters.
 func (h *Held) Encode(c outbox.Command) []byte {
 	if h == nil {
 		return outbox.Encode(c)
 	}
+	if s, ok := c.(*outbox.Settle); ok {
+		s.Outages.Deaths = h.deaths(s.Settlements)
+	}
 	return h.following.Encode(c)
+}
+
+// deaths lists the dead letters that cause a notice. Apply cannot tell them, because it may not have their events
+// in memory. There are no notices about notices: with a dead webhook they would never end.
+func (h *Held) deaths(settlements []outbox.Settlement) (deaths []outage.SettledDeath) {
+	ends := h.ends
+	for i := range settlements {
+		s := &settlements[i]
+		if len(ends) == 0 || !s.Status.Final() || s.DeliveryID != ends[0].Of.ID {
+			continue
+		}
+		o := ends[0].Of
+		if s.Status == event.StatusDead && o.Event.Channel != event.ChannelOperator && h.r.Groups.Levels.Of(o.Group) >= model.LevelSix {
+			deaths = append(deaths, outage.SettledDeath{Death: outage.DeathOf(&o.Event, o.ID, o.Target.ProfileID, s.Attempt, &s.Failure), Settlement: i})
+		}
+		ends = ends[1:]
+	}
+	return deaths
 }
 
 // Release records the outcomes that the outbox has applied. Call it once, when the command is answered or

@@ -17,6 +17,8 @@ const Prefix = 0xfe
 const (
 	rowBegan = 'b'
 	rowRun   = 'r'
+	// rowDeaths has the newest number of Deaths. With a number after it, it has that notice.
+	rowDeaths = 't'
 	// These strings have one row type for each audience.
 	rowsCounts = "cd"
 	rowsNotice = "no"
@@ -26,7 +28,7 @@ const (
 	// hostMark is followed by the Host of a Key, in the place of its ProfileID.
 	hostMark = "\x00"
 	// The flags of a Change.
-	flagReport, flagToAccounts = 1, 2
+	flagReport, flagToAccounts, flagDeaths = 1, 2, 4
 
 	maxText   = 64 << 10
 	maxNumber = 1 << 30
@@ -72,6 +74,16 @@ func readExtension(r *codec.Reader) (DeliveryRef, Reading) {
 	return DeliveryRef{r.String(maxText), r.String(maxText)}, Reading{r.Uint(), r.Uint(), readTicks(r)}
 }
 
+func appendDeath(b []byte, d *Death) []byte {
+	b = codec.AppendString(codec.AppendString(b, d.Account), d.ProfileID)
+	b = codec.AppendString(codec.AppendString(b, d.Delivery.EventID), d.Delivery.DeliveryID)
+	return appendFailure(codec.AppendCount(b, d.Attempts), d.Failure)
+}
+
+func readDeath(r *codec.Reader) Death {
+	return Death{r.String(maxText), r.String(maxText), DeliveryRef{r.String(maxText), r.String(maxText)}, r.Int(maxNumber), readFailure(r)}
+}
+
 func (s *Observation) extended() bool { return s.Delivery != DeliveryRef{} || s.Reading != Reading{} }
 
 func flagIf(set bool, flag byte) byte {
@@ -96,7 +108,19 @@ func (c *Change) Append(b []byte) []byte {
 	for _, s := range c.Forget {
 		b = appendSubject(b, s)
 	}
-	return codec.AppendUint(append(b, flagIf(c.Report, flagReport)|flagIf(c.ToAccounts, flagToAccounts)), c.Told)
+	b = codec.AppendUint(append(b, flagIf(c.Report, flagReport)|flagIf(c.ToAccounts, flagToAccounts)|flagIf(c.hasDeaths(), flagDeaths)), c.Told)
+	if !c.hasDeaths() {
+		return b
+	}
+	b = codec.AppendCount(b, len(c.Deaths))
+	for i := range c.Deaths {
+		b = codec.AppendCount(appendDeath(b, &c.Deaths[i].Death), c.Deaths[i].Settlement)
+	}
+	b = codec.AppendCount(b, len(c.DeathsTold))
+	for _, told := range c.DeathsTold {
+		b = codec.AppendUint(codec.AppendString(b, told.Account), told.Number)
+	}
+	return b
 }
 
 // ReadChange is the inverse of Append, for a command with the given number of settlements. It rejects a zero Change.
@@ -120,7 +144,15 @@ func ReadChange(r *codec.Reader, settlements int) (c Change) {
 	}
 	flags := r.Byte()
 	c.Report, c.ToAccounts, c.Told = flags&flagReport != 0, flags&flagToAccounts != 0, r.Uint()
-	if c.IsZero() || flags > flagReport|flagToAccounts {
+	if flags&flagDeaths != 0 {
+		for n := r.Int(settlements); n > 0 && !r.Failed(); n-- {
+			c.Deaths = append(c.Deaths, SettledDeath{readDeath(r), r.Int(settlements - 1)})
+		}
+		for n := r.Int(MaxStep); n > 0 && !r.Failed(); n-- {
+			c.DeathsTold = append(c.DeathsTold, DeathsTold{r.String(maxText), r.Uint()})
+		}
+	}
+	if c.IsZero() || flags&^(flagReport|flagToAccounts) != flagIf(c.hasDeaths(), flagDeaths) {
 		r.Fail()
 	}
 	return c
@@ -168,6 +200,21 @@ func (t *Tracker) Capture(put func(key, value []byte)) {
 	for _, q := range t.queues() {
 		q.capture(put)
 	}
+	t.Deaths.capture(put)
+}
+
+func (d *Deaths) capture(put func(key, value []byte)) {
+	if len(d.dirty) > 0 {
+		put([]byte{Prefix, rowDeaths}, codec.AppendUint(nil, d.last))
+	}
+	for number, n := range d.dirty {
+		var v []byte
+		if n != nil {
+			v = codec.AppendBool(codec.AppendCount(appendDeath(nil, &n.Death), n.Count), n.reported)
+		}
+		put(binary.BigEndian.AppendUint64([]byte{Prefix, rowDeaths}, number), v)
+	}
+	clear(d.dirty)
 }
 
 func (q *Queue) capture(put func(key, value []byte)) {
@@ -193,6 +240,10 @@ func (t *Tracker) Load(key, value []byte) error {
 	switch {
 	case len(key) == 2 && key[1] == rowBegan:
 		t.began = r.Time()
+	case len(key) == 2 && key[1] == rowDeaths:
+		t.Deaths.last = r.Uint()
+	case len(key) == 2+8 && key[1] == rowDeaths:
+		t.Deaths.add(&DeathNotice{readDeath(r), binary.BigEndian.Uint64(key[2:]), r.Int(math.MaxInt), r.Bool()})
 	case t.load(key, r), t.Accounts.load(key, r):
 	case len(key) > 2 && key[1] == rowRun:
 		run := readRun(r)

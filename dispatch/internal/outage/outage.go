@@ -1,7 +1,7 @@
 // Package outage decides which webhooks are failing. It keeps each webhook's run of consecutive failed
-// requests, and queues the notices about them. A [Tracker] is replicated state of an event group: the outcomes
-// of requests change it in the command that settles them, so no restart or takeover comes between a failure
-// and its notice.
+// requests, and queues the notices about them and about dead letters. A [Tracker] is replicated state of an
+// event group: the outcomes of requests change it in the command that settles them, so no restart or takeover
+// comes between a failure and its notice.
 //
 // INV outage-told-in-pairs: each Queue reports a run at most once, and its end exactly if it was reported.
 package outage
@@ -31,7 +31,7 @@ const (
 	MaxRuns = 1_000_000
 	// MaxNotices is how many notices wait in a Queue. Beyond it the oldest is dropped, and counted.
 	MaxNotices = 200_000
-	// MaxStep is how many runs one Change reports, and how many it may forget.
+	// MaxStep is how many runs one Change reports, and how many entries its Forget and DeathsTold may have.
 	MaxStep = 10_000
 )
 
@@ -144,9 +144,13 @@ type Notice struct {
 // Change is the part of a Settle command that changes a Tracker. Its fields are applied in their order.
 type Change struct {
 	Signs []Observation
+	// Deaths and DeathsTold need feature level six.
+	Deaths     []SettledDeath
+	DeathsTold []DeathsTold
 	// Forget ends the runs of deleted profiles and accounts without a notice.
 	Forget []Subject
-	// Report queues a notice for each run that is failing and not yet reported.
+	// Report queues a notice for each run that is failing and not yet reported. With ToAccounts, it also
+	// reports the notices about dead letters.
 	Report bool
 	// Told removes the notices up to this Number, because they have been published.
 	Told uint64
@@ -155,7 +159,11 @@ type Change struct {
 }
 
 // IsZero reports whether c changes nothing.
-func (c *Change) IsZero() bool { return len(c.Signs)+len(c.Forget) == 0 && !c.Report && c.Told == 0 }
+func (c *Change) IsZero() bool {
+	return len(c.Signs)+len(c.Forget) == 0 && !c.hasDeaths() && !c.Report && c.Told == 0
+}
+
+func (c *Change) hasDeaths() bool { return len(c.Deaths)+len(c.DeathsTold) > 0 }
 
 // Tracker holds the runs of failures and the queued notices of an event group. It is not safe for concurrent
 // use.
@@ -163,6 +171,7 @@ type Tracker struct {
 	// Queue has the notices to the platform, and Accounts those to the owners of the webhooks.
 	Queue
 	Accounts Queue
+	Deaths   Deaths
 	// Level is the feature level whose rules Apply follows. It is not stored.
 	Level uint64
 
@@ -180,7 +189,7 @@ type Tracker struct {
 // New returns an empty Tracker.
 func New() *Tracker {
 	return &Tracker{
-		Queue: newQueue(toPlatform), Accounts: newQueue(toAccounts),
+		Queue: newQueue(toPlatform), Accounts: newQueue(toAccounts), Deaths: Deaths{accounts: map[string]*accountDeaths{}, dirty: map[uint64]*DeathNotice{}},
 		runs: map[Key]*Run{}, confirmed: map[string]map[Key]*Run{}, dirty: map[Key]struct{}{}, maxRuns: MaxRuns, maxNotices: MaxNotices,
 	}
 }
@@ -194,6 +203,14 @@ func (t *Tracker) Apply(c *Change, now time.Time, applied func(settlement int) b
 		if s := &c.Signs[i]; s.Settlement == 0 || applied(s.Settlement-1) {
 			t.observe(s)
 		}
+	}
+	for i := range c.Deaths {
+		if d := &c.Deaths[i]; t.Level >= model.LevelSix && applied(d.Settlement) {
+			t.Died(&d.Death)
+		}
+	}
+	for _, told := range c.DeathsTold {
+		t.Deaths.remove(told)
 	}
 	for _, s := range c.Forget {
 		if r := t.runs[s.Key]; r != nil && r.Created == s.Created {
@@ -212,6 +229,9 @@ func (t *Tracker) Apply(c *Change, now time.Time, applied func(settlement int) b
 				n++
 			}
 		}
+	}
+	if c.Report && c.ToAccounts {
+		t.Deaths.report()
 	}
 	q.remove(c.Told)
 }

@@ -183,7 +183,7 @@ func reopen(t *testing.T, l *Tracker, rows map[string][]byte) *Tracker {
 	if len(next.notices) == 0 {
 		next.notices = nil
 	}
-	if diff := cmp.Diff(l, next, cmp.AllowUnexported(Tracker{}, Queue{}, Run{})); diff != "" || next.Loaded() != nil {
+	if diff := cmp.Diff(l, next, cmp.AllowUnexported(Tracker{}, Queue{}, Run{}, Deaths{}, accountDeaths{}, DeathNotice{})); diff != "" || next.Loaded() != nil {
 		t.Fatalf("loaded: %v\n%s", next.Loaded(), diff)
 	}
 	return next
