@@ -35,11 +35,11 @@ func (n *Node) addUpkeep() {
 	n.cluster.Handle(upkeep.MethodTruncate, query.Answer(logs.TruncateOwn))
 	n.temporaries = &upkeep.TemporaryProfiles{Store: n.store, Writer: n.writer, Caller: n.cluster.Caller(), Peers: n.members.others, Logger: n.log}
 	n.cluster.Handle(upkeep.MethodPolled, query.Answer(n.temporaries.RecentPolls))
-	expiry := &upkeep.Expiry{Config: n.store, Notify: n.notices.Notify, IdempotencyWindow: n.cfg.IdempotencyWindow, Now: n.cluster.Now, Logger: n.log}
+	expiry := &upkeep.Expiry{Config: n.store, IdempotencyWindow: n.cfg.IdempotencyWindow}
 	n.platform = upkeep.NewPlatform(upkeep.PlatformOptions{
-		Outboxes: n.outboxes, Index: n.index, Accounts: n.resolver, Account: n.store.Account, Expiry: expiry, Notify: n.notices.Notify, Now: n.cluster.Now, Registerer: n.reg, Logger: n.log,
+		Outboxes: n.outboxes, Index: n.index, Accounts: n.resolver, Account: n.store.Account, Subscriptions: n.store.ListSubscriptions,
+		Expiry: expiry, Now: n.cluster.Now, Registerer: n.reg, Logger: n.log,
 	})
-	n.cluster.AddDuty(groupConfig, expiry)
 	n.cluster.AddDuty(groupConfig, n.platform)
 	n.cluster.AddDuty(groupConfig, upkeep.HeaderSealer{Writer: n.writer, TruncateLogs: logs.Truncate, Logger: n.log})
 	n.cluster.AddDuty(groupConfig, upkeep.AuditRetention{Writer: n.writer, Age: n.cfg.DeletedAuditAge})

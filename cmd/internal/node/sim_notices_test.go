@@ -23,6 +23,8 @@ import (
 type heardNotice struct {
 	Event, AccountID, ProfileID string
 	FailingSince                time.Time
+	DeliveryID                  string
+	Count                       int
 	body                        string
 }
 
@@ -194,6 +196,58 @@ func TestSim_noticesOfMassOutage(t *testing.T) {
 		}
 		if len(runs) != all {
 			t.Errorf("%d runs of failures, want %d", len(runs), all)
+		}
+	})
+}
+
+// INV node-platform-loses-nothing, for an account's own notices: the quorum is lost right after deliveries have
+// died, and the leader is killed when the first notice arrives. The notices die too, in the same endpoint.
+//
+//test:long
+func TestSim_noticesOfDeadLetters(t *testing.T) {
+	t.Parallel()
+	const events = 1000
+	synctest.Test(t, func(t *testing.T) {
+		s := newNoticeSim(t, func(*config.Config) {})
+		defer s.whole.stop()
+		s.listen("own", false)
+		s.whole.call("n1", "POST", "/subscriptions/1/subscription/EMAIL", fmt.Sprintf(`{"subscriptionId":"s","events":["OPEN"],
+			"profile":{"profileId":"p","paused":true,"webhook":{"notifyUrl":"http://%s/customer"},"retry":{"policy":"infobip","maxAge":1}}}`, simWebhookAddr))
+		s.whole.call("n1", "POST", "/subscriptions/1/subscription/BELFRY", `{"subscriptionId":"too","events":["delivery.dead"],"profile":{"profileId":"p"}}`)
+		const one = `{"channel":"EMAIL","event":"OPEN","payload":{}}`
+		dead := func() int {
+			groups, err := s.api.EventGroups(t.Context())
+			s.must(nil, err)
+			return groups.Groups[0].DeadLetters
+		}
+		heard := func() (n int) {
+			for _, notice := range s.notices("/own", "") {
+				if notice.DeliveryID != "" {
+					n += max(1, notice.Count)
+				}
+			}
+			return n
+		}
+		die := func() {
+			before := dead()
+			s.whole.call("n1", "PUT", "/subscriptions/1/profiles/p", `{"paused":true}`)
+			s.whole.call("n1", "POST", "/events/1/events", "["+strings.Repeat(one+",", events-1)+one+"]")
+			time.Sleep(2 * time.Second)
+			s.whole.call("n1", "PUT", "/subscriptions/1/profiles/p", `{"paused":false}`)
+			s.Wait("the deliveries have died", func() bool { return dead() >= before+events })
+		}
+		die()
+		if heard() == events {
+			t.Fatal("all notices came before the fault")
+		}
+		s.restart(70*time.Second, "n1", "n2")
+		s.Wait("all are reported", func() bool { return heard() >= events })
+		die()
+		s.Wait("the first of them is reported", func() bool { return heard() > events })
+		s.restart(5*time.Second, s.WaitLeader(groupConfig))
+		time.Sleep(2 * time.Minute)
+		if heard() != 2*events || dead() <= 2*events {
+			t.Errorf("%d dead letters were reported, want %d; with those of notices there are %d", heard(), 2*events, dead())
 		}
 	})
 }

@@ -1,17 +1,12 @@
 package upkeep
 
 import (
-	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
-
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/report"
-	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -40,45 +35,20 @@ type Certificates interface {
 	ListProfiles(account string, f model.ProfileFilter, page, size int) (model.Page[model.Profile], error)
 }
 
-// Expiry is the duty of the config leader to warn accounts of client certificates in use,
-// and of CA certificates of profiles, that expire soon.
+// Expiry finds the client certificates in use, and the CA certificates of profiles, that expire soon.
 type Expiry struct {
 	Config Certificates
-	Notify func(report.Notice)
 	// IdempotencyWindow is for how long the id of a notice keeps it from being repeated.
 	IdempotencyWindow time.Duration
-	Now               func() time.Time // the cluster's time
-	Logger            hclog.Logger
-}
-
-// Name names the duty.
-func (x *Expiry) Name() string { return "certificate expiry" }
-
-// Run checks at once and then every hour, until ctx ends.
-func (x *Expiry) Run(ctx context.Context, _ uint64) error {
-	return job.Every(ctx, expiryInterval, func() error {
-		if err := x.check(x.Now()); err != nil {
-			x.Logger.Warn("cannot check the accounts' certificates, will retry in an hour", "error", err)
-		}
-		return nil
-	})
-}
-
-func (x *Expiry) check(now time.Time) error {
-	due, err := x.due(now)
-	for _, n := range due {
-		x.Notify(n)
-	}
-	return err
 }
 
 // due returns the expiry warnings that are due at now. It iterates over certificates rather than accounts, because
 // most accounts have none.
-func (x *Expiry) due(now time.Time) ([]report.Notice, error) {
-	var due []report.Notice
+func (x *Expiry) due(now time.Time) ([]notice, error) {
+	var due []notice
 	type ending struct {
 		account, id string
-		due         []report.Notice
+		due         []notice
 	}
 	var certificates []ending
 	err := x.Config.View(func(v model.View) error {
@@ -96,7 +66,7 @@ func (x *Expiry) due(now time.Time) ([]report.Notice, error) {
 		}
 		return nil
 	})
-	var used []report.Notice
+	var used []notice
 	for _, c := range certificates {
 		users, failed := x.Config.ListProfiles(c.account, model.ProfileFilter{CertificateID: c.id}, 0, 1)
 		err = errors.Join(err, failed)
@@ -108,33 +78,31 @@ func (x *Expiry) due(now time.Time) ([]report.Notice, error) {
 }
 
 // warnings returns the warnings about c that have just become due. account is an EventName.
-func (x *Expiry) warnings(now time.Time, account string, c *model.Certificate) (due []report.Notice) {
+func (x *Expiry) warnings(now time.Time, account string, c *model.Certificate) (due []notice) {
 	for _, days := range x.daysLeft(now, c.ValidUntil) {
-		due = append(due, report.Notice{
-			Account: account, Name: event.NoticeCertificate,
-			ID: fmt.Sprintf("certificate-%d-%d", c.UpdatedIndex, days), // the index is unique
-			Fields: map[string]any{
-				"certificateId": c.ID, "issuedTo": c.IssuedTo, "serialNumber": c.SerialNumber,
-				"validUntil": c.ValidUntil.UTC(), "days": days,
-			},
-		})
+		due = append(due, warning(account, fmt.Sprintf("certificate-%d-%d", c.UpdatedIndex, days), map[string]any{
+			"certificateId": c.ID, "issuedTo": c.IssuedTo, "serialNumber": c.SerialNumber, "validUntil": c.ValidUntil.UTC(), "days": days,
+		}))
 	}
 	return due
 }
 
 // caWarnings is warnings for the CA certificates of a profile.
-func (x *Expiry) caWarnings(now time.Time, account string, p *model.Profile) (due []report.Notice) {
+func (x *Expiry) caWarnings(now time.Time, account string, p *model.Profile) (due []notice) {
 	for _, c := range p.CACertificates {
 		for _, days := range x.daysLeft(now, c.ValidUntil) {
-			due = append(due, report.Notice{
-				Account: account, Name: event.NoticeCertificate,
-				// Other changes of the profile are no reason to tell it again.
-				ID:     fmt.Sprintf("authority-%d-%x-%d", p.CreatedIndex, sha256.Sum256(c.DER), days),
-				Fields: map[string]any{"profileId": p.ID, "issuedTo": c.Subject, "validUntil": c.ValidUntil.UTC(), "days": days},
-			})
+			// Other changes of the profile are no reason to tell it again.
+			due = append(due, warning(account, fmt.Sprintf("authority-%d-%x-%d", p.CreatedIndex, sha256.Sum256(c.DER), days), map[string]any{
+				"profileId": p.ID, "issuedTo": c.Subject, "validUntil": c.ValidUntil.UTC(), "days": days,
+			}))
 		}
 	}
 	return due
+}
+
+func warning(account, id string, fields map[string]any) notice {
+	id += fmt.Sprint(" ", fields["certificateId"], " ", fields["profileId"]) // one change may create several
+	return notice{fact: fact{Account: account, Name: event.NoticeCertificate, ID: id}, shared: fields, own: fields}
 }
 
 // daysLeft are those of the warnings whose time has just come.

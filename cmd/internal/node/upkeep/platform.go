@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -15,7 +16,6 @@ import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/outbox"
-	"example.com/belfry/dispatch/report"
 	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
@@ -39,6 +39,12 @@ type Accounts interface {
 	Profile(account, profileID string) (model.Profile, error)
 }
 
+// Publisher accepts events, however many deliveries they have. One that was published before with other
+// content does not fail the others.
+type Publisher interface {
+	PublishInParts(ctx context.Context, es []*event.Event) ([]event.Receipt, error)
+}
+
 // History returns an event of an account, also one without deliveries. It is query.Service.Event.
 type History func(ctx context.Context, account, eventID string) (event.Record, error)
 
@@ -49,17 +55,17 @@ type PlatformOptions struct {
 	Accounts Accounts
 	// Account reads an account by its id.
 	Account func(id string) (model.Account, error)
-	Expiry  *Expiry
-	// Notify queues a notice for an account that is at a limit. It is Notices.Notify.
-	Notify func(report.Notice)
+	// Subscriptions lists those of an account, by its id. It is fsm.Store.ListSubscriptions.
+	Subscriptions func(account, channel string, f model.SubscriptionFilter, page, size int) (model.Page[model.Subscription], error)
+	Expiry        *Expiry
 	// Now is the cluster's time.
 	Now        func() time.Time
 	Registerer prometheus.Registerer
 	Logger     hclog.Logger
 }
 
-// Platform is the duty of the config leader to publish the notices of all accounts to the subscriptions with
-// AllAccounts, as events of those subscriptions' own accounts. It also tells each account of its failing webhooks.
+// Platform is the duty of the config leader to publish notices: to each account its own, and those of all accounts
+// to the subscriptions with AllAccounts, as events of those subscriptions' own accounts.
 //
 // INV node-platform-loses-nothing: each notice derives from replicated state, which gives it up only after
 // it is published. So a new leader may repeat one, under the same event id, and misses none.
@@ -80,11 +86,10 @@ type Platform struct {
 // listener is an account that has a subscription with AllAccounts. It tracks the notices that were published to
 // the account in this leadership term.
 type listener struct {
-	account      string
-	outages      [model.MaxEventGroups]uint64 // by event group, the number of the last published notice
-	disabled     map[string]bool              // ids of the published notices about disabled profiles; nil before the first check
-	switches     uint64                       // index.Table.Switches when disabled was built
-	certificates time.Time
+	account  string
+	outages  [model.MaxEventGroups]uint64 // by event group, the number of the last published notice
+	standing standing
+	told     map[fact]bool // the standing notices that were published
 }
 
 // NewPlatform returns the duty. It does nothing before Connect.
@@ -92,7 +97,7 @@ func NewPlatform(o PlatformOptions) *Platform {
 	p := &Platform{opts: o, log: o.Logger.Named("notices"), seldom: model.Seldom[string]{Pause: time.Minute}, connected: make(chan struct{})}
 	metrics := promauto.With(o.Registerer)
 	metrics.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "belfry_platform_notices_pending", Help: "Notices about failing and recovered webhooks that wait to be published to their accounts or to subscriptions with allAccounts.",
+		Name: "belfry_platform_notices_pending", Help: "Notices about failing and recovered webhooks, and about dead letters, that wait to be published to their accounts or to subscriptions with allAccounts.",
 	}, func() float64 { pending, _ := p.backlog(); return float64(pending) })
 	metrics.NewCounterFunc(prometheus.CounterOpts{
 		Name: "belfry_platform_notices_dropped_total", Help: "Notices about failing and recovered webhooks that the cluster dropped because too many were waiting.",
@@ -107,6 +112,7 @@ func (p *Platform) backlog() (pending, dropped uint64) {
 				b := q.Backlog()
 				pending, dropped = pending+b.Last-b.Told, dropped+b.Dropped
 			}
+			pending += uint64(l.Deaths.Waiting()) //nolint:gosec // never negative
 		})
 	}
 	return pending, dropped
@@ -119,7 +125,7 @@ func (p *Platform) Connect(to Publisher, history History) {
 }
 
 // Name names the duty.
-func (p *Platform) Name() string { return "notices to the platform" }
+func (p *Platform) Name() string { return "notices" }
 
 // Run looks for notices every second, until ctx ends.
 func (p *Platform) Run(ctx context.Context, _ uint64) error {
@@ -130,34 +136,50 @@ func (p *Platform) Run(ctx context.Context, _ uint64) error {
 	}
 	p.listeners, p.forgot = nil, time.Now()
 	_, p.dropped = p.backlog()
-	return job.Every(ctx, platformInterval, func() error {
-		if err := p.publishDue(ctx); err != nil && ctx.Err() == nil {
-			if _, ok := p.seldom.Turn("", 1, time.Now()); ok {
-				p.log.Warn("cannot publish notices, will retry", "error", err)
-			}
-		}
+	var accounts sync.WaitGroup
+	defer accounts.Wait()
+	accounts.Go(func() {
+		o := newOwners()
+		defer o.wait()
+		p.repeat(ctx, func() error { return p.tellOwners(ctx, o) })
+	})
+	p.repeat(ctx, func() error { return p.publishDue(ctx) })
+	return nil
+}
+
+func (p *Platform) repeat(ctx context.Context, publish func() error) {
+	_ = job.Every(ctx, platformInterval, func() error { // it only returns the errors that it is given
+		p.warn(ctx, publish())
 		return nil
 	})
+}
+
+func (p *Platform) warn(ctx context.Context, err error) {
+	if err != nil && ctx.Err() == nil {
+		if _, ok := p.seldom.Turn("", 1, time.Now()); ok {
+			p.log.Warn("cannot publish notices, will retry", "error", err)
+		}
+	}
 }
 
 // publishDue publishes to each listener the notices that it lacks. A listener whose notices are refused holds up
 // no other.
 func (p *Platform) publishDue(ctx context.Context) error {
-	table, now := p.opts.Index.Snapshot(), p.opts.Now()
-	if err := p.findListeners(table); err != nil {
+	now := p.opts.Now()
+	if err := p.findListeners(p.opts.Index.Snapshot()); err != nil {
 		return err
 	}
 	var errs []error
 	forget := time.Since(p.forgot) >= forgetInterval
 	for g := range p.opts.Outboxes.Stores() {
-		errs = append(errs, p.publishOutages(ctx, g, now), p.publishToOwners(ctx, g, now))
+		errs = append(errs, p.publishOutages(ctx, g, now))
 		if forget {
 			p.forgot = time.Now()
 			errs = append(errs, p.forgetDeleted(ctx, g))
 		}
 	}
 	for _, l := range p.listeners {
-		errs = append(errs, p.publishDisabled(ctx, l, table, now), p.publishCertificates(ctx, l, now))
+		errs = append(errs, p.publishStanding(ctx, l, now))
 	}
 	if _, dropped := p.backlog(); dropped > p.dropped {
 		if _, ok := p.seldom.Turn("dropped", 1, time.Now()); ok {
@@ -217,7 +239,7 @@ func (p *Platform) catchUp(ctx context.Context, l *listener, group int, last uin
 			*at = last
 			break
 		}
-		notices := make([]platformNotice, len(owed))
+		notices := make([]notice, len(owed))
 		for i := range owed {
 			notices[i] = p.waitingNotice(group, platformQueue, &owed[i])
 		}
@@ -262,78 +284,39 @@ func (p *Platform) propose(ctx context.Context, group int, c outbox.OutageChange
 	return err
 }
 
-// publishDisabled publishes notices about the profiles that belfry has disabled. It covers only recent ones, for
-// which a repeated notice is still deduplicated by its event id.
-func (p *Platform) publishDisabled(ctx context.Context, l *listener, table *index.Table, now time.Time) error {
-	if l.disabled != nil && l.switches == table.Switches() {
-		return nil
+// publishStanding publishes to a listener the standing notices that it lacks.
+func (p *Platform) publishStanding(ctx context.Context, l *listener, now time.Time) error {
+	all, incomplete := p.refresh(&l.standing, now)
+	told := make(map[fact]bool, len(all))
+	for i := range all {
+		told[all[i].fact] = true
 	}
-	var notices []platformNotice
-	recent := map[string]bool{}
-	for _, gone := range table.GoneSince(now.Add(-lookbackWithin(p.opts.Expiry.IdempotencyWindow))) {
-		a, err := p.opts.Account(gone.Account)
-		if err != nil {
-			return err
-		}
-		profile, err := p.opts.Accounts.Profile(a.EventName(), gone.ProfileID)
-		if err != nil {
-			return err
-		}
-		if profile.DisabledReason == "" { // enabled this moment
-			continue
-		}
-		n := disabledNotice(a.EventName(), gone, profile.DisabledReason)
-		recent[n.id()] = true
-		if !l.disabled[n.id()] {
-			notices = append(notices, n)
-		}
-	}
-	if err := p.publish(ctx, l, p.unpublished(ctx, l, notices)); err != nil {
+	lacks := slices.DeleteFunc(all, func(n notice) bool { return l.told[n.fact] })
+	if err := p.publish(ctx, l, p.unpublished(ctx, l, lacks)); err != nil {
 		return err
 	}
-	l.disabled, l.switches = recent, table.Switches()
-	return nil
-}
-
-// publishCertificates publishes the warnings of Expiry to a listener.
-func (p *Platform) publishCertificates(ctx context.Context, l *listener, now time.Time) error {
-	if now.Sub(l.certificates).Abs() < expiryInterval {
-		return nil
-	}
-	due, err := p.opts.Expiry.due(now)
-	if err != nil {
-		return err
-	}
-	notices := make([]platformNotice, len(due))
-	for i, n := range due {
-		n.ID += fmt.Sprint(" ", n.Fields["certificateId"], " ", n.Fields["profileId"]) // one change may create several
-		notices[i] = platformNotice{Notice: n}
-	}
-	if err := p.publish(ctx, l, p.unpublished(ctx, l, notices)); err != nil {
-		return err
-	}
-	l.certificates = now
-	return nil
+	l.told = told
+	return incomplete
 }
 
 // unpublished returns the notices that the history does not have. The outbox does not remember the id of a notice
 // that got no delivery, so a repeat would arrive in addition to the recovered original, under another webhook-id.
-func (p *Platform) unpublished(ctx context.Context, l *listener, notices []platformNotice) []platformNotice {
+func (p *Platform) unpublished(ctx context.Context, l *listener, notices []notice) []notice {
 	ctx, cancel := context.WithTimeout(ctx, job.Timeout)
 	defer cancel()
-	return slices.DeleteFunc(notices, func(n platformNotice) bool {
+	return slices.DeleteFunc(notices, func(n notice) bool {
 		if ctx.Err() != nil { // a repeat is better than a loss
 			return false
 		}
-		_, err := p.history(ctx, l.account, n.id())
+		_, err := p.history(ctx, l.account, n.id(index.PlatformPrefix))
 		return err == nil
 	})
 }
 
 // publish publishes notices to a listener, in order. It leaves out the notices that a deletion has made obsolete.
-func (p *Platform) publish(ctx context.Context, l *listener, notices []platformNotice) error {
+func (p *Platform) publish(ctx context.Context, l *listener, notices []notice) error {
 	var es []*event.Event
-	now := p.opts.Now().UTC()
+	now := p.opts.Now()
 	for i := range notices {
 		n := &notices[i]
 		a, profile, err := p.about(n)
@@ -342,7 +325,7 @@ func (p *Platform) publish(ctx context.Context, l *listener, notices []platformN
 		}
 		var e *event.Event
 		if err == nil {
-			e, err = n.event(l.account, &a, &profile, now)
+			e, err = n.platformEvent(l.account, &a, &profile, now)
 		}
 		if err != nil {
 			return err
@@ -351,15 +334,18 @@ func (p *Platform) publish(ctx context.Context, l *listener, notices []platformN
 	}
 	for batch := range slices.Chunk(es, platformBatch) {
 		if err := p.accept(ctx, batch); err != nil {
-			return fmt.Errorf("account %s: %w", model.AccountOf(l.account), err)
+			return err
 		}
 	}
 	return nil
 }
 
+// accept publishes events of one account.
 func (p *Platform) accept(ctx context.Context, es []*event.Event) error {
 	ctx, cancel := context.WithTimeout(ctx, job.Timeout)
 	defer cancel()
-	_, err := p.publisher.PublishInParts(ctx, es)
-	return err
+	if _, err := p.publisher.PublishInParts(ctx, es); err != nil {
+		return fmt.Errorf("account %s: %w", model.AccountOf(es[0].Account), err)
+	}
+	return nil
 }

@@ -12,7 +12,7 @@ func accountsQueue(l *outbox.OutageLedger) *outbox.OutageQueue { return &l.Accou
 
 // waitingNotice converts a notice from one of an event group's two queues. The result can check in that queue
 // whether the webhook has recovered.
-func (p *Platform) waitingNotice(group int, queue func(*outbox.OutageLedger) *outbox.OutageQueue, o *outbox.OutageNotice) platformNotice {
+func (p *Platform) waitingNotice(group int, queue func(*outbox.OutageLedger) *outbox.OutageQueue, o *outbox.OutageNotice) notice {
 	n := outageNotice(o)
 	n.recovered = func() (recovered bool) {
 		p.opts.Outboxes.Outages(group, func(l *outbox.OutageLedger) { recovered = queue(l).HasRecovered(o) })
@@ -26,7 +26,7 @@ func (p *Platform) waitingNotice(group int, queue func(*outbox.OutageLedger) *ou
 //
 // A webhook that has recovered keeps both its notices, with a zero profile if that is deleted: whoever
 // was told of the failure waits for the recovery.
-func (p *Platform) about(n *platformNotice) (model.Account, model.Profile, error) {
+func (p *Platform) about(n *notice) (model.Account, model.Profile, error) {
 	a, profile, err := p.subject(n.Account, n.ProfileID, n.created)
 	if model.CodeOf(err) == model.CodeNotFound && n.recovered != nil && n.recovered() {
 		return p.subject(n.Account, "", 0)

@@ -78,11 +78,12 @@ func noticesAfter(t *testing.T, steps []string) map[string][]*event.Event {
 	acme, x, now := &editedAccount{created: 1}, index.New(), time.Now()
 	x.Restored(twoPlatforms{})
 	p := NewPlatform(PlatformOptions{
-		Outboxes: groups.Set, Index: x, Accounts: acme, Account: twoPlatforms{}.ReadAccount,
+		Outboxes: groups.Set, Index: x, Accounts: acme, Account: twoPlatforms{}.ReadAccount, Subscriptions: listening,
 		Expiry: &Expiry{Config: certified{}}, Now: func() time.Time { return now }, Logger: hclog.NewNullLogger(),
 	})
 	to := &choosyPublisher{taken: map[string][]*event.Event{}}
 	p.Connect(to, noHistory)
+	o := newOwners()
 	for _, step := range steps {
 		now = now.Add(time.Minute)
 		switch step {
@@ -96,9 +97,7 @@ func noticesAfter(t *testing.T, steps []string) map[string][]*event.Event {
 			}
 			groups.Must(0, &outbox.Settle{At: now, Outages: c})
 		case "publish":
-			if err := p.publishDue(t.Context()); err != nil {
-				t.Fatal(err)
-			}
+			p.look(t, o)
 		case "delete":
 			acme.created = 0
 		case "replace":

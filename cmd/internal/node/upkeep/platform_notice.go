@@ -15,63 +15,84 @@ import (
 	"example.com/belfry/dispatch/event/sample"
 	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/outbox"
-	"example.com/belfry/dispatch/report"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
 )
 
-// platformNotice is a notice about an account, on its way to the platform.
-//
-// INV node-platform-no-event-data: its payload is made of the configuration, times, a status code and
-// fixed words. It has nothing of an event or a response, and of a URL only the host.
-type platformNotice struct {
-	report.Notice
-	created uint64 // config index at which the profile was created; 0: any
+// fact identifies what a notice says, whoever tells it and how often.
+type fact struct {
+	Account   string // the EventName of the account that it is about
+	ProfileID string // the resource of the event; empty if it is about no profile
+	Name      string // one of the event.Notice constants
+	ID        string
+}
+
+// notice is a fact on its way to its account, or to the platform.
+type notice struct {
+	fact
+	// own is the payload for the account, and shared what the platform gets.
+	//
+	// INV node-platform-no-event-data: shared is made of the configuration, times, numbers and fixed words. It
+	// has nothing of an event or a response, and of a URL only the host.
+	own, shared map[string]any
+	created     uint64 // config index at which the profile was created; 0: any
 	// recovered reports whether the webhook has recovered from these failures. It is nil for other notices.
 	recovered func() bool
 }
 
-// id returns the event id of the notice. It is the same on every node, and differs between accounts.
-func (n *platformNotice) id() string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q", n.Account, n.ProfileID, n.Name, n.ID))
-	return index.PlatformPrefix + hex.EncodeToString(sum[:16])
+// id returns an event id with a prefix. It is the same on every node, and differs between accounts.
+func (f *fact) id(prefix string) string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q", f.Account, f.ProfileID, f.Name, f.ID))
+	return prefix + hex.EncodeToString(sum[:16])
 }
 
-// event returns the notice as an event of the account to. Its ordering key keeps a recovery behind its failure.
-func (n *platformNotice) event(to string, about *model.Account, profile *model.Profile, now time.Time) (*event.Event, error) {
+// ownEvent returns the notice as an event of the account that it is about.
+func (n *notice) ownEvent(now time.Time) (*event.Event, error) {
+	return n.encode(&event.Event{Account: n.Account, ID: n.id(n.Name + "-")}, n.own, now)
+}
+
+// platformEvent returns the notice as an event of the listener to. Its ordering key keeps a recovery behind its failure.
+func (n *notice) platformEvent(to string, about *model.Account, profile *model.Profile, now time.Time) (*event.Event, error) {
 	fields := map[string]any{"event": n.Name, "accountId": about.ID, "accountName": about.Name, "profileId": n.ProfileID}
 	if u, err := url.Parse(profile.URL); err == nil && !profile.Pulls() {
 		fields["host"] = u.Host
 	}
-	maps.Copy(fields, n.Fields)
+	maps.Copy(fields, n.shared)
 	maps.DeleteFunc(fields, func(_ string, v any) bool { return v == "" || v == 0 })
+	return n.encode(&event.Event{Account: to, ID: n.id(index.PlatformPrefix), OrderingKey: about.ID}, fields, now)
+}
+
+// encode completes e.
+func (n *notice) encode(e *event.Event, fields map[string]any, now time.Time) (*event.Event, error) {
 	payload, err := json.Marshal(fields)
 	if err != nil {
 		return nil, fmt.Errorf("encode the payload: %w", err)
 	}
-	return &event.Event{
-		Account: to, ID: n.id(), GivenID: true, Channel: event.ChannelOperator, Name: n.Name,
-		Resource: n.ProfileID, OrderingKey: about.ID, OccurredAt: now, ReceivedAt: now, Payload: payload,
-	}, nil
+	e.GivenID, e.Channel, e.Name, e.Resource = true, event.ChannelOperator, n.Name, n.ProfileID
+	e.OccurredAt, e.ReceivedAt, e.Payload = now.UTC(), now.UTC(), payload
+	return e, nil
 }
 
-func outageNotice(o *outbox.OutageNotice) platformNotice {
-	n := report.Notice{
-		Account: o.Account, ProfileID: o.ProfileID, Name: event.NoticeRecovered, ID: fmt.Sprint(o.Created, o.Since.UnixNano()) + o.Host,
-		Fields: map[string]any{"failingSince": o.Since.UTC(), "at": o.At.UTC()},
+func outageNotice(o *outbox.OutageNotice) notice {
+	n := notice{
+		fact:    fact{Account: o.Account, ProfileID: o.ProfileID, Name: event.NoticeRecovered, ID: fmt.Sprint(o.Created, o.Since.UnixNano()) + o.Host},
+		own:     map[string]any{"at": o.At.UTC(), "outcome": webhook.ClassOK, "statusCode": o.StatusCode, "error": ""},
+		shared:  map[string]any{"failingSince": o.Since.UTC(), "at": o.At.UTC()},
+		created: o.Created,
 	}
 	if !o.Recovered {
-		n.Name = event.NoticeFailing
-		maps.Copy(n.Fields, map[string]any{"outcome": o.Outcome, "statusCode": o.StatusCode, "errorClass": o.ErrorClass, "reason": reasonOf(o)})
+		n.Name, n.own["outcome"], n.own["error"] = event.NoticeFailing, o.Outcome, reasonOf(o)
+		maps.Copy(n.shared, map[string]any{"outcome": o.Outcome, "statusCode": o.StatusCode, "errorClass": o.ErrorClass, "reason": reasonOf(o)})
 	}
-	return platformNotice{Notice: n, created: o.Created}
+	return n
 }
 
-func disabledNotice(account string, p index.Gone, reason string) platformNotice {
-	return platformNotice{Notice: report.Notice{
-		Account: account, ProfileID: p.ProfileID, Name: event.NoticeDisabled, ID: fmt.Sprint(p.At.UnixNano()),
-		Fields: map[string]any{"at": p.At.UTC(), "reason": reason},
-	}}
+func disabledNotice(account string, p index.Gone, reason string) notice {
+	return notice{
+		fact:   fact{Account: account, ProfileID: p.ProfileID, Name: event.NoticeDisabled, ID: fmt.Sprint(p.At.UnixNano())},
+		own:    map[string]any{"profileId": p.ProfileID, "reason": reason},
+		shared: map[string]any{"at": p.At.UTC(), "reason": reason},
+	}
 }
 
 // Sample returns the payload of a test event for a profile that has a subscription with AllAccounts. The payload
@@ -83,7 +104,7 @@ func (p *Platform) Sample(account, profileID, name string) []byte {
 	}
 	const id = sample.IDPrefix + "id"
 	now := p.opts.Now().UTC().Truncate(time.Second)
-	var n platformNotice
+	var n notice
 	switch name {
 	case event.NoticeFailing, event.NoticeRecovered:
 		o := outbox.OutageNotice{Recovered: name == event.NoticeRecovered}
@@ -94,7 +115,7 @@ func (p *Platform) Sample(account, profileID, name string) []byte {
 		n = disabledNotice(id, index.Gone{ProfileID: id, At: now}, model.ReasonGone)
 	case event.NoticeCertificate:
 		c := model.Certificate{ID: id, IssuedTo: "CN=Example", SerialNumber: "1", ValidUntil: now.Add(expiryWarnings[0])}
-		n.Notice = p.opts.Expiry.warnings(now, id, &c)[0]
+		n = p.opts.Expiry.warnings(now, id, &c)[0]
 	default:
 		return nil
 	}
@@ -102,7 +123,7 @@ func (p *Platform) Sample(account, profileID, name string) []byte {
 	if n.ProfileID != "" {
 		profile.URL = "https://hooks.example.com"
 	}
-	e, err := n.event(account, &model.Account{ID: id, Name: "Example Ltd"}, &profile, now)
+	e, err := n.platformEvent(account, &model.Account{ID: id, Name: "Example Ltd"}, &profile, now)
 	if err != nil {
 		return nil // texts, numbers and present times can always be encoded
 	}

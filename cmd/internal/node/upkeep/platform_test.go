@@ -2,6 +2,7 @@ package upkeep
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"iter"
 	"slices"
@@ -17,7 +18,6 @@ import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/outbox"
-	"example.com/belfry/dispatch/report"
 	"example.com/belfry/fsm/model"
 )
 
@@ -61,6 +61,25 @@ func (a platformAccounts) Profile(_, id string) (model.Profile, error) {
 	return a.profile(id), nil
 }
 
+// listening gives every account but "deaf" a subscription.
+func listening(account, _ string, _ model.SubscriptionFilter, _, _ int) (p model.Page[model.Subscription], _ error) {
+	if account != "deaf" {
+		p.Total = 1
+	}
+	return p, nil
+}
+
+// look publishes all that is due, and has the event groups remove it.
+func (p *Platform) look(t *testing.T, o *owners) {
+	t.Helper()
+	for range 2 {
+		if err := errors.Join(p.tellOwners(t.Context(), o), p.publishDue(t.Context())); err != nil {
+			t.Fatal(err)
+		}
+		o.wait()
+	}
+}
+
 func noHistory(context.Context, string, string) (event.Record, error) {
 	return event.Record{}, model.Errorf(model.CodeNotFound, "no such event")
 }
@@ -93,7 +112,7 @@ func TestPlatform_disabledAndCertificates(t *testing.T) {
 		config, x := twoPlatforms{gone: platformBatch + 1, at: time.Now()}, index.New()
 		x.Restored(config)
 		p := NewPlatform(PlatformOptions{
-			Outboxes: outbox.Single(dispatchtest.OpenOutbox(t), nil), Index: x, Accounts: platformAccounts{config}, Account: config.ReadAccount,
+			Outboxes: outbox.Single(dispatchtest.OpenOutbox(t), nil), Index: x, Accounts: platformAccounts{config}, Account: config.ReadAccount, Subscriptions: listening,
 			Expiry: &Expiry{Config: certified{fakeCertificates{ends: map[string][]time.Time{"acme": {time.Now().Add(7 * 24 * time.Hour)}}}}, IdempotencyWindow: 24 * time.Hour},
 			Now:    time.Now, Logger: hclog.NewNullLogger(),
 		})
@@ -116,6 +135,9 @@ func TestPlatform_disabledAndCertificates(t *testing.T) {
 		term(90 * time.Second)
 		if len(to.taken["one"]) != 0 || len(to.taken["two"]) != want {
 			t.Fatalf("the accounts have %d and %d notices, want 0 and %d", len(to.taken["one"]), len(to.taken["two"]), want)
+		}
+		if own := to.taken["acme"]; len(own) != want || string(own[0].Payload) != `{"profileId":"p0","reason":"the webhook answered 410 Gone"}` {
+			t.Fatalf("acme has %d notices of its own, want %d; the first is %s", len(own), want, own[0].Payload)
 		}
 		to.full = ""
 		term(2 * time.Second)
@@ -159,7 +181,7 @@ func TestPlatform_outages(t *testing.T) {
 		config, x := twoPlatforms{}, index.New()
 		groups := dispatchtest.NewGroups(t, &dispatchtest.Group{Stores: []*outbox.Store{dispatchtest.OpenOutbox(t)}})
 		p := NewPlatform(PlatformOptions{
-			Outboxes: groups.Set, Index: x, Accounts: platformAccounts{config}, Account: config.ReadAccount,
+			Outboxes: groups.Set, Index: x, Accounts: platformAccounts{config}, Account: config.ReadAccount, Subscriptions: listening,
 			Expiry: &Expiry{Config: certified{}}, Now: time.Now, Logger: hclog.NewNullLogger(),
 		})
 		to := &choosyPublisher{full: "one", taken: map[string][]*event.Event{}}
@@ -202,14 +224,14 @@ func TestPlatform_outages(t *testing.T) {
 	})
 }
 
-// Accounts are told though no platform listens.
+// Accounts are told though no platform listens. One that is refused loses nothing, and holds up no other.
 func TestPlatform_accounts(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		groups := dispatchtest.NewGroups(t, &dispatchtest.Group{Stores: []*outbox.Store{dispatchtest.OpenOutbox(t)}})
-		now, queued := time.Now(), 0
+		now, o := time.Now(), newOwners()
 		p := NewPlatform(PlatformOptions{
-			Outboxes: groups.Set, Index: index.New(), Accounts: platformAccounts{}, Notify: func(report.Notice) { queued++ },
+			Outboxes: groups.Set, Index: index.New(), Accounts: platformAccounts{}, Subscriptions: listening, Expiry: &Expiry{Config: certified{}},
 			Now: func() time.Time { return now }, Logger: hclog.NewNullLogger(),
 		})
 		to := &choosyPublisher{full: "full", taken: map[string][]*event.Event{}}
@@ -218,9 +240,7 @@ func TestPlatform_accounts(t *testing.T) {
 		})
 		look := func() {
 			p.forgot = time.Time{}
-			if err := p.publishDue(t.Context()); err != nil {
-				t.Fatal(err)
-			}
+			p.look(t, o)
 		}
 		now = now.Add(hostExpiry)
 		for _, of := range [][3]string{{"full", "p"}, {"acme", "deleted"}, {"acme", "p"}, {"acme", "", "e"}, {"acme", "", "erased"}} {
@@ -242,8 +262,13 @@ func TestPlatform_accounts(t *testing.T) {
 			`{"acceptedAt":"0001-01-01T00:00:00Z",` + at + `"deliveryId":"d",` + why + `"eventId":"e","outcome":"temporary","statusCode":500,"url":"https://own/x"}`,
 			`{` + at + why + `"outcome":"temporary","statusCode":500,"url":""}`,
 		}
-		if pending, _ := p.backlog(); !slices.Equal(got, want) || queued != 1 || pending != 0 {
-			t.Errorf("got %s; %d were queued and %d wait", got, queued, pending)
+		if !slices.Equal(got, want) || len(to.taken["full"]) != 0 {
+			t.Errorf("got %s", got)
+		}
+		to.full = ""
+		look()
+		if pending, _ := p.backlog(); len(to.taken["full"]) != 1 || len(to.taken["acme"]) != len(want) || pending != 0 {
+			t.Errorf("the accounts have %d and %d notices, and %d wait", len(to.taken["full"]), len(to.taken["acme"]), pending)
 		}
 		for _, runs := range []int{4, 2} { // hosts are forgotten
 			groups.Outages(0, func(l *outbox.OutageLedger) {
