@@ -11,4 +11,8 @@ const (
 	NoticeRecovered   = "destination.recovered" // it works again
 	NoticeDead        = "delivery.dead"         // a delivery was given up
 	NoticeCertificate = "certificate.expiring"  // a client certificate, or an authority of a profile, ends soon
+	NoticeFilling     = "deadletters.filling"   // dead letters use half of their limit
 )
+
+// RemedyFilling is what NoticeFilling advises. A platform may pass it on to its customers.
+const RemedyFilling = "Repair the endpoint and recover its events, disable it, or discard its dead letters. At the limit, new events are rejected."

@@ -38,7 +38,7 @@ func (n *Node) addUpkeep() {
 	expiry := &upkeep.Expiry{Config: n.store, IdempotencyWindow: n.cfg.IdempotencyWindow}
 	n.platform = upkeep.NewPlatform(upkeep.PlatformOptions{
 		Outboxes: n.outboxes, Index: n.index, Accounts: n.resolver, Account: n.store.Account, Subscriptions: n.store.ListSubscriptions,
-		Expiry: expiry, Now: n.cluster.Now, Registerer: n.reg, Logger: n.log,
+		Expiry: expiry, DeadLimit: n.deadLimit(), Now: n.cluster.Now, Registerer: n.reg, Logger: n.log,
 	})
 	n.cluster.AddDuty(groupConfig, n.platform)
 	n.cluster.AddDuty(groupConfig, upkeep.HeaderSealer{Writer: n.writer, TruncateLogs: logs.Truncate, Logger: n.log})

@@ -42,6 +42,7 @@ func TestExample_notices(t *testing.T) {
 	}
 	for name, want := range map[string]string{
 		"certificate.expiring":  "certificateId days issuedTo serialNumber validUntil",
+		"deadletters.filling":   "bytes deadLetters profileId remedy",
 		"delivery.dead":         "acceptedAt attempts channel deliveryId error event eventId outcome profileId statusCode subscriptionIds",
 		"destination.failing":   "at error outcome profileId statusCode",
 		"destination.recovered": "at error outcome profileId statusCode",

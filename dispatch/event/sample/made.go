@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
 
@@ -44,6 +45,10 @@ var families = slices.Concat(callFamilies, []family{
 		"BELFRY", "delivery.dead",
 		`{"deliveryId":"{id}","eventId":"{id}","channel":"SMS","event":"DELIVERY","profileId":"{test-id}","subscriptionIds":["{test-id}"],` +
 			`"attempts":20,"outcome":"temporary","statusCode":503,"error":"","acceptedAt":"2026-01-05T10:00:00Z"}`,
+	},
+	{
+		"BELFRY", "deadletters.filling",
+		`{"profileId":"{id}","deadLetters":50000,"bytes":76800000,"remedy":"` + event.RemedyFilling + `"}`,
 	},
 	{
 		"BELFRY", "certificate.expiring",

@@ -58,6 +58,8 @@ type PlatformOptions struct {
 	// Subscriptions lists those of an account, by its id. It is fsm.Store.ListSubscriptions.
 	Subscriptions func(account, channel string, f model.SubscriptionFilter, page, size int) (model.Page[model.Subscription], error)
 	Expiry        *Expiry
+	// DeadLimit is the limit on the dead letters of all accounts.
+	DeadLimit outbox.Load
 	// Now is the cluster's time.
 	Now        func() time.Time
 	Registerer prometheus.Registerer

@@ -14,7 +14,7 @@ func accountsQueue(l *outbox.OutageLedger) *outbox.OutageQueue { return &l.Accou
 // whether the webhook has recovered.
 func (p *Platform) waitingNotice(group int, queue func(*outbox.OutageLedger) *outbox.OutageQueue, o *outbox.OutageNotice) notice {
 	n := outageNotice(o)
-	n.recovered = func() (recovered bool) {
+	n.outlives = func() (recovered bool) {
 		p.opts.Outboxes.Outages(group, func(l *outbox.OutageLedger) { recovered = queue(l).HasRecovered(o) })
 		return recovered
 	}
@@ -28,7 +28,7 @@ func (p *Platform) waitingNotice(group int, queue func(*outbox.OutageLedger) *ou
 // was told of the failure waits for the recovery.
 func (p *Platform) about(n *notice) (model.Account, model.Profile, error) {
 	a, profile, err := p.subject(n.Account, n.ProfileID, n.created)
-	if model.CodeOf(err) == model.CodeNotFound && n.recovered != nil && n.recovered() {
+	if model.CodeOf(err) == model.CodeNotFound && n.outlives != nil && n.outlives() {
 		return p.subject(n.Account, "", 0)
 	}
 	return a, profile, err

@@ -78,7 +78,7 @@ func noticesAfter(t *testing.T, steps []string) map[string][]*event.Event {
 	acme, x, now := &editedAccount{created: 1}, index.New(), time.Now()
 	x.Restored(twoPlatforms{})
 	p := NewPlatform(PlatformOptions{
-		Outboxes: groups.Set, Index: x, Accounts: acme, Account: twoPlatforms{}.ReadAccount, Subscriptions: listening,
+		Outboxes: groups.Set, Index: x, Accounts: acme, Account: twoPlatforms{}.ReadAccount, Subscriptions: listening, DeadLimit: deadLimit,
 		Expiry: &Expiry{Config: certified{}}, Now: func() time.Time { return now }, Logger: hclog.NewNullLogger(),
 	})
 	to := &choosyPublisher{taken: map[string][]*event.Event{}}

@@ -36,8 +36,8 @@ type notice struct {
 	// has nothing of an event or a response, and of a URL only the host.
 	own, shared map[string]any
 	created     uint64 // config index at which the profile was created; 0: any
-	// recovered reports whether the webhook has recovered from these failures. It is nil for other notices.
-	recovered func() bool
+	// outlives reports whether the notice is still due though its profile is deleted; nil: it is not.
+	outlives func() bool
 }
 
 // id returns an event id with a prefix. It is the same on every node, and differs between accounts.
@@ -95,6 +95,23 @@ func disabledNotice(account string, p index.Gone, reason string) notice {
 	}
 }
 
+// fillingNotice has only figures of the endpoint: the total would tell an account about the others.
+func fillingNotice(f *outbox.Filler, now time.Time) notice {
+	n := notice{
+		fact:   fact{Account: f.Account, ProfileID: outbox.ProfileOf(f.Destination), Name: event.NoticeFilling, ID: fmt.Sprint(now.Truncate(fillingPeriod).Unix())},
+		shared: map[string]any{"deadLetters": f.Count, "bytes": f.Bytes, "remedy": event.RemedyFilling},
+		// Dead letters stay when their profile is deleted.
+		outlives: func() bool { return true },
+	}
+	n.own = maps.Clone(n.shared)
+	if n.ProfileID != "" {
+		n.own["profileId"] = n.ProfileID
+	} else {
+		n.own["url"] = outbox.OriginOf(f.Destination)
+	}
+	return n
+}
+
 // Sample returns the payload of a test event for a profile that has a subscription with AllAccounts. The payload
 // is about an account that does not exist. Sample returns nil for any other profile, or if the profile gets no
 // notices with that name.
@@ -113,6 +130,8 @@ func (p *Platform) Sample(account, profileID, name string) []byte {
 		n = outageNotice(&o)
 	case event.NoticeDisabled:
 		n = disabledNotice(id, index.Gone{ProfileID: id, At: now}, model.ReasonGone)
+	case event.NoticeFilling:
+		n = fillingNotice(&outbox.Filler{Destination: outbox.Target{ProfileID: id}.Destination(), Load: outbox.Load{Count: 50_000, Bytes: 76_800_000}}, now)
 	case event.NoticeCertificate:
 		c := model.Certificate{ID: id, IssuedTo: "CN=Example", SerialNumber: "1", ValidUntil: now.Add(expiryWarnings[0])}
 		n = p.opts.Expiry.warnings(now, id, &c)[0]

@@ -28,7 +28,7 @@ func newDeadGroup(t *testing.T, to Publisher, history History) *deadGroup {
 	t.Helper()
 	groups := dispatchtest.NewGroups(t, &dispatchtest.Group{Stores: []*outbox.Store{dispatchtest.OpenOutbox(t)}})
 	p := NewPlatform(PlatformOptions{
-		Outboxes: groups.Set, Index: index.New(), Accounts: platformAccounts{}, Subscriptions: listening, Expiry: &Expiry{Config: certified{}},
+		Outboxes: groups.Set, Index: index.New(), Accounts: platformAccounts{}, Subscriptions: listening, DeadLimit: deadLimit, Expiry: &Expiry{Config: certified{}},
 		Now: time.Now, Logger: hclog.NewNullLogger(),
 	})
 	p.Connect(to, history)
@@ -112,6 +112,47 @@ func TestPlatform_deadNotice(t *testing.T) {
 		}
 		if got := payloads(to.taken["acme"]); !slices.Equal(got, want) {
 			t.Errorf("got  %s\nwant %s", got, want)
+		}
+	})
+}
+
+// From half the limit, the account and the platform are told once a day which endpoint fills it.
+func TestPlatform_filling(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		to := &choosyPublisher{taken: map[string][]*event.Event{}}
+		m, o := newDeadGroup(t, to, noHistory), newOwners()
+		m.opts.Account, m.opts.DeadLimit.Count = twoPlatforms{}.ReadAccount, 20
+		m.opts.Index.Restored(twoPlatforms{})
+		after := func(d time.Duration, account string) []*event.Event {
+			time.Sleep(d)
+			m.look(t, o)
+			return slices.DeleteFunc(slices.Clone(to.taken[account]), func(e *event.Event) bool { return e.Name != event.NoticeFilling })
+		}
+		m.die("acme", outbox.Target{ProfileID: "deleted"}, 5)
+		m.die("own", outbox.Target{URL: "https://user:secret@own.example/secret"}, 3)
+		m.die("own", outbox.Target{ProfileID: "p"}, 1)
+		if got := after(0, "one"); len(got) != 0 {
+			t.Fatalf("below half the limit: %s", payloads(got))
+		}
+		m.die("own", outbox.Target{URL: "https://own.example/other"}, 1)
+		const remedy = `"remedy":"` + event.RemedyFilling + `"`
+		for account, want := range map[string][]string{
+			"acme": {`{"bytes":2570,"deadLetters":5,"profileId":"deleted",` + remedy + `}`},
+			"own":  {`{"bytes":2056,"deadLetters":4,` + remedy + `,"url":"https://own.example"}`},
+			"one": {
+				`{"accountId":"acme","accountName":"Acme Ltd","bytes":2570,"deadLetters":5,"event":"deadletters.filling","profileId":"deleted",` + remedy + `}`,
+				`{"accountId":"own","accountName":"Acme Ltd","bytes":2056,"deadLetters":4,"event":"deadletters.filling",` + remedy + `}`,
+			},
+		} {
+			if got := payloads(after(fillingInterval, account)); !slices.Equal(got, want) {
+				t.Errorf("%s has got %s\nwant %s", account, got, want)
+			}
+		}
+		o = newOwners() // another leader
+		after(time.Hour, "acme")
+		if got := after(fillingPeriod, "acme"); len(got) != 3 || got[0].ID != got[1].ID || got[1].ID == got[2].ID {
+			t.Errorf("got %s, want a repeat and the notice of the next day", payloads(got))
 		}
 	})
 }

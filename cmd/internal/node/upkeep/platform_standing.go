@@ -6,13 +6,21 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/index"
+	"example.com/belfry/fsm/model"
+)
+
+const (
+	// fillingInterval is the time between two searches for the endpoints that fill the room for dead letters.
+	fillingInterval = 5 * time.Second
+	// fillingPeriod is how often such an endpoint is reported.
+	fillingPeriod = 24 * time.Hour
 )
 
 // standing caches the notices that need no queue, because they derive from a state that lasts.
 type standing struct {
-	disabled, certificates []notice
-	switches               *uint64   // index.Table.Switches when disabled was built; nil: it never was
-	checked                time.Time // when certificates was built
+	disabled, certificates, filling []notice
+	switches                        *uint64   // index.Table.Switches when disabled was built; nil: it never was
+	checked, measured               time.Time // when certificates and filling were built
 }
 
 // refresh brings s up to date, and returns its notices. After an error some are out of date.
@@ -30,7 +38,14 @@ func (p *Platform) refresh(s *standing, now time.Time) ([]notice, error) {
 			s.certificates, s.checked = found, now
 		}
 	}
-	return slices.Concat(s.disabled, s.certificates), errors.Join(errDisabled, errCertificates)
+	// Below feature level six, the limit deletes dead letters and rejects nothing.
+	if now.Sub(s.measured).Abs() >= fillingInterval && p.opts.Outboxes.Levels.Of(0) >= model.LevelSix {
+		s.filling, s.measured = nil, now
+		for _, f := range p.opts.Outboxes.DeadFillers(p.opts.DeadLimit) {
+			s.filling = append(s.filling, fillingNotice(&f, now))
+		}
+	}
+	return slices.Concat(s.disabled, s.certificates, s.filling), errors.Join(errDisabled, errCertificates)
 }
 
 // disabled returns the notices about the profiles that belfry has disabled. It covers only recent ones, for

@@ -61,6 +61,8 @@ func (a platformAccounts) Profile(_, id string) (model.Profile, error) {
 	return a.profile(id), nil
 }
 
+var deadLimit = outbox.Load{Count: 4000, Bytes: 1 << 30}
+
 // listening gives every account but "deaf" a subscription.
 func listening(account, _ string, _ model.SubscriptionFilter, _, _ int) (p model.Page[model.Subscription], _ error) {
 	if account != "deaf" {
@@ -112,7 +114,7 @@ func TestPlatform_disabledAndCertificates(t *testing.T) {
 		config, x := twoPlatforms{gone: platformBatch + 1, at: time.Now()}, index.New()
 		x.Restored(config)
 		p := NewPlatform(PlatformOptions{
-			Outboxes: outbox.Single(dispatchtest.OpenOutbox(t), nil), Index: x, Accounts: platformAccounts{config}, Account: config.ReadAccount, Subscriptions: listening,
+			Outboxes: outbox.Single(dispatchtest.OpenOutbox(t), nil), Index: x, Accounts: platformAccounts{config}, Account: config.ReadAccount, Subscriptions: listening, DeadLimit: deadLimit,
 			Expiry: &Expiry{Config: certified{fakeCertificates{ends: map[string][]time.Time{"acme": {time.Now().Add(7 * 24 * time.Hour)}}}}, IdempotencyWindow: 24 * time.Hour},
 			Now:    time.Now, Logger: hclog.NewNullLogger(),
 		})
@@ -158,7 +160,7 @@ func TestPlatform_disabledAndCertificates(t *testing.T) {
 				t.Errorf("%s has %d different notices, want %d", account, len(payloads), want)
 			}
 		}
-		for _, name := range []string{event.NoticeFailing, event.NoticeRecovered, event.NoticeDisabled, event.NoticeCertificate} {
+		for _, name := range []string{event.NoticeFailing, event.NoticeRecovered, event.NoticeDisabled, event.NoticeCertificate, event.NoticeFilling} {
 			if got := string(p.Sample("one", "hook", name)); !strings.Contains(got, `"event":"`+name) || !strings.Contains(got, `"accountId":"belfry-test-`) || p.Sample("one", "other", name) != nil {
 				t.Errorf("the sample of %s is %s", name, got)
 			}
@@ -181,7 +183,7 @@ func TestPlatform_outages(t *testing.T) {
 		config, x := twoPlatforms{}, index.New()
 		groups := dispatchtest.NewGroups(t, &dispatchtest.Group{Stores: []*outbox.Store{dispatchtest.OpenOutbox(t)}})
 		p := NewPlatform(PlatformOptions{
-			Outboxes: groups.Set, Index: x, Accounts: platformAccounts{config}, Account: config.ReadAccount, Subscriptions: listening,
+			Outboxes: groups.Set, Index: x, Accounts: platformAccounts{config}, Account: config.ReadAccount, Subscriptions: listening, DeadLimit: deadLimit,
 			Expiry: &Expiry{Config: certified{}}, Now: time.Now, Logger: hclog.NewNullLogger(),
 		})
 		to := &choosyPublisher{full: "one", taken: map[string][]*event.Event{}}
@@ -231,7 +233,7 @@ func TestPlatform_accounts(t *testing.T) {
 		groups := dispatchtest.NewGroups(t, &dispatchtest.Group{Stores: []*outbox.Store{dispatchtest.OpenOutbox(t)}})
 		now, o := time.Now(), newOwners()
 		p := NewPlatform(PlatformOptions{
-			Outboxes: groups.Set, Index: index.New(), Accounts: platformAccounts{}, Subscriptions: listening, Expiry: &Expiry{Config: certified{}},
+			Outboxes: groups.Set, Index: index.New(), Accounts: platformAccounts{}, Subscriptions: listening, DeadLimit: deadLimit, Expiry: &Expiry{Config: certified{}},
 			Now: func() time.Time { return now }, Logger: hclog.NewNullLogger(),
 		})
 		to := &choosyPublisher{full: "full", taken: map[string][]*event.Event{}}
