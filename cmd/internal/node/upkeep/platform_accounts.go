@@ -36,7 +36,7 @@ type mark struct {
 // owed is a notice that waits for its account. It is built only if the account listens.
 type owed struct {
 	mark  mark
-	build func(context.Context) (notice, error) // CodeNotFound: a deletion has made it obsolete
+	build func(context.Context) (notice, error) // CodeNotFound: it is obsolete
 }
 
 // progress lists the notices that an account has been told.
@@ -79,7 +79,7 @@ func (p *Platform) tellOwners(ctx context.Context, o *owners) error {
 	}
 	all, err := p.refresh(&o.standing, p.opts.Now())
 	for _, n := range all {
-		add(n.Account, owed{mark{fact: n.fact}, func(context.Context) (notice, error) { return n, nil }})
+		add(n.Account, owed{mark{fact: n.fact}, func(ctx context.Context) (notice, error) { return n, p.unheard(ctx, &n) }})
 	}
 	maps.DeleteFunc(o.told, func(m mark, _ bool) bool { return !marks[m] })
 
@@ -140,6 +140,14 @@ func (p *Platform) collect(group int, add func(account string, n owed)) {
 	}
 }
 
+// unheard returns CodeNotFound if the history has a standing notice, which may outlast the memory of its id.
+func (p *Platform) unheard(ctx context.Context, n *notice) error {
+	if _, err := p.history(ctx, n.Account, n.ownID()); err == nil {
+		return model.Errorf(model.CodeNotFound, "the notice was published before")
+	}
+	return nil
+}
+
 // tell publishes notices to their account, in order, and returns how many of them are done with. Those of an
 // account that does not listen are done with at once.
 func (p *Platform) tell(ctx context.Context, account string, notices []owed) (done int, _ error) {
@@ -167,7 +175,7 @@ func (p *Platform) tell(ctx context.Context, account string, notices []owed) (do
 	return done, nil
 }
 
-// ownEvents builds the events of notices. It leaves out those that a deletion has made obsolete.
+// ownEvents builds the events of notices. It leaves out those that are obsolete.
 func (p *Platform) ownEvents(ctx context.Context, notices []owed) (es []*event.Event, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, job.Timeout)
 	defer cancel()

@@ -46,9 +46,11 @@ func (f *fact) id(prefix string) string {
 	return prefix + hex.EncodeToString(sum[:16])
 }
 
+func (f *fact) ownID() string { return f.id(f.Name + "-") }
+
 // ownEvent returns the notice as an event of the account that it is about.
 func (n *notice) ownEvent(now time.Time) (*event.Event, error) {
-	return n.encode(&event.Event{Account: n.Account, ID: n.id(n.Name + "-")}, n.own, now)
+	return n.encode(&event.Event{Account: n.Account, ID: n.ownID()}, n.own, now)
 }
 
 // platformEvent returns the notice as an event of the listener to. Its ordering key keeps a recovery behind its failure.

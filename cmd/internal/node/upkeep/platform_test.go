@@ -145,8 +145,8 @@ func TestPlatform_disabledAndCertificates(t *testing.T) {
 		term(2 * time.Second)
 		recorded = true
 		term(2 * time.Second)
-		if len(to.taken["one"]) != want {
-			t.Errorf("%d notices, though the history has the first %d", len(to.taken["one"]), want)
+		if len(to.taken["one"]) != want || len(to.taken["acme"]) != 2*want {
+			t.Errorf("%d and %d notices, though the history has the first %d", len(to.taken["one"]), len(to.taken["acme"]), want)
 		}
 		for account, es := range to.taken {
 			payloads := map[string]string{} // by id
