@@ -62,6 +62,7 @@ func (c SetFeatureLevel) apply(t *txn) (any, error) {
 	if t.level() < model.LevelFour && c.Level >= model.LevelFour {
 		t.addLevelFourNames()
 	}
+	t.redeclared.note("", nil) // the built-in names depend on the level
 	t.put(bCluster, kFeature, be64(c.Level))
 	t.changes = append(t.changes, model.Change{Entity: model.EntityFeature})
 	return nil, nil

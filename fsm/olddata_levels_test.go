@@ -312,3 +312,18 @@ func TestChannel_levelFour(t *testing.T) {
 		})
 	}
 }
+
+// Release 0.5 does not know the event, so Apply must not either while it runs beside this build.
+func TestCatalogue_namesOfLevelSix(t *testing.T) {
+	t.Parallel()
+	s := newStoreAt(t, model.LevelFive)
+	has := func() bool {
+		c, _ := s.Catalogue().Channel(model.ChannelNotices)
+		return c.Has("deadletters.filling")
+	}
+	before := has()
+	mustDo(t, s, SetFeatureLevel{Level: model.LevelSix})
+	if before || !has() {
+		t.Errorf("the event is built in at level five: %v, at six: %v", before, has())
+	}
+}

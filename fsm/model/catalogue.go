@@ -89,22 +89,34 @@ const addedEngagement = `
 	PERSON_CONTACT_INFORMATION_CREATED PERSON_CONTACT_INFORMATION_DELETED PERSON_CONTACT_INFORMATION_UPDATED PERSON_CREATED PERSON_DELETED PERSON_MERGED
 	PERSON_TAG_ADDED PERSON_TAG_DELETED WEB_SDK_PAGE_VIEW WEB_SDK_SESSION_ENDED WEB_SDK_SESSION_STARTED`
 
-// catalogue has all built-in channels: catalogueBeforeFour together with addedAtFour.
-var catalogue = func() []Channel {
+// catalogueBeforeSix is the built-in catalogue at the feature levels four and five, and never changes.
+var catalogueBeforeSix = func() *Catalogue {
 	at, _ := findChannel(catalogueBeforeFour.channels, ChannelInstagram)
 	all := slices.Insert(slices.Clone(catalogueBeforeFour.channels), at, Channel{Name: ChannelInstagram})
+	return &Catalogue{channels: withEvents(all, addedAtFour), level: LevelFour}
+}()
+
+// catalogue has all built-in channels.
+var catalogue = withEvents(catalogueBeforeSix.channels, map[string]string{ChannelNotices: "deadletters.filling"})
+
+// withEvents returns a copy of channels with further events, which are given by channel.
+func withEvents(channels []Channel, added map[string]string) []Channel {
+	all := slices.Clone(channels)
 	for i, c := range all {
-		all[i].Events = append(strings.Fields(addedAtFour[c.Name]), c.Events...)
+		all[i].Events = append(strings.Fields(added[c.Name]), c.Events...)
 		slices.Sort(all[i].Events)
 	}
 	return all
-}()
+}
 
 // BuiltInAt returns the catalogue of a cluster at a feature level, if the platform has declared
-// nothing. From level four on that is the nil Catalogue.
+// nothing. From level six on that is the nil Catalogue.
 func BuiltInAt(level uint64) *Catalogue {
 	if level < LevelFour {
 		return catalogueBeforeFour
+	}
+	if level < LevelSix {
+		return catalogueBeforeSix
 	}
 	return nil
 }
@@ -153,7 +165,7 @@ func buildCatalogue(rows []struct {
 	for i, r := range rows {
 		cs[i] = Channel{Name: r.name, FormatAware: r.formatAware, Reserved: r.name == ChannelNotices, Events: strings.Fields(r.events)}
 	}
-	return &Catalogue{channels: cs, beforeFour: true}
+	return &Catalogue{channels: cs, level: LevelThree}
 }
 
 // Channels returns the built-in channels in alphabetical order. The caller must not

@@ -107,8 +107,8 @@ type Catalogue struct {
 	channels []Channel
 	// owners lists the own channels that have an event which is not archived, by its name.
 	owners map[string][]string
-	// beforeFour says that the catalogue has the built-in names of the feature levels below four.
-	beforeFour bool
+	// level is the result of Level; 0: six.
+	level uint64
 	// hiding: see HidesBuiltIn.
 	hiding bool
 }
@@ -122,7 +122,7 @@ func (c *Catalogue) HidesBuiltIn() bool { return c != nil && c.hiding }
 func (c *Catalogue) Hiding() *Catalogue {
 	out := &Catalogue{channels: slices.Clone(c.Channels()), hiding: true}
 	if c != nil {
-		out.owners, out.beforeFour = c.owners, c.beforeFour
+		out.owners, out.level = c.owners, c.level
 	}
 	for i, ch := range out.channels {
 		if !ch.Reserved && ch.Declared.Name == "" {
@@ -138,15 +138,15 @@ func (c *Catalogue) Without(left func(Channel) bool) *Catalogue {
 	if len(kept) == len(c.Channels()) {
 		return c
 	}
-	return &Catalogue{channels: kept, owners: ownersOf(kept), beforeFour: c.Level() < LevelFour, hiding: c.HidesBuiltIn()}
+	return &Catalogue{channels: kept, owners: ownersOf(kept), level: c.Level(), hiding: c.HidesBuiltIn()}
 }
 
-// Level returns the feature level whose built-in names the catalogue has: three or four.
+// Level returns the feature level whose built-in names the catalogue has: three, four or six.
 func (c *Catalogue) Level() uint64 {
-	if c != nil && c.beforeFour {
-		return LevelThree
+	if c != nil && c.level != 0 {
+		return c.level
 	}
-	return LevelFour
+	return LevelSix
 }
 
 // Undeclared reports whether no channel was ever declared.
@@ -163,7 +163,7 @@ func (c *Catalogue) Awaited(channel, event string) string {
 
 // NewCatalogueAt adds specs, which must have distinct names, to the built-in channels of a feature level.
 func NewCatalogueAt(level uint64, specs []ChannelSpec) *Catalogue {
-	c := &Catalogue{channels: slices.Clone(BuiltInAt(level).Channels()), beforeFour: level < LevelFour}
+	c := &Catalogue{channels: slices.Clone(BuiltInAt(level).Channels()), level: BuiltInAt(level).Level()}
 	for _, spec := range specs {
 		i, builtIn := findChannel(c.channels, spec.Name)
 		if !builtIn {

@@ -33,8 +33,8 @@ func TestCatalogue_isSortedAndComplete(t *testing.T) {
 			t.Errorf("ChannelByName(%s) = %v, %v", c.Name, got.Name, ok)
 		}
 	}
-	if total != 253 {
-		t.Errorf("the catalogue has %d events, want 253", total)
+	if total != 254 {
+		t.Errorf("the catalogue has %d events, want 254", total)
 	}
 	for _, name := range []string{"", "sms", "SMS ", "TELEX"} {
 		if _, ok := ChannelByName(name); ok {

@@ -78,7 +78,7 @@ func TestPayload_everyEventHasAFamily(t *testing.T) {
 func TestNotices_catalogue(t *testing.T) {
 	t.Parallel()
 	c, ok := model.ChannelByName(event.ChannelOperator)
-	want := []string{event.NoticeCertificate, event.NoticeDead, event.NoticeFailing, event.NoticeRecovered, event.NoticeDisabled}
+	want := []string{event.NoticeCertificate, event.NoticeFilling, event.NoticeDead, event.NoticeFailing, event.NoticeRecovered, event.NoticeDisabled}
 	if diff := cmp.Diff(want, c.Events); diff != "" || !ok || !c.Reserved {
 		t.Errorf("reserved: %v (-want +got):\n%s", c.Reserved, diff)
 	}

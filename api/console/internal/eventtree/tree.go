@@ -30,6 +30,7 @@ var notices = map[string]string{
 	event.NoticeRecovered:   "An endpoint works again.",
 	event.NoticeDead:        "A delivery has failed and is no longer retried.",
 	event.NoticeDisabled:    "An endpoint was disabled automatically. Its new events are kept for recovery.",
+	event.NoticeFilling:     "Failed deliveries of an endpoint are filling their storage. Sent once a day.",
 	event.NoticeCertificate: "A certificate expires in 30, 7 or 1 days.",
 }
 
