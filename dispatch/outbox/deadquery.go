@@ -35,7 +35,8 @@ type deadRange struct {
 
 // before ends the range before a time; the zero time: never.
 func (x deadRange) before(t time.Time) deadRange {
-	if x.hi = math.MaxInt64; !t.IsZero() {
+	x.hi = math.MaxInt64
+	if !t.IsZero() {
 		x.hi = unixNano(t) - 1
 	}
 	return x

@@ -1,6 +1,7 @@
 package publish
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strconv"
@@ -54,9 +55,7 @@ func (p *Publisher) refuseDead(account string) *model.Error {
 				continue
 			}
 		}
-		if counted = counted.Plus(held[to]); largest == "" {
-			largest = to
-		}
+		counted, largest = counted.Plus(held[to]), cmp.Or(largest, to)
 		if counted.Reaches(room.Share.Over(2)) { // without the share, which would reveal the dead letters of others
 			return refuse(backlogWait, "%s has %d dead letters, out of %d in the account, and the account has reached its share of what the service can keep: "+
 				"repair the webhook and recover its events, disable its profile, or discard the dead letters", nameOf(largest), held[largest].Count, room.Own.Count)

@@ -74,7 +74,8 @@ func TestPublish_deadLettersRefuse(t *testing.T) {
 					return
 				}
 				_, err := d.publish(sms("DELIVERY", "1", `{}`))
-				if d.wantError(err, model.CodeLimit); !strings.Contains(fmt.Sprint(err), c.want) {
+				d.wantError(err, model.CodeLimit)
+				if !strings.Contains(fmt.Sprint(err), c.want) {
 					d.t.Errorf("the refusal is %q, want %q in it", err, c.want)
 				}
 				d.wantOutbox(0, all)
