@@ -89,15 +89,19 @@ func (d *Dispatcher) perform(ctx context.Context, a *attempt) {
 		}
 		return
 	}
+	if !d.endUnwanted(a) {
+		a.unsent = true
+		return
+	}
 	dest, err := d.destination(first)
 	if model.CodeOf(err) == model.CodeNotFound {
-		a.outcomeSet = d.dropped(a.request.deliveries, a.epoch, orphanProfile)
+		a.outcomeSet = d.retracted(a.request.deliveries, a.epoch, orphanProfile)
 		return
 	}
 	if dest != nil && first.Target.ProfileID != "" {
 		switch left := a.request.meantFor(dest); {
 		case left == 0:
-			a.outcomeSet = d.dropped(a.request.deliveries, a.epoch, orphanRecreated)
+			a.outcomeSet = d.retracted(a.request.deliveries, a.epoch, orphanRecreated)
 			return
 		case left < len(a.request.deliveries), dest.Pulled: // each is checked again
 			a.unsent = true

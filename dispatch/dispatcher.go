@@ -14,6 +14,7 @@ import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/dispatch/history"
+	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/internal/flow"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
@@ -72,13 +73,16 @@ type Resolver interface {
 	Defaults() (model.ProfileDefaults, error)
 }
 
-// Subscriptions tells which subscriptions still exist. It is an index.Index.
+// Subscriptions tells which subscriptions still exist, and what they match. It is an index.Index.
 type Subscriptions interface {
 	// AliveAt reports whether any of the subscriptions exists that an event was
 	// matched with at that config index. Later ones with the same id do not
 	// count.
 	AliveAt(account, channel string, subscriptionIDs []string, matchedAt uint64) bool
-	// ConfigIndex is the config state that AliveAt answers from. The Resolver's
+	// Wants reports whether a subscription of a profile matches an event. With a nil f it does not read the payload,
+	// and reports whether one may.
+	Wants(profileID string, e *event.Event, f *index.Filters) bool
+	// ConfigIndex is the config state that both answer from. The Resolver's
 	// is at least as new.
 	ConfigIndex() uint64
 }
@@ -318,7 +322,7 @@ func (d *Dispatcher) addPending(rec *event.Record, o *outbox.Delivery) {
 	}
 	if view == nil {
 		rec.Deliveries = append(rec.Deliveries, event.Delivery{
-			DeliveryID: o.ID, ProfileID: o.Target.ProfileID, SubscriptionIDs: o.Target.SubscriptionIDs, Outranked: o.Target.Outranked,
+			DeliveryID: o.ID, ProfileID: o.Target.ProfileID, SubscriptionIDs: o.Target.SubscriptionIDs,
 			Groups: o.Target.Groups, URL: d.currentURL(o), Attempts: []event.Attempt{},
 		})
 		view = &rec.Deliveries[len(rec.Deliveries)-1]

@@ -319,7 +319,7 @@ func TestDispatcher_lease(t *testing.T) {
 	})
 }
 
-func TestDispatcher_deletedSubscriptionIsDropped(t *testing.T) {
+func TestDispatcher_deletedIsNotSent(t *testing.T) {
 	bubble(t, func(w *world) {
 		t := w.t
 		w.profile("p", nil)
@@ -339,9 +339,9 @@ func TestDispatcher_deletedSubscriptionIsDropped(t *testing.T) {
 			t.Errorf("got %d requests, want the first attempt of each and no more", n)
 		}
 		w.wantPending(0)
-		for _, id := range []string{"e0001", "e0002"} {
+		for id, want := range map[string]event.Status{"e0001": event.StatusDead, "e0002": event.StatusDropped} {
 			rec, ok := w.d.Lookup("acme", id)
-			if !ok || len(rec.Deliveries) != 1 || rec.Deliveries[0].Status != event.StatusDropped || len(rec.Deliveries[0].Attempts) != 1 {
+			if !ok || len(rec.Deliveries) != 1 || rec.Deliveries[0].Status != want || len(rec.Deliveries[0].Attempts) != 1 {
 				t.Errorf("lookup of %s: got %+v", id, rec)
 			}
 		}

@@ -34,7 +34,7 @@ func (d *Dispatcher) Erase(ctx context.Context, group int, ds []outbox.Delivery)
 	for i := range ds {
 		c.IDs = append(c.IDs, ds[i].ID)
 	}
-	held := d.recorder.Hold(d.dropped(ds, 0, event.ReasonErased).ends)
+	held := d.recorder.Hold(d.retracted(ds, 0, event.ReasonErased).ends)
 	defer held.Release()
 	for {
 		c.At = d.opts.Now()

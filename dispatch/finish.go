@@ -27,6 +27,9 @@ func (s *scheduler) finish(a *attempt) {
 		l.receiver.pause.extend(a.pause)
 		s.count(-len(a.request.deliveries))
 		s.release(a.request.deliveries)
+		if len(a.ends) > 0 { // see endUnwanted
+			s.propose(a.ends[0].Of.Group, finding{outcomeSet: a.outcomeSet})
+		}
 	default:
 		delete(l.written, a.request.webhookID)
 		if a.superseded() && s.live(l) {

@@ -17,6 +17,7 @@ import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/dispatch/history"
+	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
 	"example.com/belfry/dispatch/stats"
@@ -36,10 +37,12 @@ type fakeConfig struct {
 	closed   map[string]bool // accounts
 	// subscribed is when subscriptions were created, if not at first.
 	subscribed map[string]uint64
-	broken     error
-	noLease    bool
-	table      model.PartitionTable
-	changed    chan struct{}
+	// wants has, by profile, the payloads that the filters of its other subscriptions pass.
+	wants   map[string][]string
+	broken  error
+	noLease bool
+	table   model.PartitionTable
+	changed chan struct{}
 }
 
 func newFakeConfig(owner string) *fakeConfig {
@@ -114,6 +117,13 @@ func (c *fakeConfig) AliveAt(_, _ string, ids []string, matchedAt uint64) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return slices.ContainsFunc(ids, func(id string) bool { return !c.gone[id] && c.subscribed[id] <= matchedAt })
+}
+
+func (c *fakeConfig) Wants(profileID string, e *event.Event, f *index.Filters) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	payloads := c.wants[profileID]
+	return len(payloads) > 0 && (f == nil || slices.Contains(payloads, string(e.Payload)))
 }
 
 func (c *fakeConfig) ConfigIndex() uint64 {

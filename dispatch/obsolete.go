@@ -1,20 +1,23 @@
 package dispatch
 
 import (
+	"cmp"
+	"context"
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/expr"
+	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
 )
 
-// Why a delivery is obsolete, as shown to users.
+// Why a delivery is obsolete, as shown to users. Another reason is event.ReasonUnsubscribed.
 const (
 	orphanAccount   = "its account was deleted"
 	orphanProfile   = "its endpoint was deleted"
 	orphanRecreated = "its endpoint was deleted; the current endpoint with this id was created after the event was accepted"
-	orphanUnmatched = "its subscriptions were deleted after the event was accepted"
 )
 
 const (
@@ -26,47 +29,102 @@ const (
 	maxPendingReview = 256
 )
 
-// meant reports whether an object created at a config index is the one that a
+// meant reports whether a profile created at a config index is the one that a
 // delivery was matched with, not a later one with the same id.
 //
-// INV dispatch-obsolete-never-sent: an event accepted for an object is never
+// INV dispatch-obsolete-never-sent: an event accepted for a profile is never
 // sent to a later one with the same id.
 func meant(createdIndex uint64, o *outbox.Delivery) bool { return createdIndex <= o.ConfigIndex }
 
-// orphaned returns why a delivery of the lane is obsolete; empty: it is not.
-func (s *scheduler) orphaned(l *lane, o *outbox.Delivery) string {
+// fate returns why a delivery of the lane is obsolete; empty: it is not, as far as the scheduler can tell. unsure:
+// that may depend on the payload, which only goroutines that can wait for a processor read.
+func (s *scheduler) fate(l *lane, o *outbox.Delivery) (why string, unsure bool) {
 	switch {
 	case l.settings.state == profileDeleted && o.Target.ProfileID == "":
-		return orphanAccount
+		return orphanAccount, false
 	case l.settings.state == profileDeleted:
-		return orphanProfile
+		return orphanProfile, false
 	case o.Target.ProfileID != "" && !meant(l.settings.profile.CreatedIndex, o):
-		return orphanRecreated
+		return orphanRecreated, false
 	case s.d.hidden(o):
-		return event.ReasonErased
-	case o.ConfigIndex != 0 && o.ConfigIndex == s.d.opts.Subscriptions.ConfigIndex(): // nothing has changed since its match
-		return ""
+		return event.ReasonErased, false
+	case !s.d.lapsed(o):
+		return "", false
 	}
-	return s.d.unsubscribed(o)
+	why = s.d.unwanted(o, nil)
+	return why, why == ""
 }
 
-// obsolete is orphaned for a delivery that may be newer than this node's config.
-func (s *scheduler) obsolete(l *lane, o *outbox.Delivery) string {
+// orphaned returns the reason of fate.
+func (s *scheduler) orphaned(l *lane, o *outbox.Delivery) string {
+	why, _ := s.fate(l, o)
+	return why
+}
+
+// obsolete is fate for a delivery that may be newer than this node's config.
+func (s *scheduler) obsolete(l *lane, o *outbox.Delivery) (why string, unsure bool) {
 	if o.ConfigIndex > l.settings.index {
+		return "", false
+	}
+	return s.fate(l, o)
+}
+
+// lapsed reports whether all subscriptions that a delivery was matched with are deleted.
+func (d *Dispatcher) lapsed(o *outbox.Delivery) bool {
+	ids, subs := o.Target.SubscriptionIDs, d.opts.Subscriptions
+	unchanged := o.ConfigIndex != 0 && o.ConfigIndex == subs.ConfigIndex()
+	return len(ids) > 0 && !unchanged && !subs.AliveAt(o.Event.Account, o.Event.Channel, ids, o.ConfigIndex)
+}
+
+// unwanted returns why a lapsed delivery is obsolete; empty: a subscription of its profile matches it. With a nil f
+// the payload is not read, and is assumed to match. Otherwise the result counts only if f.Work is not refused.
+//
+// INV dispatch-unsubscribed-kept: a delivery whose subscriptions are deleted is sent only if a subscription of its
+// profile matches it, and otherwise becomes a dead letter.
+func (d *Dispatcher) unwanted(o *outbox.Delivery, f *index.Filters) string {
+	if d.opts.Subscriptions.Wants(o.Target.ProfileID, &o.Event, f) {
 		return ""
 	}
-	return s.orphaned(l, o)
+	why, _ := d.profileGone(o) // it may have been deleted with them
+	return cmp.Or(why, event.ReasonUnsubscribed)
 }
 
-func (d *Dispatcher) unsubscribed(o *outbox.Delivery) string {
-	if ids := o.Target.Matched(); len(ids) > 0 && !d.opts.Subscriptions.AliveAt(o.Event.Account, o.Event.Channel, ids, o.ConfigIndex) {
-		return orphanUnmatched
+// unwantedOf returns, by delivery id, why those of ds are obsolete that are lapsed and unwanted. It runs filters, so it
+// may wait for a processor. ds belong to one account.
+func (d *Dispatcher) unwantedOf(ctx context.Context, purpose expr.Purpose, ds []outbox.Delivery) (whys map[string]string, _ error) {
+	var work *expr.Work
+	for i := range ds {
+		if o := &ds[i]; d.lapsed(o) {
+			if whys == nil {
+				whys, work = map[string]string{}, d.opts.Processors.Begin(ctx, o.Event.Account, purpose)
+			}
+			if why := d.unwanted(o, &index.Filters{Work: work}); why != "" {
+				whys[o.ID] = why
+			}
+		}
 	}
-	return ""
+	if err := work.End(); err != nil {
+		return nil, err
+	}
+	return whys, nil
 }
 
-// Orphaned returns why a delivery would be dropped if its turn came now; empty:
-// it would not, or this node's config is too old to tell.
+// profileGone returns why a delivery is obsolete if its profile was deleted, and otherwise "".
+func (d *Dispatcher) profileGone(o *outbox.Delivery) (string, error) {
+	switch p, err := d.opts.Resolver.Profile(o.Event.Account, o.Target.ProfileID); {
+	case model.CodeOf(err) == model.CodeNotFound:
+		return orphanProfile, nil
+	case err != nil:
+		return "", err
+	case !meant(p.CreatedIndex, o):
+		return orphanRecreated, nil
+	}
+	return "", nil
+}
+
+// Orphaned returns why a delivery would not be sent if its turn came now. It returns "" if it would, or if this node
+// cannot tell: its config is too old, or the event lacks a payload that a subscription needs. It may wait for a
+// processor.
 func (d *Dispatcher) Orphaned(o *outbox.Delivery) string {
 	if d.hidden(o) {
 		return event.ReasonErased
@@ -74,15 +132,33 @@ func (d *Dispatcher) Orphaned(o *outbox.Delivery) string {
 	if o.Target.ProfileID == "" || d.opts.Subscriptions.ConfigIndex() < o.ConfigIndex {
 		return ""
 	}
-	switch p, err := d.opts.Resolver.Profile(o.Event.Account, o.Target.ProfileID); {
-	case model.CodeOf(err) == model.CodeNotFound:
-		return orphanProfile
-	case err != nil:
-		return ""
-	case !meant(p.CreatedIndex, o):
-		return orphanRecreated
+	if why, err := d.profileGone(o); why != "" || err != nil || !d.lapsed(o) {
+		return why
 	}
-	return d.unsubscribed(o)
+	if len(o.Event.Payload) == 0 || string(o.Event.Payload) == "null" {
+		return d.unwanted(o, nil)
+	}
+	whys, _ := d.unwantedOf(context.Background(), expr.ForPeople, []outbox.Delivery{*o}) // in doubt, its turn decides
+	return whys[o.ID]
+}
+
+// endUnwanted moves the members that no subscription wants from the request of an attempt to its outcomes, and
+// reports whether the request can be sent as it is.
+func (d *Dispatcher) endUnwanted(a *attempt) (whole bool) {
+	all := a.request.deliveries
+	whys, err := d.unwantedOf(d.running, expr.ForDelivery, all)
+	if len(whys) == 0 {
+		return err == nil
+	}
+	a.request.deliveries = nil
+	for i := range all {
+		if why := whys[all[i].ID]; why != "" {
+			a.add(d.retracted(all[i:i+1], a.epoch, why))
+		} else {
+			a.request.deliveries = append(a.request.deliveries, all[i])
+		}
+	}
+	return false
 }
 
 // meantFor counts the members that were matched with the profile of a
@@ -97,8 +173,11 @@ func (q *request) meantFor(dest *webhook.Destination) int {
 	return n
 }
 
-// dropped ends obsolete deliveries.
-func (d *Dispatcher) dropped(ds []outbox.Delivery, epoch uint64, why string) outcomeSet {
+// retracted ends obsolete deliveries: as dead letters if only their subscriptions are gone, and otherwise by dropping them.
+func (d *Dispatcher) retracted(ds []outbox.Delivery, epoch uint64, why string) outcomeSet {
+	if why == event.ReasonUnsubscribed {
+		return d.giveUp(ds, epoch, event.OutcomeUnsubscribed, why)
+	}
 	return d.ended(ds, epoch, outbox.Settlement{Status: event.StatusDropped}, why)
 }
 
@@ -146,7 +225,7 @@ func (s *scheduler) dropQueued(l *lane, now time.Time) bool {
 	s.setQueue(l, keep)
 	s.count(dropped + len(old))
 	for why, ds := range drop {
-		s.propose(ds[0].Group, finding{outcomeSet: s.d.dropped(ds, l.epoch, why)})
+		s.propose(ds[0].Group, finding{outcomeSet: s.d.retracted(ds, l.epoch, why)})
 	}
 	if len(old) > 0 {
 		s.propose(old[0].Group, finding{outcomeSet: s.d.outdated(old, l.epoch)})

@@ -126,8 +126,7 @@ func TestDispatcher_recreated(t *testing.T) {
 	}
 }
 
-// A subscription that is created again under a profile that stayed did not ask
-// for the events of before.
+// A subscription that is created again does not get the events of before that it does not match.
 func TestDispatcher_resubscribed(t *testing.T) {
 	bubble(t, func(w *world) {
 		w.sender.script(always(webhook.ClassTemporary, 500))
@@ -136,12 +135,12 @@ func TestDispatcher_resubscribed(t *testing.T) {
 		w.start()
 		pass(time.Minute)
 		w.config.edit(func() { w.config.subscribed["sub-p"] = w.config.index + 1 })
-		w.wantEnd("e0001", event.StatusRetrying, orphanUnmatched)
+		w.wantEnd("e0001", event.StatusRetrying, event.ReasonUnsubscribed)
 		w.d.ConfigChanged()
 		w.sender.script(nil)
 		w.accept("p", flatEvent(`2`))
 		pass(2 * time.Hour)
-		w.wantEnd("e0001", event.StatusDropped, orphanUnmatched)
+		w.wantEnd("e0001", event.StatusDead, event.ReasonUnsubscribed)
 		w.wantEnd("e0002", event.StatusDelivered, "")
 		if n := len(w.sender.requests()); n != 2 {
 			w.t.Errorf("%d requests, want the first attempt and the new event", n)

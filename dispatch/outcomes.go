@@ -28,12 +28,12 @@ func (o *outcomeSet) add(more outcomeSet) {
 
 // outdated gives up deliveries that are older than their profile allows.
 func (d *Dispatcher) outdated(ds []outbox.Delivery, epoch uint64) outcomeSet {
-	return d.expire(ds, epoch, "it was pending for longer than the retry policy allows")
+	return d.giveUp(ds, epoch, outbox.OutcomeExpired, "it was pending for longer than the retry policy allows")
 }
 
-// expire makes dead letters of deliveries without another attempt.
-func (d *Dispatcher) expire(ds []outbox.Delivery, epoch uint64, why string) outcomeSet {
-	out := d.ended(ds, epoch, outbox.Settlement{Status: event.StatusDead, Failure: event.Failure{Outcome: outbox.OutcomeExpired, Error: why}}, why)
+// giveUp makes dead letters of deliveries without another attempt.
+func (d *Dispatcher) giveUp(ds []outbox.Delivery, epoch uint64, outcome, why string) outcomeSet {
+	out := d.ended(ds, epoch, outbox.Settlement{Status: event.StatusDead, Failure: event.Failure{Outcome: outcome, Error: why}}, why)
 	for i := range ds {
 		out.settlements[i].WebhookID = ds[i].WebhookID
 	}

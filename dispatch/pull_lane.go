@@ -100,9 +100,9 @@ func (t *turn) sweep(group int) (next time.Time, _ error) {
 			break
 		}
 		if why := t.orphaned(l, o); why != "" {
-			ends.add(t.d.dropped([]outbox.Delivery{*o}, l.epoch, why))
+			ends.add(t.d.retracted([]outbox.Delivery{*o}, l.epoch, why))
 		} else {
-			ends.add(t.d.expire([]outbox.Delivery{*o}, l.epoch, reasonUnconfirmed))
+			ends.add(t.d.giveUp([]outbox.Delivery{*o}, l.epoch, outbox.OutcomeExpired, reasonUnconfirmed))
 			missed = missed || o.Event.Channel != event.ChannelOperator && l.settings.state == profileActive
 		}
 	}

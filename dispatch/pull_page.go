@@ -7,6 +7,7 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/expr"
+	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
@@ -63,8 +64,8 @@ func (pg *paging) full() bool {
 }
 
 // read adds the next deliveries, and reports whether there may be more. Those for which the
-// transform fails are dead letters when it returns: a cursor cannot leave them out, and they
-// must not hold up the others.
+// transform fails, or which no subscription wants, are dead letters when it returns: a cursor
+// cannot leave them out, and they must not hold up the others.
 func (pg *paging) read(ctx context.Context) (more bool, _ error) {
 	qs, err := pg.d.opts.Groups.Peek(profileLane(pg.account, pg.of.ID), &pg.cursor, pg.poll.Limit-len(pg.events), event.MaxPollBytes-pg.size)
 	if len(qs) == 0 {
@@ -76,7 +77,7 @@ func (pg *paging) read(ctx context.Context) (more bool, _ error) {
 	}
 	work := pg.d.opts.Processors.Begin(ctx, pg.account, expr.ForPoll)
 	defer work.End() //nolint:errcheck // in case of a panic
-	failed := map[string]string{}
+	failed, unwanted := map[string]string{}, map[string]string{}
 	for i := range qs {
 		o := &qs[i].Delivery
 		if more = o.ConfigIndex <= pg.index; !more { // it may be for a later profile or subscription
@@ -86,13 +87,15 @@ func (pg *paging) read(ctx context.Context) (more bool, _ error) {
 		if unsure != nil {
 			return false, unsure
 		}
-		if !hidden && meant(pg.of.CreatedIndex, o) && pg.d.unsubscribed(o) == "" {
-			err := pg.add(work.Input(&o.Event), o, dest)
+		if !hidden && meant(pg.of.CreatedIndex, o) {
+			why, err := pg.add(work, o, dest)
 			if more = work.Err() == nil; !more { // it stays for the next poll
 				break
 			}
 			if err != nil {
 				failed[o.ID] = err.Error()
+			} else if why != "" {
+				unwanted[o.ID] = why
 			}
 		}
 		pg.cursor[o.Group] = qs[i].Position
@@ -104,26 +107,32 @@ func (pg *paging) read(ctx context.Context) (more bool, _ error) {
 	if len(pg.events) == 0 {
 		err = refused
 	}
-	if len(failed) > 0 {
-		_, err = pg.conclude(ctx, conclusion{Account: pg.account, ProfileID: pg.of.ID, Failed: failed})
+	if len(failed)+len(unwanted) > 0 {
+		_, err = pg.conclude(ctx, conclusion{Account: pg.account, ProfileID: pg.of.ID, Failed: failed, Unwanted: unwanted})
 	}
 	return more, err
 }
 
-// add appends a delivery. The error is that of the transform or the form.
-func (pg *paging) add(in *expr.Input, o *outbox.Delivery, dest *webhook.Destination) (err error) {
+// add appends a delivery, or returns why it is unwanted. The error is that of the transform or the form.
+func (pg *paging) add(work *expr.Work, o *outbox.Delivery, dest *webhook.Destination) (unwanted string, err error) {
+	if pg.d.lapsed(o) {
+		if why := pg.d.unwanted(o, &index.Filters{Work: work}); why != "" || work.Err() != nil {
+			return why, nil
+		}
+	}
+	in := work.Input(&o.Event)
 	if o.Event.Payload, err = dest.Transform.Run(in); err != nil {
-		return err
+		return "", err
 	}
 	e := event.Polled{DeliveryID: o.ID, SubscriptionIDs: o.Target.SubscriptionIDs, AcceptedAt: o.AcceptedAt, Event: o.Event}
 	if pg.poll.Signed {
 		if e.Request, err = signedRequest(o, dest.Transform.RevisionID(markedID(o.ID, &o.Event, dest), in.Revision()), dest, pg.d.opts.Now()); err != nil {
-			return err
+			return "", err
 		}
 		pg.size += len(e.Request.Body)
 	}
 	pg.events, pg.size = append(pg.events, e), pg.size+len(e.Payload)
-	return nil
+	return "", nil
 }
 
 // signedRequest is the request that would carry a delivery alone. It has neither the headers

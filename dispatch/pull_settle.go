@@ -1,8 +1,11 @@
 package dispatch
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"time"
 
 	"example.com/belfry/dispatch/event"
@@ -22,6 +25,8 @@ type conclusion struct {
 	Confirmed outbox.Cursor `json:"confirmed"`
 	// Failed are deliveries for which the transform failed in a poll: the errors by their ids.
 	Failed map[string]string `json:"failed,omitempty"`
+	// Unwanted are deliveries that a poll found no subscription for: the reasons by their ids.
+	Unwanted map[string]string `json:"unwanted,omitempty"`
 }
 
 // concluding is a conclusion that this node carries out, a command at a time.
@@ -79,7 +84,7 @@ func (c *concluding) step(s *scheduler) error {
 
 // pending returns the next deliveries to settle in an event group.
 func (c *concluding) pending(group int, store *outbox.Store) (ds []outbox.Delivery, _ error) {
-	for id := range c.Failed {
+	for _, id := range slices.AppendSeq(slices.Collect(maps.Keys(c.Failed)), maps.Keys(c.Unwanted)) {
 		o, ok, err := store.Delivery(id)
 		if err != nil {
 			return nil, err
@@ -105,10 +110,10 @@ func (c *concluding) propose(s *scheduler, group int, ds []outbox.Delivery) {
 	var out outcomeSet
 	var confirmed, failed bool // notices count for neither
 	for i := range ds {
-		switch why := s.orphaned(l, &ds[i]); {
+		switch why := cmp.Or(s.orphaned(l, &ds[i]), c.Unwanted[ds[i].ID]); {
 		case s.have[ds[i].ID] != nil, ds[i].ConfigIndex > l.settings.index: // left to a later step
 		case why != "": // polls pass over it
-			out.add(s.d.dropped(ds[i:i+1], l.epoch, why))
+			out.add(s.d.retracted(ds[i:i+1], l.epoch, why))
 		default:
 			out.add(c.outcome(s.d, ds[i:i+1], l.epoch))
 			c.proposed++

@@ -189,7 +189,7 @@ func TestPull_obsolete(t *testing.T) {
 				w.accept("p", orderly(3, flatEvent)...)
 				change(w)
 				p.confirms(p.polls(event.Poll{Limit: 1}, w.accept("p", flatEvent(`{}`))...), 1)
-				p.shows("e0001", event.StatusDropped, 0)
+				p.shows("e0001", map[string]event.Status{"unsubscribed": event.StatusDead, "created again": event.StatusDropped}[name], 0)
 			})
 		})
 	}

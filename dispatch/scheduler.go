@@ -308,7 +308,7 @@ func (s *scheduler) answered(g settledGroup) {
 		if l != nil && g.settlements[i].Status == event.StatusRetrying {
 			s.noteRecorded(l, 1)
 		}
-		if l != nil && (l.waits || g.settlements[i].Status == event.StatusDropped) {
+		if l != nil && (l.waits || g.settlements[i].Status == event.StatusDropped || g.settlements[i].Failure.Outcome == event.OutcomeUnsubscribed) {
 			s.makeReady(l)
 		}
 	}

@@ -113,7 +113,7 @@ func (d *Dispatcher) prepare(a *attempt, dest *webhook.Destination) (_ *webhook.
 	}
 	now, err := d.destination(first)
 	return now, err == nil && now.ProfileIndex == dest.ProfileIndex && now.CreatedIndex == dest.CreatedIndex &&
-		!slices.ContainsFunc(a.request.deliveries, func(o outbox.Delivery) bool { return d.unsubscribed(&o) != "" })
+		(!d.reconfigured(a) || !slices.ContainsFunc(a.request.deliveries, func(o outbox.Delivery) bool { return d.lapsed(&o) }))
 }
 
 func transformError(err error) error {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
 	"example.com/belfry/fsm/model"
@@ -26,6 +27,8 @@ const (
 	maxKinds = 256
 	// maxDeletedIn is how many accounts with deletions are told apart. More stand for all.
 	maxDeletedIn = 10_000
+	// maxJudging is how many pages may have their filters run at a time, each on a goroutine.
+	maxJudging = 4
 	// maxCrowded is how long drops wait for the history to write its records.
 	maxCrowded = 2 * time.Second
 )
@@ -69,7 +72,7 @@ func (x *deletions) take() func(outbox.LaneKey) bool {
 // sifter finds the obsolete deliveries that wait in the outbox, a page between two other steps of
 // the scheduler. It reads without taking, so due times, order and pauses do not matter to it.
 //
-// INV dispatch-deleted-dropped: a pending delivery is dropped soon after it becomes obsolete,
+// INV dispatch-deleted-dropped: a pending delivery ends soon after it becomes obsolete,
 // whatever it waits for.
 type sifter struct {
 	queue   []*lane   // they take turns
@@ -77,6 +80,7 @@ type sifter struct {
 	lookAt  time.Time // earliest time of the next search
 	stepAt  time.Time // and of the next step
 	crowded time.Time // since when the history is
+	judging int       // lanes that are
 }
 
 // sifted is how far a lane has been read, so that only a deletion which concerns what was read
@@ -84,12 +88,13 @@ type sifter struct {
 type sifted struct {
 	queued  bool
 	deleted bool // something was, since kinds were last compared with the config
+	judging bool // the filters of its last page are running
 	cursor  outbox.Cursor
-	// kinds has the oldest config index of what is before the cursor and stays. While that
-	// delivery is wanted, all of its kind are.
+	// kinds has the oldest config index of what is before the cursor and stays. While a
+	// subscription of that delivery exists, all of its kind are wanted.
 	kinds map[kind]uint64
-	// held are obsolete deliveries that this node had in flight or unsettled, by event group.
-	// They may come back as retries.
+	// held are deliveries to read again, by event group: above all obsolete ones that this node had in
+	// flight or unsettled, and which may come back as retries.
 	held map[string]int
 }
 
@@ -123,12 +128,16 @@ func (s *scheduler) rewind(l *lane) bool {
 	f.deleted = false
 	again := len(f.kinds) > maxKinds || l.settings.index == 0
 	for k, matchedAt := range f.kinds {
+		if again {
+			break
+		}
 		o := outbox.Delivery{ConfigIndex: matchedAt}
 		o.Event.Account, o.Event.Channel, o.Target.ProfileID = l.key.Account, k.channel, outbox.ProfileOf(l.key.Destination)
 		if k.subscriptions != "" {
 			o.Target.SubscriptionIDs = strings.Split(k.subscriptions, kindSeparator)
 		}
-		again = again || s.obsolete(l, &o) != ""
+		why, unsure := s.obsolete(l, &o)
+		again = why != "" || unsure
 	}
 	if again {
 		f.cursor = outbox.Cursor{}
@@ -201,7 +210,7 @@ func (s *scheduler) siftLanes() bool {
 		return false
 	}
 	x, read := &s.sifter, 0
-	for n := len(x.queue); n > 0 && read < siftPage; n-- {
+	for n := len(x.queue); n > 0 && read < siftPage && x.judging < maxJudging; n-- {
 		l := x.queue[0]
 		x.queue[0], x.queue = nil, x.queue[1:]
 		if !s.live(l) {
@@ -242,11 +251,11 @@ func (s *scheduler) historyCrowded() bool {
 func (s *scheduler) siftLane(l *lane) (read int, done bool, err error) {
 	s.readConfig(l, s.d.opts.Now())
 	switch {
-	case l.settings.index == 0: // the profile cannot be read
+	case l.sifted.judging, l.settings.index == 0: // or the profile cannot be read
 		return 0, false, nil
 	case outbox.ProfileOf(l.key.Destination) == "" && l.settings.state != profileDeleted: // it depends on its account alone
 		return 0, true, nil
-	case slices.ContainsFunc(l.queue, func(o outbox.Delivery) bool { return s.obsolete(l, &o) != "" }):
+	case slices.ContainsFunc(l.queue, func(o outbox.Delivery) bool { return o.ConfigIndex <= l.settings.index && s.orphaned(l, &o) != "" }):
 		s.returnQueue(l)
 	}
 	f := l.sifted
@@ -255,9 +264,9 @@ func (s *scheduler) siftLane(l *lane) (read int, done bool, err error) {
 			continue
 		}
 		ds, more, err := s.nextToSift(l, g, store)
-		s.dropUntaken(l, g, ds)
+		s.endUntaken(l, g, ds)
 		read += len(ds)
-		if err != nil || more {
+		if err != nil || more || f.judging {
 			return read, false, err
 		}
 	}
@@ -296,14 +305,18 @@ func (s *scheduler) nextToSift(l *lane, group int, store *outbox.Store) (ds []ou
 	return ds, len(ds) == siftPage || size >= MaxBatchBytes, err
 }
 
-// dropUntaken drops those of ds that are obsolete, and remembers the others.
-func (s *scheduler) dropUntaken(l *lane, group int, ds []outbox.Delivery) {
-	f, drop := l.sifted, map[string][]outbox.Delivery{}
+// endUntaken ends those of ds that are obsolete, and remembers the others.
+func (s *scheduler) endUntaken(l *lane, group int, ds []outbox.Delivery) {
+	f, end := l.sifted, map[string][]outbox.Delivery{}
+	var open []outbox.Delivery
 	for i := range ds {
 		o := &ds[i]
-		switch why := s.obsolete(l, o); {
+		switch why, unsure := s.obsolete(l, o); {
 		case why == "":
-			k := kind{o.Event.Channel, strings.Join(o.Target.Matched(), kindSeparator)}
+			if unsure {
+				open = append(open, *o)
+			}
+			k := kind{o.Event.Channel, strings.Join(o.Target.SubscriptionIDs, kindSeparator)}
 			if oldest, known := f.kinds[k]; known && o.ConfigIndex < oldest || !known && len(f.kinds) <= maxKinds {
 				f.kinds[kind{strings.Clone(k.channel), strings.Clone(k.subscriptions)}] = o.ConfigIndex // they may be parts of a row
 			}
@@ -311,10 +324,45 @@ func (s *scheduler) dropUntaken(l *lane, group int, ds []outbox.Delivery) {
 			//mutant:unsettled-never-sifted
 			f.held[o.ID] = group
 		default:
-			drop[why] = append(drop[why], *o)
+			end[why] = append(end[why], *o)
 		}
 	}
-	for why, ds := range drop {
-		s.settleUntaken(l, group, s.d.dropped(ds, l.epoch, why))
+	for why, ds := range end {
+		s.settleUntaken(l, group, s.d.retracted(ds, l.epoch, why))
 	}
+	if len(open) > 0 {
+		s.judge(l, group, open)
+	}
+}
+
+// judge ends those of some lapsed deliveries whose payload no subscription of their profile matches. Filters may
+// wait for a processor, so they run on a goroutine, and the lane is read on afterwards.
+func (s *scheduler) judge(l *lane, group int, ds []outbox.Delivery) {
+	d, f := s.d, l.sifted
+	f.judging = true
+	s.sifter.judging++
+	d.hooks.Go(func() {
+		whys, err := d.unwantedOf(d.running, expr.ForDelivery, ds)
+		_ = d.ask(d.running, func(s *scheduler) { // fails only when Run ends
+			f.judging, s.sifter.stepAt = false, time.Time{}
+			s.sifter.judging--
+			if !s.live(l) {
+				return
+			}
+			if len(whys) > 0 {
+				s.returnQueue(l)
+			}
+			var ends outcomeSet
+			for i := range ds {
+				id := ds[i].ID
+				if whys[id] != "" || err != nil { // an attempt may have overtaken the settlement
+					f.held[id] = group
+				}
+				if whys[id] != "" && s.have[id] == nil {
+					ends.add(d.retracted(ds[i:i+1], l.epoch, whys[id]))
+				}
+			}
+			s.settleUntaken(l, group, ends)
+		})
+	})
 }

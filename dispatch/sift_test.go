@@ -16,7 +16,7 @@ import (
 )
 
 // acceptAs puts n events for the profile p into the outbox, matched with a subscription at a config index.
-func (w *world) acceptAs(subscription string, matchedAt uint64, n int, outranked ...string) {
+func (w *world) acceptAs(subscription string, matchedAt uint64, n int) {
 	w.t.Helper()
 	c := &outbox.Accept{At: time.Now(), NodeID: "n1", ConfigIndex: matchedAt}
 	for range n {
@@ -24,7 +24,7 @@ func (w *world) acceptAs(subscription string, matchedAt uint64, n int, outranked
 		e := flatEvent(strconv.Quote(subscription))
 		e.Account, e.ID, e.OrderingKey = "acme", fmt.Sprintf("e%04d", w.next), "k"
 		c.Events = append(c.Events, outbox.AcceptedEvent{Event: e, Request: w.next, Targets: []outbox.Target{
-			{DeliveryID: fmt.Sprintf("d%04d", w.next), Partition: w.partition, ProfileID: "p", SubscriptionIDs: []string{subscription}, Outranked: outranked, Groups: []string{"g"}},
+			{DeliveryID: fmt.Sprintf("d%04d", w.next), Partition: w.partition, ProfileID: "p", SubscriptionIDs: []string{subscription}, Groups: []string{"g"}},
 		}})
 	}
 	if _, _, err := w.group.Propose(w.t.Context(), outbox.Encode(c)); err != nil {
@@ -84,7 +84,7 @@ func TestDispatcher_deletedWhereverItWaits(t *testing.T) {
 				w.deletesSubscription("goes")
 				pass(100 * time.Millisecond)
 				w.wantPending(before - 5)
-				w.wantEnd("e0035", event.StatusDropped, orphanUnmatched)
+				w.wantEnd("e0035", event.StatusDead, event.ReasonUnsubscribed)
 
 				sent := len(w.sender.requests())
 				w.deletes("acme", model.EntityProfile, func() { delete(w.config.profiles, "acme/p") })
@@ -137,7 +137,7 @@ func TestDispatcher_deletedOnItsWayIn(t *testing.T) {
 			w.t.Fatal(err)
 		}
 		pass(time.Second)
-		if n := w.store.Stats(); n.Pending != 1 || n.DeadLetters != 0 {
+		if n := w.store.Stats(); n.Pending != 1 || n.DeadLetters != 4 {
 			w.t.Errorf("after the replay %d are pending and %d dead", n.Pending, n.DeadLetters)
 		}
 	})
@@ -245,30 +245,6 @@ func TestDispatcher_lateFailureIsNotTheNamesakes(t *testing.T) {
 		w.wantPending(0)
 		if !slices.Equal(f.classes, []string{"ok"}) {
 			w.t.Errorf("the figures have %q", f.classes)
-		}
-	})
-}
-
-// A delivery stays until the last subscription that matched it is deleted, winner or not.
-func TestDispatcher_deletedWinner(t *testing.T) {
-	bubble(t, func(w *world) {
-		w.profile("p", func(p *model.Profile) { p.Paused = true })
-		w.acceptAs("shop", w.config.ConfigIndex(), 1, "rest")
-		w.acceptAs("shop", w.config.ConfigIndex(), 1, "spare")
-		w.acceptAs("shop", w.config.ConfigIndex(), 1)
-		w.start()
-		for i, id := range []string{"shop", "spare"} {
-			w.deletesSubscription(id)
-			pass(time.Second)
-			w.wantPending(2 - i)
-		}
-		w.profile("p", func(p *model.Profile) { p.Paused = false })
-		w.d.ConfigChanged()
-		pass(time.Minute)
-		w.wantEnd("e0001", event.StatusDelivered, "")
-		rec, _ := w.d.Lookup("acme", "e0001")
-		if d := rec.Deliveries[0]; fmt.Sprint(d.SubscriptionIDs, d.Outranked, d.Groups) != "[shop] [rest] [g]" {
-			w.t.Errorf("the history has %+v", d)
 		}
 	})
 }

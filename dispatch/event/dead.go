@@ -4,7 +4,7 @@ import "time"
 
 // Failure is what ended a delivery without success.
 type Failure struct {
-	Outcome    string `json:"outcome"`              // a webhook.Class; "expired": it waited too long; "overflow": too much waited for its destination; "disabled": belfry had disabled its profile; OutcomeFilter
+	Outcome    string `json:"outcome"`              // a webhook.Class; "expired": it waited too long; "overflow": too much waited for its destination; "disabled": belfry had disabled its profile; OutcomeFilter; OutcomeUnsubscribed
 	StatusCode int    `json:"statusCode,omitempty"` // of the last answer; 0: none
 	Error      string `json:"error,omitempty"`      // never holds a secret
 }
@@ -14,6 +14,11 @@ const (
 	OutcomeFilter = "filter"
 	// FilterFailed begins the error of such a delivery. Stored records are recognised by it, so it cannot change.
 	FilterFailed = "the filter failed: "
+	// OutcomeUnsubscribed is the outcome of a delivery whose subscriptions were deleted while no other subscription of
+	// its profile matched the event.
+	OutcomeUnsubscribed = "unsubscribed"
+	// ReasonUnsubscribed is the error of such a delivery, and the reason why it cannot be sent again yet.
+	ReasonUnsubscribed = "its subscriptions were deleted, and no other subscription of its endpoint matches the event"
 )
 
 // DeadLetter is a delivery that was given up. It is kept, with its event, in
@@ -30,12 +35,12 @@ type DeadLetter struct {
 	DeadAt   time.Time
 	Attempts int // in all series
 	Failure  Failure
-	// Outranked lists the other subscriptions of the profile that matched, and lost in their groups.
+	// Outranked lists subscriptions that lost in their groups. Only deliveries of release 0.5 have any.
 	Outranked []string
 	// ConfigIndex is the config state that its target was matched at.
 	ConfigIndex uint64
-	// Unwanted is why a replay would not send it: what it was for was deleted or, if Withheld
-	// is set, its filter had failed and does not pass it now. Empty: it would be sent.
+	// Unwanted is why a replay would not send it: its profile was deleted, ReasonUnsubscribed or, if
+	// Withheld is set, its filter had failed and does not pass it now. Empty: it would be sent.
 	Unwanted string
 	Withheld bool
 }

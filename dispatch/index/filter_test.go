@@ -24,12 +24,12 @@ func TestFilters(t *testing.T) {
 	e, before := smsDelivery(), x.Snapshot()
 	e.Payload = []byte(`{"n":1}`)
 	c.commit(x, c.put(sub("true", "p", withFilter(`payload.n == 3`))), c.put(sub("missing", "q")))
-	if got := x.Snapshot().Match(nil, e); len(got) != 2 || got[0].Undecided == nil || fmt.Sprint(got[0].SubscriptionIDs, got[1]) != "[fails] {q [missing] [] [] <nil>}" {
+	if got := x.Snapshot().Match(nil, e); len(got) != 2 || got[0].Undecided == nil || fmt.Sprint(got[0].SubscriptionIDs, got[1]) != "[fails] {q [missing] [] <nil>}" {
 		t.Errorf("matched %v", got)
 	}
 
 	var f Filters
-	if got := fmt.Sprint(before.MatchWith(nil, e, &f)); got != "[{p [true] [] [] <nil>}]" || len(f.Failed) != 1 || f.Failed["fails"] == nil {
+	if got := fmt.Sprint(before.MatchWith(nil, e, &f)); got != "[{p [true] [] <nil>}]" || len(f.Failed) != 1 || f.Failed["fails"] == nil {
 		t.Errorf("matched %s, failed %v", got, f.Failed)
 	}
 	for i, want := range []int{0, 1, 1, 1, 1} {
@@ -49,7 +49,7 @@ func TestFilters_failureInGroup(t *testing.T) {
 		x, _ := restored(sub("fails", "p", grouped, withFilter(`payload.n > "a"`)), sub("rest", profile, grouped))
 		table := x.Snapshot()
 		got := table.Match(nil, e)
-		if len(got) != 1 || fmt.Sprint(got[0].SubscriptionIDs, got[0].Outranked) != "["+want+"] []" || (got[0].Undecided != nil) != (want == "fails") {
+		if len(got) != 1 || fmt.Sprint(got[0].SubscriptionIDs) != "["+want+"]" || (got[0].Undecided != nil) != (want == "fails") {
 			t.Errorf("with a rival of %s: %v", profile, got)
 		}
 		if table.Gives("fails", e, &Filters{}) || table.Gives("rest", e, &Filters{}) != (want == "rest") {
@@ -89,18 +89,15 @@ func BenchmarkFilters(b *testing.B) {
 	}
 }
 
-// The filter of a loser runs if its profile gets the event, so posts must give it a turn on the processors.
-func TestFiltered_outranked(t *testing.T) {
+// The filter of a loser does not run, so a post needs no turn on the processors for it.
+func TestFiltered_loser(t *testing.T) {
 	t.Parallel()
 	grouped := func(s *model.Subscription) { s.GroupID = "g" }
-	winner := sub("winner", "p", grouped, func(s *model.Subscription) { s.Resources = []string{"Shop"} })
 	e := smsDelivery()
 	e.Resource = "Shop"
-	for profile, want := range map[string][]string{"p": {"passes"}, "q": nil} {
-		x, _ := restored(winner, sub("passes", profile, grouped, withFilter("true")), sub("fails", profile, grouped, withFilter("false")))
-		compare(t, x.Snapshot(), e, []Target{{"p", []string{"winner"}, want, []string{"g"}, nil}})
-		if got := x.Snapshot().Filtered(e); got != (want != nil) {
-			t.Errorf("losers of %s: filtered is %t", profile, got)
-		}
+	x, _ := restored(sub("winner", "p", grouped, func(s *model.Subscription) { s.Resources = []string{"Shop"} }), sub("loser", "p", grouped, withFilter("true")))
+	compare(t, x.Snapshot(), e, []Target{{"p", []string{"winner"}, []string{"g"}, nil}})
+	if x.Snapshot().Filtered(e) {
+		t.Error("a filter is evaluated")
 	}
 }

@@ -134,24 +134,18 @@ func (c *config) scan(e *event.Event) []Target {
 			groups[group] = append(groups[group], scored{s, fmt.Sprint(worded, whole, len(s.Resources) > 0, exact, tuple, len(s.Users) > 0, s.Filter != "", named)})
 		}
 	}
-	outranked, won := map[string][]string{}, map[string]string{}
+	won := map[string]string{}
 	for name, group := range groups {
 		s := slices.MinFunc(group, func(a, b scored) int {
 			return cmp.Or(cmp.Compare(b.score, a.score), cmp.Compare(a.CreatedIndex, b.CreatedIndex), cmp.Compare(a.CreatedStep, b.CreatedStep), cmp.Compare(a.ID, b.ID))
 		})
 		byProfile[s.ProfileID] = append(byProfile[s.ProfileID], s.ID)
 		won[s.ID] = name
-		for _, other := range group {
-			if other.ID != s.ID {
-				outranked[other.ProfileID] = append(outranked[other.ProfileID], other.ID)
-			}
-		}
 	}
 	var ts []Target
 	for p, ids := range byProfile {
 		slices.Sort(ids)
-		slices.Sort(outranked[p])
-		t := Target{ProfileID: p, SubscriptionIDs: ids, Outranked: outranked[p]}
+		t := Target{ProfileID: p, SubscriptionIDs: ids}
 		for _, id := range ids {
 			if won[id] != "only "+id {
 				t.Groups = append(t.Groups, won[id])

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/fsm/model"
 	"example.com/belfry/fsm/model/routing"
@@ -39,6 +40,11 @@ func (x *Index) ConfigIndex() uint64 { return x.Snapshot().ConfigIndex() }
 // AliveAt is Snapshot().AliveAt(account, channel, subscriptionIDs, matchedAt).
 func (x *Index) AliveAt(account, channel string, subscriptionIDs []string, matchedAt uint64) bool {
 	return x.Snapshot().AliveAt(account, channel, subscriptionIDs, matchedAt)
+}
+
+// Wants is Snapshot().Wants(profileID, e, f).
+func (x *Index) Wants(profileID string, e *event.Event, f *Filters) bool {
+	return x.Snapshot().Wants(profileID, e, f)
 }
 
 // Committed applies the changes of one batch. It reads the objects from v, so

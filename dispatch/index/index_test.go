@@ -136,7 +136,7 @@ func TestTargetsAreGroupedByProfileInOrder(t *testing.T) {
 	x, _ := restored(sub("c", "p2"), sub("b", "p1", twice), sub("a", "p2"), sub("d", "p1"))
 	first := Target{ProfileID: "kept"}
 	got := x.Snapshot().Match([]Target{first}, smsDelivery())
-	want := []Target{first, {"p1", []string{"b", "d"}, nil, nil, nil}, {"p2", []string{"a", "c"}, nil, nil, nil}}
+	want := []Target{first, {"p1", []string{"b", "d"}, nil, nil}, {"p2", []string{"a", "c"}, nil, nil}}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
 	}
@@ -150,7 +150,7 @@ func TestDisabledProfilesMatchNothing(t *testing.T) {
 	t.Parallel()
 	x, c := restored(sub("a", "on"), sub("b", "off"), sub("c", "off"))
 	c.commit(x, c.putProfile(model.Profile{Account: "acme", ID: "off", Disabled: true}))
-	if diff := cmp.Diff([]Target{{"on", []string{"a"}, nil, nil, nil}}, x.Snapshot().Match(nil, smsDelivery())); diff != "" {
+	if diff := cmp.Diff([]Target{{"on", []string{"a"}, nil, nil}}, x.Snapshot().Match(nil, smsDelivery())); diff != "" {
 		t.Error(diff)
 	}
 	if !x.AliveAt("acme", "SMS", []string{"b"}, 7) {

@@ -45,15 +45,15 @@ func TestTable_allAccounts(t *testing.T) {
 	other.Account = "corp"
 	c.commit(x, c.put(all), c.put(own), c.put(other))
 	before := x.Snapshot()
-	check("created", "[corp default]", "[{a [all] [] [g] <nil>}]", "[{o [own] [] [g] <nil>}]")
+	check("created", "[corp default]", "[{a [all] [g] <nil>}]", "[{o [own] [g] <nil>}]")
 	all.AllAccounts, all.GroupID = false, ""
 	c.commit(x, c.put(all))
-	check("made ordinary", "[corp]", "[]", "[{a [all] [] [] <nil>} {o [own] [] [g] <nil>}]")
+	check("made ordinary", "[corp]", "[]", "[{a [all] [] <nil>} {o [own] [g] <nil>}]")
 	all.AllAccounts = true
 	c.commit(x, c.put(all), c.remove("corp", event.ChannelOperator, "all"))
-	check("changed back", "[default]", "[{a [all] [] [] <nil>}]", "[{o [own] [] [g] <nil>}]")
+	check("changed back", "[default]", "[{a [all] [] <nil>}]", "[{o [own] [g] <nil>}]")
 	c.commit(x, c.remove("default", event.ChannelOperator, "all"))
-	check("deleted", "[]", "[]", "[{o [own] [] [g] <nil>}]")
+	check("deleted", "[]", "[]", "[{o [own] [g] <nil>}]")
 	if x.AliveAt("default", event.ChannelOperator, []string{"all"}, math.MaxUint64) || !slices.Equal(before.Platforms(), []string{"corp", "default"}) {
 		t.Errorf("it is alive, or an earlier table has changed to %v", before.Platforms())
 	}

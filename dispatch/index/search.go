@@ -54,7 +54,6 @@ type candidate struct {
 	rank  routing.Rank
 	exact routing.Rank // see routing.Rank.Score
 	step  uint16       // model.Meta.CreatedStep
-	lost  bool         // it ranks below the winner of its group
 }
 
 func (c *candidate) score() routing.Score { return c.rank.Score(c.exact) }
@@ -73,12 +72,7 @@ func (t *Table) match(dst []Target, q *search) []Target {
 		message := e.Text()
 		word, short = routing.FirstWord(message), routing.ShortWord(message)
 	}
-	refs := s.posted(make([]uint32, 0, 16), t.hash, e, word, 0)
-	if short != "" {
-		refs = s.posted(refs, t.hash, e, short, byKeyword)
-		slices.Sort(refs)
-		refs = slices.Compact(refs) // a subscription with both words runs its filter once
-	}
+	refs := s.candidates(make([]uint32, 0, 16), t.hash, e, word, short)
 	if len(refs) == 0 {
 		return dst
 	}
@@ -92,7 +86,7 @@ func (t *Table) match(dst []Target, q *search) []Target {
 			found = append(found, hit{c.record, c.group})
 		}
 	}
-	if found = q.winners(found, rivals); len(found) == 0 || q.filters.asking && len(rivals) == 0 {
+	if found = q.winners(found, rivals); len(found) == 0 || q.filters.asking {
 		return dst
 	}
 	if len(found) > 1 {
@@ -105,28 +99,18 @@ func (t *Table) match(dst []Target, q *search) []Target {
 	for i := len(dst); q.filters.Failed != nil && i < len(all); i++ {
 		all[i].Undecided = q.filters.Failed[all[i].SubscriptionIDs[0]]
 	}
-	if len(rivals) > 1 && q.only == "" && q.lost == nil {
-		q.addOutranked(all[len(dst):], rivals)
-	}
 	return all
 }
 
-// addOutranked fills Target.Outranked with the losing subscriptions whose profiles get the event anyway.
-// Their filters run last, so that they cannot use up the budget that a winner's filter needs.
-func (q *search) addOutranked(found []Target, rivals []candidate) {
-	for _, c := range rivals {
-		if !c.lost {
-			continue
-		}
-		profile, id := c.target()
-		i, gets := slices.BinarySearchFunc(found, profile, func(t Target, id string) int { return strings.Compare(t.ProfileID, id) })
-		if gets && found[i].Undecided == nil && q.passes(c.filtered) {
-			found[i].Outranked = append(found[i].Outranked, id)
-		}
+// candidates appends the refs of the records that may match an event with these keywords.
+func (s *shard) candidates(refs []uint32, h hasher, e *event.Event, word, short string) []uint32 {
+	refs = s.posted(refs, h, e, word, 0)
+	if short != "" {
+		refs = s.posted(refs, h, e, short, byKeyword)
+		slices.Sort(refs)
+		refs = slices.Compact(refs) // a subscription with both words runs its filter once
 	}
-	for i := range found {
-		slices.Sort(found[i].Outranked)
-	}
+	return refs
 }
 
 // skips reports whether a person has disabled the profile of a subscription.
@@ -165,12 +149,8 @@ func (q *search) winner(found []hit, group []candidate) []hit {
 		if !q.claims(c.filtered) || q.filters.failed(c.record) != nil && q.staysWithProfile(c, group[i+1:]) {
 			continue
 		}
-		for k := i + 1; k < len(group); k++ {
-			loser := &group[k]
-			loser.lost = true
-			if q.lost != nil {
-				q.lost[loser.id()] = Loss{c.id(), c.score().Why(loser.score())}
-			}
+		for k := i + 1; q.lost != nil && k < len(group); k++ {
+			q.lost[group[k].id()] = Loss{c.id(), c.score().Why(group[k].score())}
 		}
 		return append(found, hit{c.record, c.group})
 	}

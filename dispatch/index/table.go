@@ -14,9 +14,6 @@ type Target struct {
 	ProfileID string
 	// SubscriptionIDs are those that matched, in alphabetical order.
 	SubscriptionIDs []string
-	// Outranked are the other subscriptions of the profile that matched, and lost in their groups. They
-	// are in alphabetical order. Preview leaves them out.
-	Outranked []string
 	// Groups lists the groups that SubscriptionIDs have won, in the same order; "" is the default group.
 	Groups []string
 	// Undecided is set if the filters of all SubscriptionIDs have failed, and is the error of the first. The event must

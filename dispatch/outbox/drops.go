@@ -20,13 +20,17 @@ type Plan struct {
 	Changes []model.ObjectOutcome
 	// Alive reports whether a subscription exists that an event was matched with at a config index.
 	Alive func(channel, id string, matchedAt uint64) bool
+	// Matching returns the subscriptions of its profile that match a delivery before the changes, and whether any
+	// does after them. If it is nil, none does.
+	Matching func(*Delivery) (before []string, after bool)
 	// MaxLooks is how many deliveries are read at most. Those of a deleted profile are only counted.
 	MaxLooks int
 }
 
 // Drops counts, for each change of a plan, the pending deliveries that it would make obsolete:
-// all of a deleted profile, and elsewhere those whose subscriptions would all be gone. Each is
-// counted once. all is false if some that may belong to a deleted subscription were not read.
+// all of a deleted profile, which are dropped, and elsewhere those that no subscription would want,
+// which become dead letters. Each is counted once. all is false if some that may belong to a deleted
+// subscription were not read.
 func (set *Set) Drops(ctx context.Context, p Plan) (each []int, all bool) {
 	c := dropCount{Plan: p, each: make([]int, len(p.Changes)), subscriptions: map[[2]string]int{}}
 	profiles, used, edited := map[string]int{}, map[string]bool{}, false
@@ -109,17 +113,22 @@ func (c *dropCount) lane(ctx context.Context, s *Store, k LaneKey) bool {
 }
 
 func (c *dropCount) delivery(d *Delivery) {
-	change := -1
-	for _, id := range d.Target.Matched() {
-		switch i, deleted := c.subscriptions[[2]string{d.Event.Channel, id}]; {
-		case !c.Alive(d.Event.Channel, id, d.ConfigIndex):
-		case !deleted:
-			return
-		case change < 0:
-			change = i
-		}
+	deleted := func(id string) bool {
+		_, is := c.subscriptions[[2]string{d.Event.Channel, id}]
+		return is
 	}
-	if change >= 0 {
-		c.each[change]++
+	ids := slices.DeleteFunc(slices.Clone(d.Target.SubscriptionIDs), func(id string) bool { return !c.Alive(d.Event.Channel, id, d.ConfigIndex) })
+	if slices.ContainsFunc(ids, func(id string) bool { return !deleted(id) }) {
+		return
+	}
+	if c.Matching != nil {
+		before, after := c.Matching(d)
+		if after {
+			return
+		}
+		ids = append(ids, before...)
+	}
+	if i := slices.IndexFunc(ids, deleted); i >= 0 {
+		c.each[c.subscriptions[[2]string{d.Event.Channel, ids[i]}]]++
 	}
 }

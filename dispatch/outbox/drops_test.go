@@ -54,18 +54,26 @@ func TestSet_Drops(t *testing.T) {
 	}
 }
 
-func TestSet_Drops_outranked(t *testing.T) {
+// A delivery counts only if no subscription of its profile matches it afterwards, also one that has outlived its own.
+func TestSet_Drops_matching(t *testing.T) {
 	t.Parallel()
 	set, ds := openSet(t, Options{}, 1)
 	e := given("e")
 	ds[0].apply(&Accept{At: time.Unix(1, 0), Events: []AcceptedEvent{{
 		Event: e, Targets: []Target{{DeliveryID: "d", ProfileID: "p", SubscriptionIDs: []string{"shop"}, Outranked: []string{"rest"}}},
 	}}})
-	plan := Plan{Account: e.Account, Alive: func(string, string, uint64) bool { return true }, MaxLooks: 1}
-	for want, id := range []string{"shop", "rest"} {
-		plan.Changes = append(plan.Changes, model.ObjectOutcome{Before: model.Subscription{Channel: e.Channel, ID: id, ProfileID: "p"}})
-		if got, _ := set.Drops(t.Context(), plan); got[0] != want {
-			t.Errorf("also without %s: %v, want %d", id, got, want)
+	for _, tc := range []struct {
+		gone, deletes string
+		after         bool
+		want          int
+	}{{"", "shop", false, 1}, {"", "shop", true, 0}, {"", "rest", false, 0}, {"shop", "rest", false, 1}, {"shop", "rest", true, 0}, {"shop", "other", false, 0}} {
+		plan := Plan{
+			Account: e.Account, MaxLooks: 1, Changes: []model.ObjectOutcome{{Before: model.Subscription{Channel: e.Channel, ID: tc.deletes, ProfileID: "p"}}},
+			Alive:    func(_, id string, _ uint64) bool { return id != tc.gone },
+			Matching: func(*Delivery) ([]string, bool) { return []string{"rest"}, tc.after },
+		}
+		if got, _ := set.Drops(t.Context(), plan); got[0] != tc.want {
+			t.Errorf("%+v: %v", tc, got)
 		}
 	}
 }

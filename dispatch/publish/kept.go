@@ -24,7 +24,7 @@ func address(a *outbox.AcceptedEvent, table *index.Table, found []index.Target) 
 		case table.Keeps(a.Event.Account, t.ProfileID):
 			a.Kept = append(a.Kept, len(a.Targets))
 		}
-		to := outbox.Target{ProfileID: t.ProfileID, SubscriptionIDs: t.SubscriptionIDs, Outranked: t.Outranked, Groups: t.Groups}
+		to := outbox.Target{ProfileID: t.ProfileID, SubscriptionIDs: t.SubscriptionIDs, Groups: t.Groups}
 		a.Targets = append(a.Targets, newTarget(&a.Event, to))
 	}
 }

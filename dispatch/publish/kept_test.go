@@ -163,12 +163,12 @@ func TestPublish_keptInAnEarlierGroup(t *testing.T) {
 	})
 }
 
-func TestAddress_outranked(t *testing.T) {
+func TestAddress_groups(t *testing.T) {
 	t.Parallel()
-	found := []index.Target{{ProfileID: "p", SubscriptionIDs: []string{"shop"}, Outranked: []string{"rest"}, Groups: []string{"g"}}}
+	found := []index.Target{{ProfileID: "p", SubscriptionIDs: []string{"shop"}, Groups: []string{"g"}}}
 	var a outbox.AcceptedEvent
 	address(&a, index.New().Snapshot(), found)
-	if got := strings.Join(append(a.Targets[0].Matched(), a.Targets[0].Groups...), " "); got != "shop rest g" {
+	if got := strings.Join(append(a.Targets[0].SubscriptionIDs, a.Targets[0].Groups...), " "); got != "shop g" {
 		t.Errorf("the target has %q", got)
 	}
 }

@@ -170,32 +170,14 @@ func (c *catchUp) newDelivery(ctx context.Context, w *walk, rec *event.Record, s
 	if len(rec.Deliveries) == 0 { // no outbox has seen it
 		e.Event.Counted = !rec.Declared && event.HasCounts(rec.Channel, rec.Name)
 	}
-	if !lacksPayload(rec) {
-		if t.Outranked, err = c.outranked(ctx, &w.s.o, &rec.Event, t.SubscriptionIDs); len(t.Outranked) > 0 {
-			e.ConfigIndex = max(e.ConfigIndex, c.table.ConfigIndex())
-		}
-	}
 	e.Event.ConfigIndex = e.ConfigIndex
 	e.Copies = []outbox.Copy{{Target: t}}
-	return e, err
+	return e, nil
 }
 
 // lacksPayload reports whether an event was read without its payload.
 func lacksPayload(rec *event.Record) bool {
 	return len(rec.Payload) == 0 || string(rec.Payload) == "null"
-}
-
-// outranked returns the ids of the profile's subscriptions that match an event and are not in given, the
-// subscriptions for which the job sends the event.
-func (c *catchUp) outranked(ctx context.Context, o *Options, e *event.Event, given []string) (ids []string, _ error) {
-	filters := index.Filters{Work: o.Processors.Begin(ctx, c.account, expr.ForPeople)}
-	for _, t := range c.table.MatchWith(nil, e, &filters) {
-		if t.ProfileID == c.profile.ID && t.Undecided == nil {
-			ids = slices.DeleteFunc(slices.Concat(t.SubscriptionIDs, t.Outranked), func(id string) bool { return slices.Contains(given, id) })
-			slices.Sort(ids)
-		}
-	}
-	return ids, filters.Work.End()
 }
 
 // takes reports whether an event can be routed to the account's subscriptions: it exists, is not suppressed, has

@@ -85,7 +85,7 @@ func (c *catchUp) otherDeliveries(w *walk, rec *event.Record, of []*subscriber) 
 			continue
 		}
 		if competing {
-			if d.subs, err = w.s.existingSubscriptions(rec, d.Delivery, winners(d.Delivery)); err != nil {
+			if d.subs, err = w.s.existingSubscriptions(rec, d.Delivery, d.SubscriptionIDs); err != nil {
 				return nil, err
 			}
 		}
@@ -104,7 +104,7 @@ func (c *catchUp) ofRival(s *subscriber, rec *event.Record, d otherDelivery) boo
 }
 
 // wentElsewhere reports whether the routing group of s has delivered an event to another profile, or is about to.
-// A pending delivery with a Reason does not count, because it is about to be dropped.
+// A pending delivery with a Reason does not count, because it is about to end unsent.
 //
 // INV query-recovery-only-missed: a recovery makes no delivery of an event that a rival in the group is known to
 // have received.

@@ -154,25 +154,6 @@ func TestRecovery_twoDeletedWinners(t *testing.T) {
 	}
 }
 
-// The subscription that stands in for a deleted winner in a resend has not won its own group.
-func TestRecovery_afterResendWithStandIn(t *testing.T) {
-	t.Parallel()
-	for name, groups := range map[string][]string{"in another group": {"main"}, "without a group": nil} {
-		c, x := withPast(t, []edit{subEdited})
-		c.keep("e", x.delivery, func(r *event.Record) {
-			d := &r.Deliveries[0]
-			d.SubscriptionIDs, d.Outranked, d.Groups = []string{"deleted"}, []string{"other"}, groups
-			var err error
-			if d.SubscriptionIDs, d.Outranked, err = c.sameSubscriptions(r, d); err != nil {
-				t.Fatal(err)
-			}
-		})
-		if n := c.count(); n.Count != 1 {
-			t.Errorf("the winner was %s: counted %+v, want one event", name, n)
-		}
-	}
-}
-
 // A rival that cannot be read is not a deleted one, whose events would be sent again.
 func TestRecovery_rivalUnreadable(t *testing.T) {
 	t.Parallel()
@@ -216,7 +197,7 @@ func TestRecovery_afterOthersJob(t *testing.T) {
 	}
 }
 
-// INV query-resend-same-profile, where the clocks say the opposite of the config indexes.
+// A later subscription with the same id has to match the event, also where the clocks say the opposite of the config indexes.
 func TestResend_namesakeByIndex(t *testing.T) {
 	t.Parallel()
 	const matched = 5
@@ -224,7 +205,7 @@ func TestResend_namesakeByIndex(t *testing.T) {
 		"":                 {CreatedIndex: matched, CreatedAt: time.Now().Add(time.Minute)},
 		model.CodeConflict: {CreatedIndex: matched + 1},
 	} {
-		c, _ := withPast(t, []edit{func(x *past) { x.sub.Meta = made }})
+		c, _ := withPast(t, []edit{func(x *past) { x.sub.Meta, x.sub.Filter = made, "false" }})
 		c.keep("e", func(r *event.Record) {
 			r.Deliveries = []event.Delivery{{DeliveryID: "d", ProfileID: "p", SubscriptionIDs: []string{"s"}, Status: event.StatusDelivered, ConfigIndex: matched}}
 		})

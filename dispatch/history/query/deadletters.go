@@ -69,7 +69,7 @@ func (s *Service) judge(ctx context.Context, d *event.DeadLetter) (err error) {
 func heldAs(d *event.DeadLetter) *outbox.Delivery {
 	return &outbox.Delivery{
 		ID: d.DeliveryID, Event: d.Event, AcceptedAt: d.AcceptedAt, ConfigIndex: d.ConfigIndex, Failure: d.Failure,
-		Target: outbox.Target{ProfileID: d.ProfileID, URL: d.URL, SubscriptionIDs: d.SubscriptionIDs, Outranked: d.Outranked},
+		Target: outbox.Target{ProfileID: d.ProfileID, URL: d.URL, SubscriptionIDs: d.SubscriptionIDs},
 	}
 }
 
@@ -92,11 +92,13 @@ func (s *Service) Replay(ctx context.Context, account, deliveryID string) error 
 	if err == nil {
 		err = s.judge(ctx, &d)
 	}
-	if err == nil && d.Unwanted != "" && d.Failure.Outcome == event.OutcomeFilter { // any other is replayed to be dropped
-		err = refuseWithheld(d.Unwanted, nil)
-	}
-	if err != nil {
+	switch {
+	case err != nil:
 		return err
+	case d.Unwanted == event.ReasonUnsubscribed:
+		return cannotResend(d.Unwanted)
+	case d.Unwanted != "" && d.Failure.Outcome == event.OutcomeFilter: // any other is replayed to be dropped
+		return refuseWithheld(d.Unwanted, nil)
 	}
 	return s.revive(ctx, group, account, deliveryID)
 }

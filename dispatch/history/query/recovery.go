@@ -66,7 +66,7 @@ func newRecovery(ctx context.Context, w *walk) *recovery {
 // for deleted subscriptions.
 const waitingChecked, waitingCheckedBytes = 2000, 8 << 20
 
-// waiting counts the pending deliveries of the profile, without those that are about to be dropped.
+// waiting counts the pending deliveries of the profile, without those that are about to end unsent.
 func (c *recovery) waiting(o *Options) (wanted int, _ error) {
 	lane, checked := profileLane(c.account, c.profile.ID), 0
 	for _, store := range o.Outbox.Of(c.account) {
@@ -146,7 +146,7 @@ type action struct {
 	event   outbox.ResentEvent // if letter is nil, the event with a new delivery, if it needs one
 	failed  bool               // an earlier delivery failed; false if the event was never sent
 	removed bool               // the new delivery replaces a dead letter that the outbox has removed
-	// unwanted are the dead letters of the event whose profile or subscriptions were deleted.
+	// unwanted are the dead letters of the event for a deleted profile with the same id.
 	unwanted []outbox.Delivery
 	// stale reports that the dead letter has left the outbox since the event was read.
 	stale   bool
@@ -185,10 +185,14 @@ func (c *recovery) actionFor(ctx context.Context, w *walk, listed *event.Record)
 		case !ok && d.Held && d.Status == event.StatusDead && !listed.Erased:
 			return action{letter: &outbox.Delivery{ID: d.DeliveryID}, failed: true, stale: true}, nil
 		case !ok || held.Status != event.StatusDead || !held.AcceptedAt.Equal(listed.AcceptedAt):
-		case o.Deliveries.Orphaned(&held) == "":
-			return c.replayAction(ctx, w, listed, d, &held)
-		case held.Failure.Outcome != event.OutcomeFilter: // see Withheld
-			unwanted = append(unwanted, held)
+		default:
+			why := o.Deliveries.Orphaned(&held)
+			if why == "" {
+				return c.replayAction(ctx, w, listed, d, &held)
+			}
+			if why != event.ReasonUnsubscribed && held.Failure.Outcome != event.OutcomeFilter { // see Withheld
+				unwanted = append(unwanted, held)
+			}
 		}
 	}
 	n, err := c.deliveryAction(ctx, w, listed)
@@ -254,7 +258,7 @@ func (c *recovery) deliveryAction(ctx context.Context, w *walk, listed *event.Re
 	// Like a dead letter, it is for the subscriptions that it was matched with, whatever they match now, unless
 	// their filters have yet to decide.
 	subs := slices.DeleteFunc(c.subscribers(o, &rec), func(s *subscriber) bool {
-		return !n.removed || lost.Undecided() || !slices.Contains(slices.Concat(lost.SubscriptionIDs, lost.Outranked), s.ID) || namesake(&s.Meta, &rec, &lost)
+		return !n.removed || lost.Undecided() || !slices.Contains(lost.SubscriptionIDs, s.ID) || namesake(&s.Meta, &rec, &lost)
 	})
 	undecided := false
 	if len(subs) == 0 {
@@ -365,8 +369,8 @@ func (r *runner) addLetter(x *step, rec *event.Record, held *outbox.Delivery) (f
 	return true, nil
 }
 
-// dropUnwanted replays the dead letters that a committed step has replaced with new deliveries. Their profile or
-// subscriptions were deleted, so the dispatcher drops them, and they no longer count as failed.
+// dropUnwanted replays the dead letters that a committed step has replaced with new deliveries. Their profile
+// was deleted, so the dispatcher drops them, and they no longer count as failed.
 func (r *runner) dropUnwanted(ctx context.Context, x *step) error {
 	byGroup := map[int][]string{}
 	for i := range x.unwanted {

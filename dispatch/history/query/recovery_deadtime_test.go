@@ -9,7 +9,7 @@ import (
 	"example.com/belfry/dispatch/event"
 )
 
-// The subscription of a dead letter is deleted, and only another node's history says when it died.
+// A dead letter is for a deleted profile with the same id, and only another node's history says when it died.
 // Its last attempt does not: it may expire much later, and that node's clock may be wrong.
 func TestRecovery_diedOnAnotherNode(t *testing.T) {
 	t.Parallel()
@@ -22,7 +22,7 @@ func TestRecovery_diedOnAnotherNode(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := newRecoverer(t, "a")
 				at := func(minutes int) time.Time { return r.since.Add(time.Duration(minutes) * time.Minute) }
-				r.hold("e", c.accepted, c.died, event.StatusDead, "deleted")
+				r.hold("e", c.accepted, c.died, event.StatusDead, "of a namesake")
 				rec, _ := r.o.Deliveries.Lookup("a", "e")
 				d := &rec.Deliveries[0]
 				d.Held, d.EndedAt, d.Attempts = false, at(c.died), []event.Attempt{{Attempt: 1, At: at(c.tried)}}

@@ -2,6 +2,7 @@ package query
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -31,7 +32,8 @@ type recoverer struct {
 // withOutbox is a history as a dispatcher shows it: with what the outbox has.
 type withOutbox struct {
 	*nodeLog
-	set *outbox.Set
+	set   *outbox.Set
+	index *index.Index
 }
 
 func (h withOutbox) Lookup(account, eventID string) (event.Record, bool) {
@@ -46,9 +48,12 @@ func (h withOutbox) Lookup(account, eventID string) (event.Record, bool) {
 	return rec, found
 }
 
-func (withOutbox) Orphaned(d *outbox.Delivery) string {
-	if slices.Contains(d.Target.SubscriptionIDs, "deleted") {
-		return "its subscriptions were deleted"
+func (h withOutbox) Orphaned(d *outbox.Delivery) string {
+	if slices.Contains(d.Target.SubscriptionIDs, "deleted") && !h.index.Wants(d.Target.ProfileID, &d.Event, &index.Filters{}) {
+		return event.ReasonUnsubscribed
+	}
+	if slices.Contains(d.Target.SubscriptionIDs, "of a namesake") {
+		return "its endpoint was deleted"
 	}
 	return ""
 }
@@ -61,7 +66,7 @@ func newRecoverer(t *testing.T, account string) *recoverer {
 func newRecovererAt(t *testing.T, account string, level uint64) *recoverer {
 	t.Helper()
 	c := &recoverer{catcher: newCatcherAt(t, account, level)}
-	c.o.Config, c.o.Deliveries = c, withOutbox{&c.logs[0], c.groups.Set}
+	c.o.Config, c.o.Deliveries = c, withOutbox{&c.logs[0], c.groups.Set, c.o.Index}
 	c.profile.Store(&model.Profile{ID: "p", Ordering: model.OrderingStrict})
 	c.o.Profile = func(string, string) (model.Profile, error) {
 		if p := c.profile.Load(); p != nil {
@@ -171,7 +176,6 @@ func TestRecovery_selects(t *testing.T) {
 		c.hold("dead, subscribed anew", 4, 5, event.StatusDead, "deleted")
 		want := []string{
 			"old, removed", "old, dropped", "first to fail", "at the border", "by mail", "another's", "removed", "removed, and matches no more", "dead", "dead, subscribed anew",
-			"dead, subscribed anew", // its old delivery, which the dispatcher drops
 		}
 
 		c.hold("dead, caught up", 6, 7, event.StatusDead, "s")
@@ -440,40 +444,48 @@ func TestRecovery_knownToAllAtStart(t *testing.T) {
 	}
 }
 
-// What a job sends outlives the winner of its group, like any delivery.
-func TestReplays_outranked(t *testing.T) {
+// A delivery whose subscriptions were deleted is sent again once another subscription of its profile matches, whether
+// the outbox has it or only the history.
+func TestReplays_unsubscribed(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newRecoverer(t, "a")
-		subs := *c.subs.Load()
-		subs[0].GroupID, subs[1].GroupID = "g", "g"
-		c.setSubs(subs...)
-		c.keep("e")
+		c.hold("held", 1, 2, event.StatusDead, "deleted")
+		c.keep("removed", payload(`{"n":1}`), forgotten(event.StatusDead, c.since, "deleted"))
+		c.keep("namesake", payload(`{"n":1}`), forgotten(event.StatusDelivered, c.since, "s"))
+		send := func() []error {
+			_, removed := c.Resend(t.Context(), "a", "d-removed", "removed")
+			_, namesake := c.Resend(t.Context(), "a", "d-namesake", "namesake")
+			return []error{removed, namesake, c.Replay(t.Context(), "a", "d-held")}
+		}
+		s := model.Subscription{Account: "a", Channel: "SMS", ID: "s", ProfileID: "p", Filter: "payload.n == 2", Meta: model.Meta{CreatedAt: time.Now()}}
+		c.setSubs(s)
+		for i, err := range send() {
+			if model.CodeOf(err) != model.CodeConflict || !strings.Contains(err.Error(), event.ReasonUnsubscribed) {
+				t.Errorf("request %d with a filter that rejects it: %v", i, err)
+			}
+		}
 		c.start("j")
 		c.lead(t, 0, time.Minute)
-		made := c.sent[0].Copies[0].Target
-		if !slices.Equal(made.SubscriptionIDs, []string{"twin"}) || !slices.Equal(made.Outranked, []string{"s"}) || !slices.Equal(made.Groups, []string{"g"}) {
-			t.Errorf("recovered as %+v", made)
+		if len(c.made) > 0 {
+			t.Errorf("made %q", c.made)
+		}
+		s.Filter = "payload.n == 1"
+		c.setSubs(s)
+		if err := errors.Join(send()...); err != nil || !slices.Equal(c.made, []string{"removed", "namesake", "held"}) {
+			t.Fatalf("made %q: %v", c.made, err)
+		}
+		if got := fmt.Sprint(c.sent[len(c.sent)-2].Copies[0].Target.SubscriptionIDs, c.sent[len(c.sent)-1].Copies[0].Target.SubscriptionIDs); got != "[deleted] [s]" {
+			t.Errorf("resent for %s", got)
 		}
 	})
-	r := newResender(t, "a")
-	r.created = map[string]time.Time{"rest": {}}
-	rec := r.add(0, time.Now(), event.StatusDelivered, "deleted")
-	rec.Deliveries[0].Outranked, rec.Deliveries[0].Groups = []string{"deleted too", "rest"}, []string{"g"}
-	for range 2 { // the second resend changes nothing
-		d, rest := &rec.Deliveries[0], []string{"rest"}
-		got, err := r.targetOf(&rec, d)
-		if err != nil || !slices.Equal(got.SubscriptionIDs, rest) || !slices.Equal(got.Outranked, rest) || len(got.Groups) != 1 {
-			t.Errorf("resent as %+v, %v", got, err)
-		}
-		d.SubscriptionIDs, d.Outranked = got.SubscriptionIDs, got.Outranked
-	}
 }
 
-// A delivery that is about to be dropped does not wait. Those beyond the ones that are checked all count.
+// A delivery that is about to end unsent does not wait. Those beyond the ones that are checked all count.
 func TestRecovery_waitingObsolete(t *testing.T) {
 	t.Parallel()
 	c := newRecoverer(t, "a")
+	c.setSubs((*c.subs.Load())[2]) // none matches it
 	c.hold("obsolete", -2, -2, event.StatusRetrying, "deleted")
 	for i := 1; i <= waitingChecked; i++ {
 		c.hold(fmt.Sprint("e", i), -1, -1, event.StatusRetrying, "s")
@@ -495,22 +507,6 @@ func TestRecovery_countDuringErasure(t *testing.T) {
 		}
 		if n := c.count(); n.Count != 0 || n.Skipped != (event.Skipped{Erased: 1}) {
 			t.Errorf("count: %+v", n)
-		}
-	})
-}
-
-// A subscription that wins an event keeps its delivery as one that loses does, also if the job is not for it.
-func TestReplays_otherWinner(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		c := newRecoverer(t, "a")
-		c.job.Filter = event.DeadFilter{Channel: "SMS", SubscriptionID: "s", From: c.since}
-		c.keep("e")
-		c.start("j")
-		c.lead(t, 0, time.Minute)
-		made := c.sent[0].Copies[0].Target
-		if !slices.Equal(made.SubscriptionIDs, []string{"s"}) || !slices.Equal(made.Outranked, []string{"twin"}) {
-			t.Errorf("caught up as %+v", made)
 		}
 	})
 }

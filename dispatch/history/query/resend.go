@@ -1,12 +1,16 @@
 package query
 
 import (
+	"cmp"
 	"context"
+	"math"
 	"slices"
 	"strings"
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/expr"
+	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/partition"
 	"example.com/belfry/fsm/job"
@@ -129,7 +133,7 @@ func (s *Service) addCopy(e *outbox.ResentEvent, rec *event.Record, d *event.Del
 		return err
 	case !hasPayloadOf(rec, d):
 		return cannotResend("its event id was reused, and the history has the payload of the other event")
-	case len(rec.Payload) == 0:
+	case len(rec.Payload) == 0, len(t.SubscriptionIDs) == 0 && len(d.SubscriptionIDs) > 0:
 		return cannotResend("its payload is no longer kept")
 	case attemptsOf(d) > outbox.MaxReplayAttempt:
 		return cannotResend("it has reached the limit of attempts")
@@ -140,12 +144,12 @@ func (s *Service) addCopy(e *outbox.ResentEvent, rec *event.Record, d *event.Del
 }
 
 // targetOf returns the target to which a delivery from the history would be resent. It returns CodeConflict if the
-// profile or the subscriptions were deleted.
+// profile was deleted, or has no subscription for the event.
 //
-// INV query-resend-same-profile: nothing is resent to a profile, or for a subscription, that
-// was created after the event was matched, although it has the same id.
+// INV query-resend-same-profile: nothing is resent to a profile that was created after the event was matched,
+// although it has the same id.
 func (s *Service) targetOf(rec *event.Record, d *event.Delivery) (t outbox.Target, err error) {
-	t = outbox.Target{DeliveryID: d.DeliveryID, ProfileID: d.ProfileID, SubscriptionIDs: d.SubscriptionIDs, Outranked: d.Outranked, Groups: d.Groups}
+	t = outbox.Target{DeliveryID: d.DeliveryID, ProfileID: d.ProfileID, SubscriptionIDs: d.SubscriptionIDs, Groups: d.Groups}
 	if w := rec.Webhook; d.ProfileID == "" && w != nil {
 		t.URL, t.ContentType = w.URL, w.ContentType
 	}
@@ -166,39 +170,34 @@ func (s *Service) targetOf(rec *event.Record, d *event.Delivery) (t outbox.Targe
 		}
 	}
 	if len(t.SubscriptionIDs) > 0 {
-		t.SubscriptionIDs, t.Outranked, err = s.sameSubscriptions(rec, d)
+		t.SubscriptionIDs, err = s.subscriptionsFor(rec, d)
 	}
 	return t, err
 }
 
-// sameSubscriptions returns the ids of a delivery's subscriptions that still exist and were not recreated. The
-// resent delivery names only these, or a new subscription with an old id would keep it alive. It returns
-// CodeConflict if none is left.
-func (s *Service) sameSubscriptions(rec *event.Record, d *event.Delivery) (same, outranked []string, err error) {
-	subs, err := s.existingSubscriptions(rec, d, slices.Concat(winners(d), d.Outranked))
-	if err != nil {
-		return nil, nil, err
-	}
+// subscriptionsFor returns the subscriptions that a resent delivery names. It gets the current config index, so it
+// must not name a later subscription with an old id, unless that matches the event. CodeConflict: its own
+// subscriptions were deleted, and none of its profile matches.
+func (s *Service) subscriptionsFor(rec *event.Record, d *event.Delivery) (ids []string, _ error) {
+	subs, err := s.existingSubscriptions(rec, d, d.SubscriptionIDs)
 	for i := range subs {
-		id := subs[i].ID
-		lost := slices.Contains(d.Outranked, id)
-		if lost {
-			outranked = append(outranked, id)
-		}
-		if !lost || len(same) == 0 { // one stands in for the deleted winners, and stays outranked
-			same = append(same, id)
-		}
+		ids = append(ids, subs[i].ID)
 	}
-	if len(same) == 0 {
-		return nil, nil, cannotResend("its subscriptions were deleted; the current subscriptions with these ids were created after the event was accepted")
+	table := s.o.Index.Snapshot()
+	if len(ids) > 0 || err != nil || lacksPayload(rec) && table.Wants(d.ProfileID, &rec.Event, nil) { // it is only counted
+		return ids, err
 	}
-	return same, outranked, nil
-}
-
-// winners returns the subscriptions that won a delivery, without an outranked one that only replaces deleted
-// winners.
-func winners(d *event.Delivery) []string {
-	return slices.DeleteFunc(slices.Clone(d.SubscriptionIDs), func(id string) bool { return slices.Contains(d.Outranked, id) })
+	filters := index.Filters{Work: s.o.Processors.Begin(context.Background(), rec.Account, expr.ForPeople)}
+	matching := table.Matching(d.ProfileID, &rec.Event, &filters)
+	if err := filters.Work.End(); err != nil || len(matching) == 0 {
+		return nil, cmp.Or(err, cannotResend(event.ReasonUnsubscribed))
+	}
+	// A recovery takes the subscriptions of a delivery for winners, so it keeps the deleted ones if it can.
+	reused := func(id string) bool { return table.AliveAt(rec.Account, rec.Channel, []string{id}, math.MaxUint64) }
+	if ids = slices.DeleteFunc(slices.Clone(d.SubscriptionIDs), reused); len(ids) == 0 {
+		return matching, nil
+	}
+	return ids, nil
 }
 
 // existingSubscriptions reads the subscriptions with the given ids of a delivery. It leaves out any that was
@@ -217,6 +216,9 @@ func (s *Service) existingSubscriptions(rec *event.Record, d *event.Delivery, id
 }
 
 func cannotResend(why string) error {
+	if why == event.ReasonUnsubscribed {
+		return model.Errorf(model.CodeConflict, "the delivery cannot be resent: %s. Subscribe the endpoint to the event first", why)
+	}
 	return model.Errorf(model.CodeConflict, "the delivery cannot be resent: %s. Post the event again with a new id instead", why)
 }
 

@@ -366,12 +366,13 @@ func TestCatchUp_afterRestore(t *testing.T) {
 	}
 }
 
-// INV query-skips-counted for the deliveries of a replaced subscription, in the count as in the job.
+// INV query-skips-counted for the deliveries of a deleted subscription that no other matches, in the count as in the job.
 func TestReplays_deletedSubscription(t *testing.T) {
 	t.Parallel()
 	for status, want := range map[event.Status]int{"": 1, event.StatusDelivered: 1, event.StatusUndelivered: 2, event.StatusAny: 3} {
 		synctest.Test(t, func(t *testing.T) {
 			c := newRecoverer(t, "a")
+			c.setSubs(model.Subscription{Account: "a", Channel: "SMS", ID: "s", ProfileID: "p", Events: []model.EventRef{{Event: "CLICK"}}})
 			for i, id := range []string{"s", "deleted"} {
 				c.keep("delivered for "+id, forgotten(event.StatusDelivered, c.since, id))
 				c.hold("dead for "+id, 2*i+1, 2*i+1, event.StatusDead, id)

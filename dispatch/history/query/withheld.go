@@ -11,20 +11,22 @@ import (
 )
 
 // Withheld says why a dead letter whose filter had failed must not be sent now. It returns "" if the current filter of
-// one of its subscriptions passes the event, and for any other delivery.
+// one of its subscriptions passes the event or, if those were deleted, another subscription of its profile matches.
+// It also returns "" for any other delivery.
 //
-// INV query-filter-decides-again: such a dead letter becomes pending only after Withheld has returned "". That also
-// holds if its subscriptions were deleted, because the node that would drop it may not know that yet.
+// INV query-filter-decides-again: such a dead letter becomes pending only after Withheld has returned "".
 func (s *Service) Withheld(ctx context.Context, d *outbox.Delivery) (string, error) {
 	if d.Failure.Outcome != event.OutcomeFilter {
 		return "", nil
 	}
 	filters := index.Filters{Work: s.o.Processors.Begin(ctx, d.Event.Account, expr.ForPeople)}
-	passes := s.o.Index.Snapshot().Passes(d.Target.SubscriptionIDs, d.ConfigIndex, &d.Event, &filters)
+	table, ids := s.o.Index.Snapshot(), d.Target.SubscriptionIDs
+	passes := table.Passes(ids, d.ConfigIndex, &d.Event, &filters) ||
+		!table.AliveAt(d.Event.Account, d.Event.Channel, ids, d.ConfigIndex) && table.Wants(d.Target.ProfileID, &d.Event, &filters)
 	if err := filters.Work.End(); passes || err != nil {
 		return "", err
 	}
-	for _, id := range d.Target.SubscriptionIDs {
+	for _, id := range ids {
 		if err := filters.Failed[id]; err != nil {
 			return "its filter still fails: " + expr.Unquoted(err), nil
 		}
@@ -48,6 +50,7 @@ func (s *Service) withheld(ctx context.Context, rec *event.Record, d *event.Deli
 		return "", err
 	}
 	removed := outbox.Delivery{Event: rec.Event, ConfigIndex: s.o.Index.ConfigIndex(), Failure: event.Failure{Outcome: event.OutcomeFilter}}
+	removed.Target.ProfileID = d.ProfileID
 	for i := range subs {
 		removed.Target.SubscriptionIDs = append(removed.Target.SubscriptionIDs, subs[i].ID)
 	}
