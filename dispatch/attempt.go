@@ -36,6 +36,7 @@ type attempt struct {
 	lane     *lane
 	epoch    uint64
 	request  request
+	own      string // its URL, if its events have brought that along
 	retry    model.Retry
 	resumed  time.Time // when the lane's profile was last resumed
 	cost     flow.Cost
@@ -160,7 +161,7 @@ func (d *Dispatcher) perform(ctx context.Context, a *attempt) {
 		a.pause.setup = dest.Setup()
 	}
 	d.record(a, dest, res)
-	if a.pause.gone && first.Target.ProfileID != "" {
+	if a.pause.gone {
 		d.hooks.Go(func() { d.opts.OnWebhookGone(first.Event.Account, first.Target.ProfileID, a.created, a.url) })
 	}
 }
@@ -246,7 +247,9 @@ func (d *Dispatcher) judge(a *attempt, res webhook.Result) {
 			break
 		}
 		status = event.StatusDead
-		a.pause = pause{until: now.Add(holdRecheck), gone: true} // until the profile is disabled
+		if first.Target.ProfileID != "" { // an event's own URL says nothing of its host's others
+			a.pause = pause{until: now.Add(holdRecheck), gone: true} // until the profile is disabled
+		}
 	case webhook.ClassThrottled, webhook.ClassTemporary, webhook.ClassAuth, webhook.ClassBlocked:
 		if res.Class == webhook.ClassThrottled && res.RetryAfter > 0 {
 			a.pause.until = now.Add(res.RetryAfter)

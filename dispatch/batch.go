@@ -171,7 +171,8 @@ func (q *request) size() int {
 
 func sameFamily(a, b *outbox.Delivery) bool {
 	return a.Event.Channel == b.Event.Channel && a.Event.Name == b.Event.Name && a.Event.Counted == b.Event.Counted && a.Event.RevisedXML == b.Event.RevisedXML &&
-		a.Event.Batches() == b.Event.Batches() && a.Event.Format == b.Event.Format && a.Target.ContentType == b.Target.ContentType
+		a.Event.Batches() == b.Event.Batches() && a.Event.Format == b.Event.Format && a.Target.ContentType == b.Target.ContentType &&
+		a.Target.URL == b.Target.URL
 }
 
 // newWebhookID is the delivery's own id if it travels alone, else a hash of the

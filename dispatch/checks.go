@@ -62,6 +62,7 @@ var checks = []check{
 	{"slot for a retry", checkRetrySlot},
 	{"deliveries due", checkDue},
 	{"deliveries still wanted", checkWanted},
+	{"URL not held back", checkURL},
 	{"responses, or slots to spare", checkSilence},
 	{"slot for a large request", checkLargeSlot},
 	{"next request", formRequest},
@@ -106,7 +107,7 @@ func checkReceiver(t *turn) decision {
 			a.reason = event.BlockedProxy
 		}
 	}
-	return a
+	return t.passPaused(a)
 }
 
 func checkWindow(t *turn) decision {
@@ -173,7 +174,7 @@ func checkSilence(t *turn) decision {
 }
 
 func checkLargeSlot(t *turn) decision {
-	if t.small = !t.lane.admitted(&t.large); t.small && !t.lane.smallFirst() {
+	if t.small = !t.lane.admitted(&t.large); t.small && !t.lane.smallFirst(t.now) {
 		return decision{reason: event.BlockedNoSlot, slot: &t.large}
 	}
 	return ready

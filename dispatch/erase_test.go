@@ -78,6 +78,7 @@ func TestDispatcher_erasedMemberOfBatch(t *testing.T) {
 // The history has the end of an erased delivery, but nothing of its event.
 func TestDispatcher_Erase(t *testing.T) {
 	bubble(t, func(w *world) {
+		w.partition = partition.Of("acme", "u:https://example.org")
 		ids := w.accept("https://example.org/gone", batching(`{"gone":1}`), batching(`{"gone":2}`))
 		pending, dead := ids[0], ids[1]
 		w.propose(&outbox.Claim{Partition: w.partition, Owner: "n2", Epoch: 2})

@@ -24,6 +24,9 @@ func (s *scheduler) finish(a *attempt) {
 		if a.erased {
 			s.returnQueue(l) // it may have more, each of which would use up a token of the rate limit
 		}
+		if l.host != nil && !a.pause.until.IsZero() {
+			l.pauseHost("", &a.pause, s.d.opts.Now())
+		}
 		l.receiver.pause.extend(a.pause)
 		s.count(-len(a.request.deliveries))
 		s.release(a.request.deliveries)
@@ -86,7 +89,7 @@ func (s *scheduler) learn(a *attempt) {
 		r.silence.End(now, res.Duration)
 	}
 	switch {
-	case notSent(res):
+	case notSent(res), l.host != nil && !l.learnOfHost(a, now):
 	case overloaded(res):
 		r.window.Cut(bound, res.Started, now)
 		if opened = res.Class == webhook.ClassTemporary && !r.refusals.splitting(a) && r.breaker.Failure(now, res.Started, unanswered(res)); opened {

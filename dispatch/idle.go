@@ -12,7 +12,7 @@ const (
 	// idleMemory is how long after its last answer a destination keeps its window.
 	idleMemory = 10 * time.Minute
 	// idleLaneBytes is the memory of a lane in the cache, without texts and retry schedule.
-	idleLaneBytes = 1232
+	idleLaneBytes = 1240
 )
 
 // idleLanes remembers destinations that have answered and have nothing pending, so that their
@@ -34,6 +34,9 @@ func newIdleLanes(maxBytes int) *idleLanes {
 
 func (l *lane) idleBytes() int {
 	n := idleLaneBytes + len(l.key.Account) + len(l.key.Destination) + len(l.settings.url)
+	if h := l.host; h != nil {
+		n += hostBytes + len(h.answered) + len(h.suspect) + len(h.asked)
+	}
 	if r := l.settings.profile.Retry; r != nil {
 		n += 8 * len(r.Schedule)
 	}
@@ -51,7 +54,10 @@ func (x *idleLanes) keep(l *lane, now time.Time) {
 	if l.ticket.Queued() || l.trial.waits || l.recovery.recorded < l.recovery.postponed {
 		kept = new(lane)
 	}
-	*kept = lane{key: l.key, settings: l.settings, receiver: l.receiver, limiter: l.limiter, answered: l.answered, batches: l.batches}
+	if h := l.host; h != nil {
+		l.host = &host{window: h.window, inFlight: map[string]int{}, answered: h.answered, suspect: h.suspect, failing: h.failing, asked: h.asked}
+	}
+	*kept = lane{key: l.key, settings: l.settings, receiver: l.receiver, host: l.host, limiter: l.limiter, answered: l.answered, batches: l.batches}
 	kept.receiver.refusals = refusals{accepted: kept.receiver.refusals.accepted} // the other fields describe deliveries that are gone
 	x.lanes.Add(l.key, kept)
 	x.bytes += kept.idleBytes()

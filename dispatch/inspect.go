@@ -67,7 +67,7 @@ func (d *Dispatcher) Pressure(ctx context.Context) (p Pressure, err error) {
 
 // Destinations returns the state of the webhooks of profiles, as far as this
 // node delivers to them; others are missing. A URL in place of an ID, which no ID can be,
-// names the webhook that events have brought along. The error is that of Busy.
+// names the host of a URL that events have brought along. The error is that of Busy.
 func (d *Dispatcher) Destinations(ctx context.Context, account string, profileIDs []string) (out []event.DestinationState, err error) {
 	err = d.ask(ctx, func(s *scheduler) {
 		now := d.opts.Now()
@@ -78,7 +78,7 @@ func (d *Dispatcher) Destinations(ctx context.Context, account string, profileID
 			}
 			k := outbox.LaneKey{Account: account, Destination: t.Destination()}
 			k.Partition = partition.Of(k.Account, k.Destination)
-			if st, ok := s.describe(k, now); ok {
+			if st, ok := s.describe(k, t.URL, now); ok {
 				st.ProfileID, st.NodeID = id, d.opts.NodeID
 				out = append(out, st)
 			}
@@ -99,8 +99,9 @@ func (d *Dispatcher) EndIncident(ctx context.Context, account, profileID string)
 	})
 }
 
-// describe returns the state of a destination that has a lane or is failing.
-func (s *scheduler) describe(k outbox.LaneKey, now time.Time) (st event.DestinationState, ok bool) {
+// describe returns the state of a destination that has a lane or is failing. url is the one that is asked for
+// if the destination is a host.
+func (s *scheduler) describe(k outbox.LaneKey, url string, now time.Time) (st event.DestinationState, ok bool) {
 	l := s.lanes[k]
 	out, _ := s.health.failing.Peek(k)
 	if l == nil && out.failed == 0 {
@@ -119,14 +120,16 @@ func (s *scheduler) describe(k outbox.LaneKey, now time.Time) (st event.Destinat
 	}
 	st = l.state(now)
 	if ok {
-		if a, err := s.d.opts.Resolver.ReadAccount(k.Account); err != nil || out.outlived(&a, now) {
-			out.redact()
+		if a, err := s.d.opts.Resolver.ReadAccount(k.Account); err != nil || url != "" || out.outlived(&a, now) {
+			out.redact() // a host's response may be that of another URL
 		}
 		st.Incident = &out.Incident
 	}
 	_, pending := s.d.opts.Groups.PendingIn(k.Account, []outbox.LaneKey{k})
 	st.Pending = pending[0]
-	st.Blocked = s.viewOfBlock(l)
+	if _, paused := l.paused(now); !paused || l.host == nil || l.pausedFor(url, now) {
+		st.Blocked = s.viewOfBlock(l)
+	}
 	return st, true
 }
 

@@ -12,8 +12,8 @@ import (
 // lane is one destination of one account that this node delivers to. Only the
 // scheduler's goroutine touches it.
 //
-// INV dispatch-lane-bounded: a lane holds at most one Take in its queue and
-// windowSize requests in flight; the rest stays in the outbox.
+// INV dispatch-lane-bounded: a lane holds at most one Take in its queue, or for a
+// host two pages, and its window of requests in flight; the rest stays in the outbox.
 //
 // INV dispatch-queue-one-group: the deliveries in its queue, and so those of a
 // request, are of one event group. Window, rate limit and breaker are for all.
@@ -39,6 +39,7 @@ type lane struct {
 	trial    trialTurn     // of a first request
 	settings settings      // of the profile
 	receiver receiver      // what is known of the webhook
+	host     *host         // nil: the destination is a profile
 	limiter  *rate.Limiter // nil: the profile has no rate limit
 	reviewed uint64        // config index that the queue was checked against; 0: check again
 	sifted   *sifted       // nil: it has not been read for obsolete deliveries
@@ -77,7 +78,10 @@ func (l *lane) admitted(p *slotPool) bool { return p.Admits(&l.account.slots, &l
 
 // room is how many requests the lane may have in flight.
 func (l *lane) room() int {
-	if l.receiver.breaker.Open || l.receiver.refusals.row > 0 {
+	switch h := l.host; {
+	case h != nil && (!l.receiver.breaker.Open || !h.down):
+		return h.window.Limit()
+	case l.receiver.breaker.Open || l.receiver.refusals.row > 0:
 		return 1
 	}
 	return l.receiver.window.Limit(l.settings.profile.WindowSize)

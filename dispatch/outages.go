@@ -40,7 +40,7 @@ func observationOf(a *attempt) outage.Observation {
 	switch {
 	case res.Class == webhook.ClassOK:
 		s.Kind, s.At = outage.Success, res.Started.Add(res.Duration)
-	case a.pause.gone && first.Target.ProfileID != "": // a disabled profile has a notice of its own
+	case a.pause.gone: // a disabled profile has a notice of its own
 		s.Kind = outage.Quiet
 	case a.settlements[0].Status == event.StatusDead, !a.pause.until.IsZero() && max(res.RetryAfter, res.Pause) > maxBriefPause:
 		s.Kind = outage.Final
@@ -56,7 +56,7 @@ func observationOf(a *attempt) outage.Observation {
 // If the webhook's run of failures is stored in another event group, s is sent there by itself. A success of a
 // webhook that is known to be healthy is not recorded.
 func (h *health) observe(l *lane, group int, out *outcomeSet, s outage.Observation) {
-	groups, profileID := h.d.opts.Groups, outbox.ProfileOf(l.key.Destination) // without a profile, the run is shared with other lanes
+	groups, profileID := h.d.opts.Groups, outbox.ProfileOf(l.key.Destination) // without a profile, the run is shared by the host's schemes
 	if s.Kind == outage.Success && l.knownHealthy && profileID != "" {
 		return
 	}

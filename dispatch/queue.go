@@ -2,6 +2,7 @@ package dispatch
 
 import (
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -128,6 +129,12 @@ func (s *scheduler) setQueue(l *lane, q []outbox.Delivery) {
 
 // returnQueue returns the queue to the outbox.
 func (s *scheduler) returnQueue(l *lane) {
+	if h := l.host; h != nil && h.ahead {
+		if slices.ContainsFunc(l.queue, func(o outbox.Delivery) bool { return o.Target.URL != h.suspect }) {
+			h.cursor = outbox.Cursor{}
+		}
+		h.ahead = false
+	}
 	if len(l.queue) > 0 {
 		s.release(l.queue)
 		s.setQueue(l, nil)
@@ -144,12 +151,10 @@ func (s *scheduler) release(ds []outbox.Delivery) {
 
 // smallFirst moves a request that is not large to the head of the queue and
 // reports whether there is one. In an ordered lane only the head counts.
-func (l *lane) smallFirst() bool {
+func (l *lane) smallFirst(now time.Time) bool {
 	for i := range l.queue {
-		if groupBytes(l.queue, i) <= LargeRequest {
-			d := l.queue[i]
-			copy(l.queue[1:i+1], l.queue[:i])
-			l.queue[0] = d
+		if groupBytes(l.queue, i) <= LargeRequest && !l.holds(l.queue[i].Target.URL, now) {
+			l.toFront(i)
 			return true
 		}
 		if l.settings.order != outbox.OrderNone {
@@ -157,6 +162,13 @@ func (l *lane) smallFirst() bool {
 		}
 	}
 	return false
+}
+
+// toFront moves a queued delivery to the head of the queue.
+func (l *lane) toFront(i int) {
+	d := l.queue[i]
+	copy(l.queue[1:i+1], l.queue[:i])
+	l.queue[0] = d
 }
 
 // retried reports whether the next attempt is not the first of its series.

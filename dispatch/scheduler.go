@@ -141,6 +141,9 @@ func (s *scheduler) lane(k outbox.LaneKey) *lane {
 		a.lanes++
 		l = s.idle.restore(k, s.d.opts.Now)
 		l.epoch, l.account = s.owned[k.Partition].epoch, a
+		if l.host == nil && outbox.ProfileOf(k.Destination) == "" {
+			l.host = &host{inFlight: map[string]int{}}
+		}
 		s.lanes[k] = l
 		s.d.metrics.lanes.Set(float64(len(s.lanes)))
 	}

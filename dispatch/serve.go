@@ -99,6 +99,10 @@ func (s *scheduler) reserve(l *lane, q request) *attempt {
 		works: !l.receiver.breaker.Open && l.receiver.refusals.works(s.d.opts.Now()), down: l.receiver.refusals.failed >= maxFailedRow,
 	}
 	l.inFlight++
+	if l.host != nil {
+		a.own = q.deliveries[0].Target.URL
+		l.host.count(a.own, 1)
+	}
 	for _, p := range s.pools() {
 		p.Acquire(&l.account.slots, &a.cost)
 	}
@@ -134,6 +138,9 @@ func (s *scheduler) pools() [5]*slotPool {
 // unreserve returns the slots, but leaves the count of unsettled deliveries.
 func (s *scheduler) unreserve(a *attempt) {
 	a.lane.inFlight--
+	if h := a.lane.host; h != nil {
+		h.count(a.own, -1)
+	}
 	for _, p := range s.pools() {
 		p.Release(&a.lane.account.slots, &a.cost)
 	}

@@ -144,6 +144,9 @@ func (d *Dispatcher) readSettings(l *lane) (moved bool) {
 	}
 	p = p.Effective()
 	have.profile = laneProfileOf(&p)
+	if profileID == "" {
+		have.profile.WindowSize = d.opts.MaxInFlight
+	}
 	switch {
 	case model.CodeOf(err) == model.CodeNotFound:
 		have.state = profileDeleted

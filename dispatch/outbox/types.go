@@ -58,15 +58,14 @@ type Target struct {
 	URL             string // webhook.url of the event; empty with ProfileID
 	ContentType     string // given with the event, with URL only
 	SubscriptionIDs []string
-	// Outranked are the profile's other subscriptions that matched the event, but lost in their subscription
-	// groups. It needs feature level 5.
+	// Outranked are subscriptions that lost in their groups, as release 0.5 has stored them. No rule reads them.
 	Outranked []string
 	// Groups are the subscription groups that SubscriptionIDs won; "" is the default group. It needs feature level
 	// 5.
 	Groups []string
 }
 
-// Matched returns SubscriptionIDs and Outranked. The delivery is wanted while one of them exists.
+// Matched returns SubscriptionIDs and Outranked, which both take room.
 func (t Target) Matched() []string { return append(slices.Clip(t.SubscriptionIDs), t.Outranked...) }
 
 // Result is the answer for one event of an Accept.
@@ -127,7 +126,7 @@ const OutcomeExpired = "expired"
 
 // Reason returns why d became a dead letter, if no failed attempt was the cause. Otherwise it returns "".
 func (d *Delivery) Reason() string {
-	if f := &d.Failure; d.Attempt == 0 || f.Outcome == OutcomeExpired || f.Outcome == OutcomeOverflow || f.Outcome == OutcomeDisabled {
+	if f := &d.Failure; d.Attempt == 0 || f.Outcome == OutcomeExpired || f.Outcome == OutcomeOverflow || f.Outcome == OutcomeDisabled || f.Outcome == event.OutcomeUnsubscribed {
 		return f.Error
 	}
 	return ""

@@ -80,7 +80,8 @@ func (s *Service) resend(ctx context.Context, rec *event.Record, d *event.Delive
 		return "", false, err
 	}
 	n, err := s.o.Outbox.Hasten(ctx, s.o.Now, outbox.Hasten{
-		Lane: laneOf(rec.Account, &held.Target), IDs: []string{held.ID}, Order: order, Urge: outbox.UrgeProbe,
+		Lane: outbox.LaneKey{Partition: held.Partition, Account: rec.Account, Destination: held.Destination},
+		IDs:  []string{held.ID}, Order: order, Urge: outbox.UrgeProbe,
 	})
 	// If it is no longer pending, it was sent while this was asked for.
 	return held.Status, n > 0 || !held.NextAt.After(s.o.Now()), err
