@@ -150,11 +150,11 @@ func TestSim_recoveryInOrder(t *testing.T) {
 	}
 }
 
-// The subscription is recreated, so the old dead letter can only be dropped.
+// The subscription is recreated, and gets the dead letter of the old one.
 func TestSim_recoveryOfPullProfile(t *testing.T) {
 	t.Parallel()
 	withRecoverySim(t, "SMS", "", `"delivery":"PULL","retry":{"policy":"standard","maxAge":10},`, func(s *recoverySim) {
-		s.post(20*time.Second, "unwanted")
+		s.post(20*time.Second, "inherited")
 		s.whole.call("n1", "DELETE", "/subscriptions/1/subscription/SMS/p", "")
 		s.whole.call("n1", "POST", "/subscriptions/1/subscription/SMS", `{"subscriptionId":"p","events":[],"profile":{"profileId":"p"}}`)
 		s.post(20*time.Second, "expired")
@@ -166,7 +166,7 @@ func TestSim_recoveryOfPullProfile(t *testing.T) {
 		for i := range page.Events {
 			polled = append(polled, page.Events[i].ID)
 		}
-		if err != nil || !slices.Equal(polled, []string{"waiting", "unwanted", "expired", "skipped"}) {
+		if err != nil || !slices.Equal(polled, []string{"waiting", "inherited", "expired", "skipped"}) {
 			s.t.Fatalf("polled %q, %v", polled, err)
 		}
 		s.whole.call("n1", "POST", "/events/1/profiles/p/confirm", `{"cursor":"`+page.Cursor+`"}`)
