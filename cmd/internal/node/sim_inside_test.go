@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.com/belfry/chaos/history"
+	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/partition"
 	"example.com/belfry/dispatch/webhook"
 )
@@ -127,11 +128,7 @@ func (d *simDelivery) handovers(s *sighting, lease time.Duration) int {
 
 // sight is what is true of the cluster as the node starts a request.
 func (n *simNode) sight(d *webhook.Destination) sighting {
-	destination := "p:" + d.ProfileID
-	if d.ProfileID == "" {
-		destination = "u:" + d.URL
-	}
-	p := partition.Of(d.Account, destination)
+	p := partition.Of(d.Account, outbox.Target{ProfileID: d.ProfileID, URL: d.URL}.Destination())
 	leased, _ := n.cluster.Lease()
 	n.s.mu.Lock()
 	defer n.s.mu.Unlock()
