@@ -2,8 +2,10 @@ package tenant
 
 import (
 	"context"
+	"sync"
 	"time"
 
+	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
@@ -24,20 +26,27 @@ type Drops struct {
 	Config        Accounts
 	Outboxes      *outbox.Set
 	Subscriptions *index.Index
+	Processors    *expr.Processors
 	// CatchUp returns when this node has applied what an event group has committed.
 	CatchUp func(ctx context.Context, group int) error
 }
 
-// Drops counts what the deletions among changes would drop.
+// Drops counts the pending deliveries that would not be sent after the deletions among changes.
 func (t Drops) Drops(ctx context.Context, account string, changes []model.ObjectOutcome) (each []int, all bool) {
 	ctx, cancel := context.WithTimeout(ctx, maxDropTime)
 	defer cancel()
 	name := eventName(t.Config, account)
 	t.catchUp(ctx, name)
+	planned := sync.OnceValue(func() *index.Planned { return t.Subscriptions.Snapshot().Planned(changes) })
 	return t.Outboxes.Drops(ctx, outbox.Plan{
 		Account: name, Changes: changes, MaxLooks: maxDropLooks,
 		Alive: func(channel, id string, matchedAt uint64) bool {
 			return t.Subscriptions.AliveAt(account, channel, []string{id}, matchedAt)
+		},
+		Matching: func(d *outbox.Delivery) (before []string, after bool) {
+			filters := index.Filters{Work: t.Processors.Begin(ctx, account, expr.ForPeople)}
+			before, after = planned().Matching(d.Target.ProfileID, &d.Event, &filters)
+			return before, filters.Work.End() == nil && after // in doubt, it is counted
 		},
 	})
 }

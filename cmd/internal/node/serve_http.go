@@ -113,7 +113,7 @@ func (n *Node) serveHTTP() error {
 		Channels:       fsm.Channels{Writer: n.writer},
 		Defaults:       fsm.Defaults{Writer: n.writer},
 		SigningSecrets: signingSecrets{n.writer, n.store, n.keys.Sealer()},
-		Drops:          tenant.Drops{Config: queries.Config, Outboxes: n.outboxes, Subscriptions: n.index, CatchUp: n.members.catchUpEvents},
+		Drops:          tenant.Drops{Config: queries.Config, Outboxes: n.outboxes, Subscriptions: n.index, Processors: n.processors, CatchUp: n.members.catchUpEvents},
 		Tester:         destination.Tester{Resolver: n.resolver, Sender: n.sender},
 		StoredURLs:     n.sender,
 		Processors:     n.processors,
