@@ -330,7 +330,7 @@ func (r *runner) add(ctx context.Context, x *step, rec *event.Record, ds []event
 		case ok && held.Status == event.StatusDead:
 			x.dead[held.Group] = append(x.dead[held.Group], held.ID)
 		case ok && !d.Status.Final():
-			k := laneOf(rec.Account, &held.Target)
+			k := outbox.LaneKey{Partition: held.Partition, Account: rec.Account, Destination: held.Destination}
 			x.waiting[k] = append(x.waiting[k], held.ID)
 		case !d.Status.Final() || !d.SelectedBy(r.job.Filter.Status):
 			continue // it was delivered meanwhile
