@@ -80,7 +80,7 @@ func (w *walk) skipDelivery(rec *event.Record, d *event.Delivery, to *event.Skip
 	return nil
 }
 
-// targetDeleted reports whether the profile or all subscriptions of a delivery were deleted.
+// targetDeleted reports whether the profile of a delivery was deleted, or has no subscription for its event any more.
 func (s *Service) targetDeleted(rec *event.Record, d *event.Delivery) (bool, error) {
 	if d.Held && !rec.Erased {
 		if held, ok, err := s.o.Outbox.Delivery(rec.Account, d.DeliveryID); ok || err != nil {
