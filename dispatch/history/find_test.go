@@ -1,6 +1,7 @@
 package history
 
 import (
+	"bytes"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -120,6 +121,61 @@ func TestUnmatched(t *testing.T) {
 	wantFound(t, u.Log, "acme", "m-20", "a1")
 	now = epoch.Add(UnmatchedAge + time.Millisecond) // records of one instant are 1 ns apart
 	wantFound(t, u.Log, event.AnyAccount, "bulk")
+}
+
+func openUnmatched(t *testing.T, o Options) Unmatched {
+	t.Helper()
+	o.Path = filepath.Join(t.TempDir(), "u.db")
+	u, err := OpenUnmatched(o)
+	must(t, err)
+	t.Cleanup(func() { _ = u.Close() })
+	return u
+}
+
+func unmatchedAt(id string, at time.Time) *event.Event {
+	return &event.Event{Account: "acme", ID: id, Channel: "SMS", ReceivedAt: at, Payload: []byte(`{}`)}
+}
+
+// INV history-unmatched-waits, at both limits of the buffer, which nobody else empties.
+func TestUnmatched_Keep_beyondTheBuffer(t *testing.T) {
+	t.Parallel()
+	for size, n := range map[int]int{2: MaxBuffered + 1, event.MaxEventBytes: MaxBufferedBytes/event.MaxEventBytes + 1} {
+		u, payload := openUnmatched(t, Options{}), bytes.Repeat([]byte("1"), size)
+		for i := range n {
+			e := unmatchedAt(fmt.Sprint(i), time.Now())
+			e.Payload = payload
+			u.Keep(e)
+		}
+		_, found, err := u.Lookup("acme", fmt.Sprint(n-1))
+		if gaps := u.Gaps("acme"); !found || err != nil || slices.ContainsFunc(gaps, func(g event.Gap) bool { return !g.Horizon() }) {
+			t.Errorf("of %d events, the last is found: %t, %v; the gaps are %v", n, found, err, gaps)
+		}
+	}
+}
+
+func TestUnmatched_Restore(t *testing.T) {
+	t.Parallel()
+	u := openUnmatched(t, Options{
+		Now:       func() time.Time { return epoch },
+		Retention: func(string) (time.Duration, bool) { return time.Minute, true },
+	})
+	erased, expired, recent := epoch.Add(-time.Hour), epoch.Add(-time.Minute), epoch.Add(-time.Second)
+	u.Hide(erased, nil)
+	u.Keep(unmatchedAt("present", recent))
+	u.Keep(unmatchedAt("reused", recent.Add(-1)))
+	u.Restore([]*event.Event{
+		unmatchedAt("before an erasure", erased), unmatchedAt("expired", expired),
+		unmatchedAt("present", recent), unmatchedAt("reused", recent), unmatchedAt("missing", recent),
+	})
+	for id, want := range map[string]int{"before an erasure": 0, "expired": 1, "present": 1, "reused": 2, "missing": 1} {
+		must(t, u.read(t.Context(), "acme", func(r *reading) error {
+			all := r.records("acme", id, r.parts)
+			if len(all) != want || want > 0 && all[0].event.Erased != (id == "expired") {
+				t.Errorf("%s has the records %+v, want %d", id, all, want)
+			}
+			return nil
+		}))
+	}
 }
 
 // BenchmarkUnmatched_Keep is what an event without deliveries costs: its post, and in all.

@@ -268,8 +268,19 @@ func (l *Log) censor(items []*item) {
 		}
 		if unstored {
 			it.retain(horizon{Payloads: it.made})
-		} else if e := &it.entry; e.Attempt == nil && e.Status.Final() && !e.NextAt.IsZero() && l.opts.agreed() && instant(e.NextAt) <= l.expiry(account, l.opts.Now()).past.Payloads {
+		} else if at := l.endedAt(&it.entry); !at.IsZero() && l.opts.agreed() && instant(at) <= l.expiry(account, l.opts.Now()).past.Payloads {
 			it.eraseEvent() // it makes up for a record of a killed node, which would have lost its payload by now
 		}
 	}
+}
+
+// endedAt returns the time of an unmatched event, or of an end without an attempt. It is zero for other entries.
+func (l *Log) endedAt(e *Entry) time.Time {
+	switch {
+	case l.opts.unmatched:
+		return e.AcceptedAt
+	case e.Attempt == nil && e.Status.Final():
+		return e.NextAt
+	}
+	return time.Time{}
 }

@@ -2,6 +2,7 @@ package history
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -23,11 +24,29 @@ func OpenUnmatched(o Options) (Unmatched, error) {
 	return Unmatched{l}, err
 }
 
-// Keep adds an event, which is listed at its ReceivedAt, without waiting for the disk. Its
-// payload must not change. Such an event does not use up its id: of several with one
-// id, Lookup shows the last.
+// Keep adds an event, which is listed at its ReceivedAt. Its payload must not change. Of several events with one id,
+// Lookup shows the last.
+//
+// INV history-unmatched-waits: nothing else has the event, so Keep waits for the disk rather than overrun the buffer.
 func (u Unmatched) Keep(e *event.Event) {
+	if u.Crowded() {
+		_ = u.keepUp() // the records stay in the buffer, and Run reports the error
+	}
 	u.Record(e, Entry{AcceptedAt: e.ReceivedAt})
+}
+
+// Restore keeps those of es that the log lacks, and may change the slice. It leaves out events from before the newest
+// erasure: the log may have dropped them because it missed that erasure.
+func (u Unmatched) Restore(es []*event.Event) {
+	es = slices.DeleteFunc(es, func(e *event.Event) bool {
+		_, found, _ := u.LookupAt(e.Account, e.ID, e.ReceivedAt) // unreadable is as good as missing
+		return found
+	})
+	for _, e := range es { // not among the lookups, each of which would write a block
+		if e.ReceivedAt.After(u.rules.upto()) {
+			u.Keep(e)
+		}
+	}
 }
 
 // Discard replaces Keep on a node that does not store unmatched events. It records that the account's history of
