@@ -58,7 +58,7 @@ func atDesk(t *testing.T, f func(k *desk)) {
 			Unmatched:    unmatched, Stats: stats.New(stats.Options{}), Account: w.config.ReadAccount,
 			HadNamesake: func(string) bool { return true }, HasErasures: func(string) bool { return true },
 			Whole: func(away []string) bool { return len(away) == 0 }, Down: func() []string { return nil },
-			Recall: func(context.Context, []string) time.Time { return time.Time{} }, Uncopied: func(string, []string) []event.Gap { return nil },
+			Recall:    func(context.Context, []string) time.Time { return time.Time{} },
 			Recovered: func(context.Context) error { return nil }, CatchUp: func(context.Context, int) error { return nil },
 		})
 		f(k)

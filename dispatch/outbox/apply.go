@@ -3,10 +3,8 @@ package outbox
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/internal/timeline"
 	"example.com/belfry/fsm/model"
 )
 
@@ -167,17 +165,14 @@ func (st *state) acceptRequest(now int64, c *Accept, events []AcceptedEvent, res
 			}
 		}
 		results[i] = Result{Status: event.Accepted, Deliveries: len(e.Targets)}
-		st.journal.Accepted = Count(st.journal.Accepted, &e.Event)
-		if st.level >= model.LevelThree && len(e.Targets) > 0 {
-			// The request's events without deliveries are not here. The proposer has left a
-			// nanosecond of ReceivedAt for each, and gives them the instants that stay free.
-			if i > 0 {
-				st.lastAt += int64(min(max(0, e.Event.ReceivedAt.Sub(events[i-1].Event.ReceivedAt)), event.MaxBatchEvents))
-			}
-			results[i].At = fromNano(st.lastAt)
-			if st.clocksWentBack() && timeline.Leads(results[i].At, e.Event.ReceivedAt) {
-				e.FirstAt = e.Event.ReceivedAt.Add(time.Duration(i))
-				results[i].At = e.FirstAt
+		st.journal.Accepted = countEvent(st.journal.Accepted, &e.Event)
+		if st.level < model.LevelSix {
+			results[i].At = st.dateBelowSix(events, i)
+		} else {
+			results[i].At = st.date(e, i, st.lastAt)
+			if len(e.Targets) == 0 {
+				st.noteUnmatched(e, results[i].At)
+				st.lastAt++ // newAccepted does it for the others
 			}
 		}
 		st.acceptEvent(now, c, e, keys[i])
@@ -261,7 +256,8 @@ func newRowHot(t *Target) *rowHot {
 // newAccepted stores an event for the first time.
 //
 // INV outbox-accepted-at-rises: from feature level 3 on every event has an instant of its
-// own, so the history, which has no sequence numbers, knows the order of acceptance.
+// own, so the history, which has no sequence numbers, knows the order of acceptance. For
+// events without deliveries that holds from level 6 on.
 func (st *state) newAccepted(now int64, configIndex uint64, e *AcceptedEvent, ref receiptRef) *eventRow {
 	if st.level >= model.LevelThree {
 		now = st.lastAt

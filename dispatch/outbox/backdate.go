@@ -2,6 +2,7 @@ package outbox
 
 import (
 	"cmp"
+	"time"
 
 	"example.com/belfry/dispatch/internal/timeline"
 	"example.com/belfry/fsm/model"
@@ -18,6 +19,17 @@ func (st *state) proposerTime() int64 { return cmp.Or(st.parts.stamp, st.lastAt)
 // replays then follow the clocks instead of log time.
 func (st *state) clocksWentBack() bool {
 	return st.level >= model.LevelFive && st.lastAt-st.proposerTime() > int64(timeline.MaxLead)
+}
+
+// date returns the date of a new event, the i-th of its request, at the log time logged. A backdated event gets
+// it as its FirstAt.
+func (st *state) date(e *AcceptedEvent, i int, logged int64) time.Time {
+	at := fromNano(logged)
+	if st.clocksWentBack() && timeline.Leads(at, e.Event.ReceivedAt) {
+		e.FirstAt = e.Event.ReceivedAt.Add(time.Duration(i))
+		return e.FirstAt
+	}
+	return at
 }
 
 // nextDue returns the due time of the next request that is replayed.

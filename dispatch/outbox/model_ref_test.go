@@ -352,15 +352,16 @@ func (m *reference) accept(c *Accept) []Result {
 	return out
 }
 
-// date returns the date of the i-th event of a request, which is new. It is zero below level 3, and without targets.
+// date returns the date of the i-th event of a request, which is new. It is zero below level 3, and without targets
+// below level 6.
 //
 // INV outbox-accepted-at-rises and outbox-dates-follow-clocks.
 func (m *reference) date(request []AcceptedEvent, i int) time.Time {
 	received := request[i].Event.ReceivedAt
-	if m.level < model.LevelThree || len(request[i].Targets) == 0 {
+	if m.level < model.LevelThree || m.level < model.LevelSix && len(request[i].Targets) == 0 {
 		return time.Time{}
 	}
-	if i > 0 && received.After(request[i-1].Event.ReceivedAt) { // room for the events that the proposer left out
+	if m.level < model.LevelSix && i > 0 && received.After(request[i-1].Event.ReceivedAt) { // room for the events that the proposer left out
 		m.now = m.now.Add(min(received.Sub(request[i-1].Event.ReceivedAt), event.MaxBatchEvents))
 	}
 	if m.wentBack(m.now) && m.now.Sub(received) > model.MaxClockLead {
@@ -391,6 +392,9 @@ func (m *reference) take(c *Accept, e *AcceptedEvent, date time.Time) {
 		m.seq++ // so has its receipt
 		rec = &refReceipt{id: e.Event.Account + "/" + e.Event.ID, digest: e.Digest, forgetAt: m.windowEnd(c, e), count: len(e.Targets)}
 		m.receipts[rec.id] = rec
+	}
+	if m.level >= model.LevelSix && len(e.Targets) == 0 { // it has an instant of its own, too
+		m.now = m.now.Add(1)
 	}
 	first := true
 	var kept, over []*Delivery

@@ -1,9 +1,11 @@
 package outbox
 
 import (
+	"strings"
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/index"
 	"example.com/belfry/fsm/model"
 )
 
@@ -13,6 +15,8 @@ import (
 type Transitions struct {
 	Accepted []Acceptance
 	Ends     []Ended // in the order of the command
+	// Unmatched has the accepted events without deliveries that the history is to keep, in the same order.
+	Unmatched []Ended
 }
 
 // Acceptance is a number of new events of an account.
@@ -22,8 +26,8 @@ type Acceptance struct {
 	System  int // how many of them are of event.ChannelOperator
 }
 
-// Count counts event e in list and returns the list. Consecutive events of one account share an entry.
-func Count(list []Acceptance, e *event.Event) []Acceptance {
+// countEvent counts e in list and returns the list. Consecutive events of one account share an entry.
+func countEvent(list []Acceptance, e *event.Event) []Acceptance {
 	if len(list) == 0 || list[len(list)-1].Account != e.Account {
 		list = append(list, Acceptance{Account: e.Account})
 	}
@@ -35,7 +39,8 @@ func Count(list []Acceptance, e *event.Event) []Acceptance {
 	return list
 }
 
-// Ended is a delivery that was delivered, dropped or became a dead letter.
+// Ended is a delivery that was delivered, dropped or became a dead letter. With the Status event.OnlyUnmatched it is
+// an event without deliveries, which ends when it is accepted, and ID is the event's id.
 type Ended struct {
 	ID, Account string
 	// At is when the delivery ended, in log time; for a dead letter it is its DeadAt. It is the same on every
@@ -47,6 +52,7 @@ type Ended struct {
 
 	erased        bool
 	attempt       uint16
+	date          int64 // of an event without deliveries
 	seq, eventSeq uint64
 	failure       *event.Failure
 	row           *rowHot // nil: on disk
@@ -64,9 +70,21 @@ func (e *Ended) Size() int {
 // Shed lets go of the event and the target.
 func (e *Ended) Shed() { e.row, e.event = nil, nil }
 
+// Event returns an event without deliveries, until Shed is called. Its ReceivedAt is its date in the history. It must
+// not be changed.
+func (e *Ended) Event() *event.Event { return &e.event.e }
+
 // Delivery returns the delivery with its final status, and with At as NextAt. If its event and target were not
 // in memory and s has removed them from the file, ok is false, and only its id, account and outcome are set.
+// An event without deliveries also keeps the event's id and AcceptedAt.
 func (e *Ended) Delivery(s *Store) (d Delivery, ok bool) {
+	if e.Status == event.OnlyUnmatched {
+		d = Delivery{ID: e.Account + "/" + e.ID, Event: event.Event{Account: e.Account, ID: e.ID}, Status: e.Status, AcceptedAt: fromNano(e.date)}
+		if ok = e.event != nil; ok {
+			d.Event = e.event.e
+		}
+		return d, ok
+	}
 	ds, _ := s.fill([]rowCopy{{seq: e.seq, eventSeq: e.eventSeq, row: e.row, event: e.event, traceKnown: true}}) // unreadable is as good as removed
 	if ok = len(ds) == 1 && ds[0].ID == e.ID; ok {
 		d = ds[0]
@@ -125,6 +143,19 @@ func (st *state) journalEnd(r *row, id string, at int64) {
 	j.Ends, j.owner = append(j.Ends, e), st.claims[r.lane.key.Partition].Owner
 }
 
+// noteUnmatched adds a new event without deliveries to the journal, at its date. It leaves out belfry's notices to an
+// account, to which few accounts subscribe. Notices to the platform exist only if they have a subscriber, whose
+// profile may be disabled for a while.
+func (st *state) noteUnmatched(e *AcceptedEvent, date time.Time) {
+	if e.Event.Channel == event.ChannelOperator && !strings.HasPrefix(e.Event.ID, index.PlatformPrefix) {
+		return
+	}
+	end := Ended{ID: e.Event.ID, Account: e.Event.Account, At: fromNano(st.lastAt), Status: event.OnlyUnmatched, date: unixNano(date), event: &eventHot{e: e.Event}}
+	end.event.e.ReceivedAt = date
+	st.journal.Unmatched = append(st.journal.Unmatched, end)
+	st.dirtyBytes += end.Size() // until the next flush a Witness may hold it, and a restart applies it again
+}
+
 // applyAndNotify applies a command, and passes its transitions to the Following that waits for it, or else to
 // the Witness. sum is the hash of the encoded command. The caller holds mu.
 //
@@ -153,14 +184,14 @@ func (s *Store) applyAndNotify(c Command, sum uint64) any {
 		for i := range j.Ends {
 			j.Ends[i].erased, j.Ends[i].Earlier = true, j.Ends[i].Status == event.StatusDead
 		}
-	case *Tally:
-		if s.opts.OnTally != nil {
-			s.opts.OnTally(c)
-		}
 	default:
 	}
-	if !s.followed.notify(sum, j.Transitions) && len(j.Ends) > 0 && s.hasWitness() {
-		w.Ended(s, j.owner, j.Ends)
+	if !s.followed.notify(sum, j.Transitions) && s.hasWitness() {
+		for _, ends := range [...][]Ended{j.Ends, j.Unmatched} {
+			if len(ends) > 0 {
+				w.Ended(s, j.owner, ends)
+			}
+		}
 	}
 	return answer
 }

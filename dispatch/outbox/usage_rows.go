@@ -2,7 +2,6 @@ package outbox
 
 import (
 	"encoding/binary"
-	"slices"
 	"time"
 
 	"example.com/belfry/dispatch/codec"
@@ -104,41 +103,4 @@ func (c usageChanges) Of(k usageKey) *usageCounts {
 		c[k] = counts
 	}
 	return counts
-}
-
-// maxTallySenders is how many processes tallySenders remembers. It is part of the replicated rules.
-const maxTallySenders = 256
-
-type tallySender struct{ id, number uint64 }
-
-// tallySenders has the number of the last command of each process that has sent counts, oldest first.
-type tallySenders []tallySender
-
-// Advance reports whether the command with this number is new for the process id, and remembers the number.
-func (s *tallySenders) Advance(id, number uint64) bool {
-	if i := slices.IndexFunc(*s, func(x tallySender) bool { return x.id == id }); i >= 0 {
-		if (*s)[i].number >= number {
-			return false
-		}
-		*s = slices.Delete(*s, i, i+1)
-	}
-	*s = append(slices.Delete(*s, 0, max(0, len(*s)+1-maxTallySenders)), tallySender{id, number})
-	return true
-}
-
-// Append encodes s.
-func (s *tallySenders) Append(b []byte) []byte {
-	for _, x := range *s {
-		b = codec.AppendUint(codec.AppendUint(b, x.id), x.number)
-	}
-	return b
-}
-
-// Read is the inverse of Append.
-func (s *tallySenders) Read(b []byte) error {
-	r := codec.NewReader(b)
-	for *s = nil; r.More(); {
-		*s = append(*s, tallySender{r.Uint(), r.Uint()})
-	}
-	return r.Done()
 }

@@ -58,14 +58,14 @@ func TestPublish_severalAccounts(t *testing.T) {
 		if got, want := d.must(mixed(`{"of":"bank"}`)...), "ACCEPTED/1 ACCEPTED/2 ACCEPTED/1 ACCEPTED/0"; got != want {
 			t.Errorf("receipts %s, want %s", got, want)
 		}
-		if got, want := d.must(mixed(`{"of":"bank"}`)...), "DUPLICATE/1 DUPLICATE/2 DUPLICATE/1 ACCEPTED/0"; got != want {
+		if got, want := d.must(mixed(`{"of":"bank"}`)...), "DUPLICATE/1 DUPLICATE/2 DUPLICATE/1 DUPLICATE/0"; got != want {
 			t.Errorf("once more: %s, want %s", got, want)
 		}
 		es := append(mixed(`{"of":"another"}`), sms("DELIVERY", "3", `{}`))
-		if got, want := d.leniently(es...), "DUPLICATE/1 DUPLICATE/2! DUPLICATE/1 ACCEPTED/0 ACCEPTED/1"; got != want {
+		if got, want := d.leniently(es...), "DUPLICATE/1 DUPLICATE/2! DUPLICATE/1 DUPLICATE/0 ACCEPTED/1"; got != want {
 			t.Errorf("with a conflict: %s, want %s", got, want)
 		}
-		if want := map[string]int{"acme": 3, "bank": 1, "shop": 3}; !maps.Equal(taken, want) {
+		if want := map[string]int{"acme": 3, "bank": 1, "shop": 1}; !maps.Equal(taken, want) {
 			t.Errorf("counted %v, want %v", taken, want)
 		}
 		if want := []string{"bank/1"}; !slices.Equal(tail.seen, want) {

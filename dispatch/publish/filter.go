@@ -30,15 +30,10 @@ type sifted struct {
 	targets map[*event.Event][]index.Target // of those that have met a filter
 	took    time.Duration                   // if any filter needed a turn
 	refused []*model.Error
-	// instants are those of its matched, once it is accepted.
-	instants []time.Time
 	// logged is the log time when the request began.
 	logged time.Time
 	// setBack reports whether the clocks have gone back behind logged, so that events are backdated.
 	setBack bool
-	// counted is the log time after the events without deliveries were counted, less one nanosecond for
-	// each, so that each can get a timestamp of its own. It is zero if they were not counted.
-	counted time.Time
 }
 
 // sieve is the events of one account that meet a filter.

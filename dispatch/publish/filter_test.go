@@ -118,7 +118,7 @@ func TestPublish_overItsShare(t *testing.T) {
 		d.wantRefusal(err, model.CodeUnknownOutcome, `account "big"`, "/0/accountId", "other accounts were")
 		d.wantPendingOf("big", 2)
 		d.wantPendingOf("small", 3)
-		if got := d.must(request("c")...); got != "ACCEPTED/1 DUPLICATE/1 ACCEPTED/0 ACCEPTED/0" {
+		if got := d.must(request("c")...); got != "ACCEPTED/1 DUPLICATE/1 ACCEPTED/0 DUPLICATE/0" {
 			t.Errorf("repeated: %s", got)
 		}
 	})

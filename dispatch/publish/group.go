@@ -107,7 +107,6 @@ func (p *Publisher) Run(ctx context.Context) error {
 	for i := range p.lines {
 		lines.Go(func() { p.serve(ctx, &p.lines[i]) })
 	}
-	lines.Go(func() { p.tally.run(ctx) })
 	lines.Wait()
 	return nil
 }

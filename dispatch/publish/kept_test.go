@@ -122,7 +122,7 @@ func TestPublish_intake(t *testing.T) {
 				d.wantOutbox(c.pending, c.dead)
 				d.switchTo("shop", model.Profile{})
 				d.must(sms("DELIVERY", "1", `{}`))
-				d.wantOutbox(1, 0)
+				d.wantOutbox(c.pending+c.dead, 0) // a repeat makes up for a dead letter, and adds no delivery
 			})
 		})
 	}

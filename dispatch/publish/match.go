@@ -18,14 +18,10 @@ type matched struct {
 	receipts   []event.Receipt // final for what is not proposed
 	propose    *proposal
 	deliveries int // new ones, so far
-	// unmatched are the events that are not proposed because they have no deliveries.
-	unmatched []*event.Event
 	// stored: an event group has accepted some of the events, or may have.
 	stored bool
 	// repeats maps an event of the request to the earlier one that it repeats.
 	repeats map[int]int
-	// instants are when its events were accepted by an event group; nil: it has no others.
-	instants []time.Time
 }
 
 // match determines the deliveries of every event of a request.
@@ -71,21 +67,11 @@ func (p *Publisher) match(s *sifted) (*matched, error) {
 			address(&a, table, found)
 		}
 		targets += len(a.Targets)
-		a.Event.ReceivedAt = a.Event.ReceivedAt.Add(time.Duration(len(q.unmatched))) // see keepUnmatched
-		// An event without deliveries is not written, unless its id is known:
-		// then it is a repetition or a conflict, which the event group decides.
-		if len(a.Targets) == 0 && (!e.GivenID || !p.opts.Groups.Knows(e.Account, e.ID)) {
-			q.unmatched = append(q.unmatched, e)
-			continue
-		}
 		q.propose.at = append(q.propose.at, i)
 		q.propose.events = append(q.propose.events, a)
 		if q.propose.bytes += commandSize(&a); q.propose.bytes > MaxRequestBytes {
 			return nil, tooLarge("the events of this request and their deliveries exceed %d bytes", MaxRequestBytes)
 		}
-	}
-	if len(q.unmatched) > 0 {
-		q.instants = make([]time.Time, len(es))
 	}
 	return q, nil
 }
@@ -112,9 +98,6 @@ func (q *matched) complete(s *proposal, results []outbox.Result) {
 	for j, r := range results {
 		i := s.at[j]
 		q.receipts[i].Status, q.receipts[i].Deliveries = r.Status, r.Deliveries
-		if q.instants != nil {
-			q.instants[i] = r.At
-		}
 		if r.Status == event.Accepted {
 			q.deliveries += r.Deliveries
 			q.stored = true

@@ -79,8 +79,7 @@ type Options struct {
 	Refresh func(ctx context.Context) error
 
 	Tail report.Tail
-	// Unmatched is called with each accepted event that has no deliveries, and must
-	// not block.
+	// Unmatched is called with each of outbox.Transitions.Unmatched, before its request is answered.
 	Unmatched func(e *event.Event)
 	// Censors reports whether the history would erase a new event with that date.
 	Censors func(e *event.Event, acceptedAt time.Time) bool
@@ -151,7 +150,6 @@ type Publisher struct {
 	admission *admission
 	report    *report.Log
 	recorder  report.Recorder
-	tally     tally
 
 	requestEvents, groupEvents bufpool.Lists[outbox.AcceptedEvent]
 
@@ -227,7 +225,6 @@ func New(o Options) (*Publisher, error) {
 		admission: newAdmission(o.Admission, o.Groups), of: map[string]load{},
 	}
 	p.recorder = report.Recorder{History: o.History, Figures: o.Figures, Ended: p.reportDead}
-	p.tally = tally{node: o.NodeID, groups: o.Groups, now: o.Now, more: make(chan struct{}, 1), begun: make(chan struct{}), stopped: make(chan struct{})}
 	for i := range p.lines {
 		p.lines[i].more = make(chan struct{}, 1)
 	}
@@ -236,7 +233,7 @@ func New(o Options) (*Publisher, error) {
 
 // Publish accepts all events or none. They may belong to several accounts. The local outbox keeps their
 // payloads instead of copies, so the caller must not change those afterwards. It returns receipts in
-// the order of es, once the deliveries are on the disks of a quorum. Errors are
+// the order of es, once the events are on the disks of a quorum. Errors are
 // *model.Error. CodeConflict: an id given by the client belongs to another event of its account, known
 // or earlier in es; the violations name each "/<i>/eventId", and only those events are counted.
 // CodeTooLarge: over MaxTargets or MaxRequestBytes. CodeLimit: too many events
@@ -319,49 +316,12 @@ func (p *Publisher) publishPart(ctx context.Context, es []*event.Event, of *part
 	p.metrics.count(counted, receipts, deliveries, err)
 	if err == nil {
 		p.showTail(es, receipts)
-		p.keepUnmatched(&s, receipts)
 	}
 	if refused > 0 {
 		p.metrics.events.WithLabelValues(outcomeRefused).Add(float64(refused))
 		return nil, s.refusal(err)
 	}
 	return receipts, err
-}
-
-// keepUnmatched passes on the accepted events that no event group keeps. They are listed at their
-// ReceivedAt, which all events of a request share, but not before log time, because an erasure may have
-// covered earlier times. If the clocks have gone back, that bound applies only to the events that an
-// erasure does cover.
-//
-// INV publish-unmatched-in-order: each gets an instant of its own, in the order of its request.
-// INV publish-unmatched-before-log-time: no clock dates one after the log time of its count.
-func (p *Publisher) keepUnmatched(s *sifted, receipts []event.Receipt) {
-	earliest := s.logged
-	if i := slices.IndexFunc(s.instants, func(at time.Time) bool { return !at.IsZero() }); i > 0 && !s.setBack && s.instants[i].Add(-time.Duration(i)).Before(earliest) {
-		earliest = s.instants[i].Add(-time.Duration(i)) // log time stands still, and the order comes first
-	}
-	last := map[string]time.Time{} // by account
-	for i, r := range receipts {
-		e := s.events[i]
-		switch {
-		case r.Status != event.Accepted:
-		case r.Deliveries == 0:
-			kept := *e
-			if !s.counted.IsZero() && kept.ReceivedAt.After(s.counted) { // the next erasure would not cover it
-				kept.ReceivedAt = s.counted
-			}
-			if kept.ReceivedAt.Before(earliest) && (!s.setBack || p.covered(e)) {
-				kept.ReceivedAt = earliest
-			}
-			if !kept.ReceivedAt.After(last[e.Account]) {
-				kept.ReceivedAt = last[e.Account].Add(1)
-			}
-			last[e.Account] = kept.ReceivedAt
-			p.opts.Unmatched(&kept)
-		case s.instants != nil && !s.instants[i].IsZero():
-			last[e.Account] = s.instants[i]
-		}
-	}
 }
 
 // showTail adds accepted events to the live tails of their accounts.
@@ -429,17 +389,13 @@ func (p *Publisher) publish(ctx context.Context, s *sifted, of *parts) ([]event.
 	}
 	// INV publish-receipt-after-commit: receipts are returned only after the
 	// event group has answered, which is after a quorum has the events on disk.
-	if err := p.commit(ctx, q); err != nil {
+	if err := p.judge(ctx, q); err != nil {
 		return nil, 0, err
 	}
 	p.stopKeeping(ctx, q.propose)
 	p.requestEvents.Put(q.propose.events) // not after an error, when they may still be proposed
 	if err := p.settleRepeats(ctx, q, s.events); err != nil {
 		return nil, 0, partlyAccepted(err)
-	}
-	s.instants = q.instants
-	if len(q.unmatched) > 0 {
-		s.counted = p.opts.Groups.LogTime().Add(-time.Duration(len(q.unmatched)))
 	}
 	return q.receipts, q.deliveries, nil
 }

@@ -177,7 +177,6 @@ func atDesk(t *testing.T, prepare, f func(d *desk)) {
 		}
 		d.start()
 		defer func() { d.stop() }()
-		synctest.Wait() // for the Tally that announces the process
 		f(d)
 	})
 }
@@ -307,30 +306,6 @@ func TestPublish_targets(t *testing.T) {
 		}
 		if n := d.store.Stats().Pending; n != 5 {
 			t.Errorf("%d deliveries are pending, want 5", n)
-		}
-	})
-}
-
-// TestPublish_unmatched: an event without deliveries is not written, unless its
-// id is known.
-func TestPublish_unmatched(t *testing.T) {
-	atDesk(t, func(d *desk) { d.subscribe("s1", "p1") }, func(d *desk) {
-		t := d.t
-		if got := d.must(sms("SEEN", "a", `1`), sms("SEEN", "", `2`)); got != "ACCEPTED/0 ACCEPTED/0" || len(d.proposed()) != 0 {
-			t.Errorf("%s and %d entries, want none", got, len(d.proposed()))
-		}
-		d.must(sms("DELIVERY", "b", `1`))
-		// The subscription goes; the id stays known.
-		delete(d.config.byID, "s1")
-		d.index.Restored(d.config)
-		if got := d.must(sms("DELIVERY", "b", `1`)); got != "DUPLICATE/1" {
-			t.Errorf("repeated: %s", got)
-		}
-		if got := d.leniently(sms("SEEN", "c", `1`), sms("DELIVERY", "b", `2`)); got != "ACCEPTED/0 DUPLICATE/1!" {
-			t.Errorf("in conflict: %s", got)
-		}
-		if n := len(d.proposed()); n != 3 {
-			t.Errorf("%d entries, want 3", n)
 		}
 	})
 }

@@ -11,7 +11,8 @@ import (
 )
 
 // lateWait is how long a node waits for an Accept with an unknown outcome. If the command is applied
-// later, it still counts in the usage, and the outbox's Witness is told of its dead letters.
+// later, it still counts in the usage, and the outbox's Witness is told of its dead letters and
+// unmatched events.
 const lateWait = time.Minute
 
 // Figures counts events and deliveries for the statistics. It is a stats.Recorder.
@@ -31,22 +32,20 @@ func awaitLate(ctx context.Context, f *outbox.Following) {
 	}
 }
 
-// recordAccept counts the events of an applied Accept, and records its dead letters.
+// recordAccept counts the events of an applied Accept, and records its dead letters and unmatched events.
 func (p *Publisher) recordAccept(group int, t outbox.Transitions) {
-	p.accepted(t.Accepted)
+	for _, a := range t.Accepted {
+		p.opts.Figures.Accepted(a.Account, a.Events)
+	}
+	for i := range t.Unmatched {
+		p.opts.Unmatched(t.Unmatched[i].Event())
+	}
 	ends := make([]report.End, len(t.Ends))
 	for i := range ends {
 		o, _ := t.Ends[i].Delivery(p.opts.Groups.Store(group)) // it was in memory
 		ends[i] = report.End{Of: &o, Entry: history.Entry{URL: o.Target.URL, Status: o.Status, Reason: o.Failure.Error}, Failure: o.Failure}
 	}
 	p.recorder.RecordEnds(ends, t)
-}
-
-// accepted counts new events in the figures.
-func (p *Publisher) accepted(list []outbox.Acceptance) {
-	for _, a := range list {
-		p.opts.Figures.Accepted(a.Account, a.Events)
-	}
 }
 
 // reportDead reports a delivery that is a dead letter from the start. One that is kept for a disabled

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/outbox"
@@ -14,7 +15,7 @@ import (
 // bury gives a target of an account n dead letters.
 func (d *desk) bury(account string, to outbox.Target, n int) {
 	d.t.Helper()
-	c := &outbox.Accept{}
+	c := &outbox.Accept{At: time.Now()}
 	for range n {
 		e := sms("DELIVERY", "", `{}`)
 		e.Account = account

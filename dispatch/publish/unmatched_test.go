@@ -7,23 +7,53 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/fsm/model"
 )
 
-// INV publish-unmatched-before-log-time: the clock is set back between the receipt and the count.
-func TestPublish_unmatchedBeforeLogTime(t *testing.T) {
-	var at []time.Time
-	atDesk(t, func(d *desk) {
-		d.opts.Unmatched = func(e *event.Event) { at = append(at, e.ReceivedAt) }
-	}, func(d *desk) {
-		es := []*event.Event{sms("CLICK", "1", `1`), sms("CLICK", "2", `1`), sms("CLICK", "3", `1`)}
-		for _, e := range es {
-			e.ReceivedAt = time.Now().Add(time.Minute)
-		}
-		d.must(es...)
-		now := time.Now()
-		if want := []time.Time{now, now.Add(1), now.Add(2)}; !slices.EqualFunc(at, want, time.Time.Equal) {
-			d.t.Errorf("the events are at %v, want %v", at, want)
-		}
+// INV publish-receipt-after-commit: the id of an event without deliveries is remembered like any other, also
+// during an upgrade.
+func TestPublish_unmatched(t *testing.T) {
+	t.Parallel()
+	for level := uint64(model.MinLevel); level <= model.FeatureLevel; level++ {
+		t.Run(fmt.Sprint("level ", level), func(t *testing.T) {
+			l := &recorder{}
+			var kept []string
+			atDesk(t, func(d *desk) {
+				d.beginAt(level)
+				recorded(l)(d)
+				d.opts.Unmatched = func(e *event.Event) { kept = append(kept, e.ID) }
+			}, func(d *desk) {
+				lonely, silent, unanswered := sms("SEEN", "lonely", `1`), sms("DELIVERY", "silent", `1`), sms("SEEN", "unanswered", `1`)
+				silent.Webhook = &event.Webhook{Notify: new(false)}
+				d.wantReceipts("ACCEPTED/0 DUPLICATE/0 ACCEPTED/0", lonely, lonely, silent)
+				d.wantReceipts("DUPLICATE/0 DUPLICATE/0", lonely, silent)
+				if got := d.leniently(sms("DELIVERY", "lonely", `2`)); got != "DUPLICATE/0!" {
+					t.Errorf("another event with the id: %s", got)
+				}
+				d.group.Set(noAnswer)
+				_, err := d.publish(unanswered)
+				d.wantError(err, model.CodeUnknownOutcome)
+				d.group.Set(nil)
+				d.wantReceipts("DUPLICATE/0", unanswered)
+				d.wantRecorded(l, "3 accepted, 0 dead, 0 records", 3)
+				if !slices.Equal(kept, []string{"lonely", "silent", "unanswered"}) {
+					t.Errorf("the history got %v", kept)
+				}
+			})
+		})
+	}
+}
+
+// A repeat is a duplicate, whatever has become of the subscriptions.
+func TestPublish_repeatAfterAChange(t *testing.T) {
+	atDesk(t, nil, func(d *desk) {
+		early, late := sms("DELIVERY", "early", `1`), sms("DELIVERY", "late", `1`)
+		d.wantReceipts("ACCEPTED/0", early)
+		d.subscribe("s1", "p1")
+		d.wantReceipts("DUPLICATE/0 ACCEPTED/1", early, late)
+		delete(d.config.byID, "s1")
+		d.index.Restored(d.config)
+		d.wantReceipts("DUPLICATE/0 DUPLICATE/1", early, late)
 	})
 }
 
@@ -42,7 +72,7 @@ func TestPublish_configIndex(t *testing.T) {
 	})
 }
 
-// INV publish-unmatched-in-order.
+// INV outbox-accepted-at-rises: events with and without deliveries are dated in the order of their request.
 func TestPublish_unmatchedInOrder(t *testing.T) {
 	at := map[string]time.Time{}
 	atDesk(t, func(d *desk) {

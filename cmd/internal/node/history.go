@@ -41,10 +41,7 @@ func (n *Node) recoverHistory(ctx context.Context) error {
 		if err := n.catchUpAllEvents(ctx); err != nil {
 			return err
 		}
-		if err := n.publisher.Begun(ctx); err != nil {
-			return err
-		}
-		query.AnnounceStart(ctx, n.cluster.Caller(), n.members.notDown())
+		query.AnnounceStart(ctx, n.cluster.Caller(), n.cfg.NodeID, n.members.notDown())
 		return nil
 	})
 	<-ctx.Done()

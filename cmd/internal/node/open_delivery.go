@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"strings"
 	"time"
 
 	"example.com/belfry/api"
@@ -15,7 +14,6 @@ import (
 	"example.com/belfry/dispatch"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/history/query"
-	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/publish"
 	"example.com/belfry/dispatch/webhook"
@@ -172,17 +170,13 @@ func (n *Node) handOver(ctx context.Context) error {
 	return nil
 }
 
-// keepUnmatched stores an event that matched no subscription. It leaves out belfry's notices to an account, to
-// which few accounts subscribe. It keeps notices to the platform, which exist only if they have a subscriber,
-// whose profile may be disabled for a while.
+// keepUnmatched stores an event that has no deliveries, unless the node keeps none.
 func (n *Node) keepUnmatched(e *event.Event) {
-	switch {
-	case e.Channel == event.ChannelOperator && !strings.HasPrefix(e.ID, index.PlatformPrefix):
-	case n.cfg.UnmatchedBytes == 0:
+	if n.cfg.UnmatchedBytes == 0 {
 		n.unmatched.Discard(e)
-	default:
-		n.unmatched.Keep(e)
+		return
 	}
+	n.unmatched.Keep(e)
 }
 
 // servePulls makes what answers the receivers of pull profiles, and the nodes that pass on

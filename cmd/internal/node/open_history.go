@@ -39,7 +39,13 @@ func (n *Node) openHistory() (err error) {
 	}); err != nil {
 		return err
 	}
-	n.historyClosers.add("unmatched events", func(context.Context) error { return n.unmatched.Close() })
+	if n.cfg.UnmatchedBytes > 0 {
+		n.repair.Attach(n.cfg.NodeID, n.unmatched)
+	}
+	n.historyClosers.add("unmatched events", func(context.Context) error {
+		n.repair.SaveUnmatched() // the outbox's last flush comes later
+		return n.unmatched.Close()
+	})
 	return nil
 }
 
@@ -50,15 +56,11 @@ func (n *Node) openQueries(limits publish.Admission) {
 		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Caller: n.cluster.Caller(), Peers: n.members.others, Down: n.members.down, Whole: n.members.copies.Whole, CatchUp: n.members.catchUpEvents, Recall: n.repair.Repair, Recovered: n.repair.Recovered,
 		Deliveries: n.dispatcher, Attempts: settled, LookupHistory: settled.Lookup, Outbox: n.outboxes, Serves: n.servesHistory,
 		Stats: n.stats, Tail: n.tail, Index: n.index, Config: n.store, Profile: n.resolver.Profile, Room: admitResend(n.outboxes, limits), EndIncident: n.dispatcher.EndIncident,
-		Unmatched: n.unmatched, Uncopied: n.repair.Gaps, Subscription: n.store.Subscription, ListProfiles: n.store.ListProfiles, Processors: n.processors, Account: n.store.Account, PlainHTTP: n.plainHTTP,
+		Unmatched: n.unmatched, Subscription: n.store.Subscription, ListProfiles: n.store.ListProfiles, Processors: n.processors, Account: n.store.Account, PlainHTTP: n.plainHTTP,
 		MaxBacklog: limits.MaxBacklog, IdempotencyWindow: n.cfg.IdempotencyWindow, HadNamesake: fsm.Shared{Store: n.store}.HadNamesake, HasErasures: fsm.Shared{Store: n.store}.HasErasures,
 	}
 	n.questions = query.New(querying)
-	repairing := repair.Options{NodeID: n.cfg.NodeID, Peers: n.members.others, History: n.attempts, Recorded: n.questions.Recorded, Logger: n.log.Named("attempts")}
-	if n.cfg.UnmatchedBytes > 0 {
-		repairing.Unmatched = n.unmatched
-	}
-	n.repair.Connect(repairing)
+	n.repair.Connect(repair.Options{NodeID: n.cfg.NodeID, Peers: n.members.others, History: n.attempts, Recorded: n.questions.Recorded, Logger: n.log.Named("attempts")})
 	n.run("recall", n.repair.Run)
 	n.openErasures()
 }

@@ -68,11 +68,11 @@ func TestCluster_search(t *testing.T) {
 	c.PostMessage(last, "default", "again", "CLICK")
 	c.Subscribe(first, "SMS", "clicks", hook.URL, "CLICK")
 	want("/events/1/events/lonely", "it would match now")
-	if c.PostMessage(first, "default", "again", "CLICK") != 1 {
-		t.Error("an unmatched event has used up its id")
+	if c.PostMessage(first, "default", "again", "CLICK") != 0 {
+		t.Error("the repeat of an unmatched event has a delivery")
 	}
 	c.WantListed(first, "search=m-again", "again")
-	c.WantListed(first, "status=UNMATCHED", "lonely")
+	c.WantListed(first, "status=UNMATCHED", "again", "lonely")
 
 	want("/accounts/1/accounts/default/audit?from=2020-01-01T00:00:00Z&cursor=", `"subscription.create"`)
 	want("/accounts/1/accounts/default/audit?to=2020-01-01T00:00:00Z", `"results":[]`)

@@ -85,8 +85,43 @@ func TestSim_historyAfterSnapshot(t *testing.T) {
 	})
 }
 
+// INV repair-own-before-flush: all nodes are killed right after the 202, and again as soon as they serve.
+func TestSim_unmatchedAfterKillOfAll(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newWholeSim(t, 3, 1, func(*config.Config) {})
+		defer s.whole.stop()
+		const body = `{"eventId":"e","channel":"SMS","event":"DELIVERY","payload":{"to":"ann"}}`
+		s.Wait("all nodes serve", func() bool { return s.Voters(3) && s.whole.serving() })
+		s.whole.call("n1", "POST", "/events/1/events", body)
+		for range 2 {
+			for _, id := range s.ids {
+				s.crash(id)
+			}
+			for _, id := range s.ids {
+				s.Start(id)
+			}
+			s.Wait("they serve", s.whole.serving)
+		}
+		answer := func(node, method, path, body string) (text string) {
+			s.Wait(node+" answers", func() bool {
+				var status int
+				status, text = s.whole.try(node, method, path, body)
+				return status != http.StatusServiceUnavailable
+			})
+			return text
+		}
+		if text := answer("n2", "POST", "/events/1/events", body); !strings.Contains(text, `"DUPLICATE"`) {
+			t.Errorf("its repeat: %s", text)
+		}
+		if text := answer("n3", "GET", "/events/1/events/e", ""); !strings.Contains(text, `"ann"`) {
+			t.Errorf("the event: %s", text)
+		}
+	})
+}
+
 // INV query-all-recall, INV repair-first-after-start: a node loses its disk with the only record of an unmatched
-// event, and the leader restarts. So the third node alone remembers the event's count.
+// event, and the leader restarts. So the third node alone remembers the event.
 //
 //test:long
 func TestSim_unmatchedAfterLostDisk(t *testing.T) {
@@ -113,8 +148,8 @@ func loseUnmatched(t *testing.T, seed uint64) {
 		if status != http.StatusOK || strings.Contains(text, `"UNREACHABLE"`) {
 			return false
 		}
-		if !strings.Contains(text, `"LOST"`) && !strings.Contains(text, `"eventId":"lost"`) {
-			t.Fatalf("%s has neither the event nor a gap: %s", node, text)
+		if !strings.Contains(text, `"eventId":"lost"`) {
+			t.Fatalf("%s lacks the event: %s", node, text)
 		}
 		return true
 	}
@@ -125,7 +160,7 @@ func loseUnmatched(t *testing.T, seed uint64) {
 	post(wiped, "lost")
 	s.crash(wiped)
 	s.wipe(wiped)
-	for i := range 2 * s.knobs.trailing { // so that the log loses the count
+	for i := range 2 * s.knobs.trailing { // so that the log loses the event
 		post(leader, fmt.Sprint("e", i))
 	}
 	for _, id := range []string{leader, third} {

@@ -29,7 +29,7 @@ type locateQuery struct {
 // findDelivery gathers a delivery with its event, whose id may be empty.
 func (q *inquiry) findDelivery(ctx context.Context, account, deliveryID, eventID string) (event.Record, *event.Delivery, error) {
 	var rec event.Record
-	err := q.read(ctx, account, func() (err error) {
+	err := q.read(ctx, func() (err error) {
 		if eventID == "" {
 			eventID, err = q.locate(ctx, account, deliveryID)
 		}

@@ -99,7 +99,6 @@ func serviceOf(given Options) *Service {
 	fill(&o.Whole, func(away []string) bool { return len(away) == 0 })
 	fill(&o.Down, func() []string { return nil })
 	fill(&o.Recall, func(context.Context, []string) time.Time { return time.Time{} })
-	fill(&o.Uncopied, func(string, []string) []event.Gap { return nil })
 	fill(&o.Recovered, func(context.Context) error { return nil })
 	fill(&o.Serves, func(context.Context) error { return nil })
 	fill(&o.CatchUp, func(context.Context, int) error { return nil })

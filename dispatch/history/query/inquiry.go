@@ -22,8 +22,6 @@ type inquiry struct {
 	// matchesFor is the profile id of a catch-up or recovery. Such a job leaves out an event that has the same id and
 	// content as another.
 	matchesFor string
-	// uncopied holds the gaps that Options.Uncopied returned during the inquiry's reads.
-	uncopied []event.Gap
 }
 
 // inquiry begins one. It leaves out nodes that are known to be down, if it can do without them.
@@ -57,7 +55,7 @@ func ask[T any](ctx context.Context, q *inquiry, method string, question any, ta
 //
 // INV query-reads-add-up: each pass adds to the results of the earlier ones. A delivery that was pending during an
 // earlier pass, or on a node that answered, may now be only on an unreachable node.
-func (q *inquiry) read(ctx context.Context, account string, pass func() error) error {
+func (q *inquiry) read(ctx context.Context, pass func() error) error {
 	o := &q.s.o
 	q.behind = q.behind || o.Recovered(ctx) != nil
 	for recalled := -1; ; {
@@ -66,7 +64,7 @@ func (q *inquiry) read(ctx context.Context, account string, pass func() error) e
 			return err
 		}
 		recalled = len(q.silent)
-		if stale := q.recall(ctx, account, began); !stale && recalled == len(q.silent) {
+		if stale := q.recall(ctx, began); !stale && recalled == len(q.silent) {
 			return nil
 		}
 	}
@@ -93,11 +91,8 @@ type logGaps struct {
 }
 
 // serveGaps answers methodGaps.
-func (s *Service) serveGaps(_ context.Context, account string) (g logGaps, _ error) {
-	g.Attempts = s.o.Attempts.Gaps(account)
-	g.Unmatched = s.o.Uncopied(account, nil) // first, since these become losses of the log
-	g.Unmatched = append(g.Unmatched, s.o.Unmatched.Gaps(account)...)
-	return g, nil
+func (s *Service) serveGaps(_ context.Context, account string) (logGaps, error) {
+	return logGaps{s.o.Attempts.Gaps(account), s.o.Unmatched.Gaps(account)}, nil
 }
 
 // gaps returns those of all nodes that concern a filter. Events without deliveries are kept
@@ -115,7 +110,6 @@ func (q *inquiry) gaps(ctx context.Context, account string, f *event.Filter) (ga
 	}
 	own, _ := q.s.serveGaps(ctx, account) // it never fails
 	take(own)
-	take(logGaps{Unmatched: q.uncopied})
 	ask(ctx, q, methodGaps, account, take)
 	return gaps
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -77,28 +78,6 @@ func TestInquiry_read_endsBetweenPasses(t *testing.T) {
 	}
 }
 
-// INV query-gaps-named: what a silent node has not copied is a gap for this reader, whatever others have found.
-func TestInquiry_read_uncopied(t *testing.T) {
-	t.Parallel()
-	eachRead(t, func(t *testing.T, c *trio, shown func() (bool, event.Coverage)) {
-		t.Helper()
-		c.o.Recall = func(context.Context, []string) time.Time { return time.Time{} }
-		c.o.Uncopied = func(account string, away []string) []event.Gap {
-			if account != "a" || !slices.Contains(away, "n3") {
-				return nil
-			}
-			return []event.Gap{{Reason: event.GapUnreachable, From: ref(49).AcceptedAt, To: ref(51).AcceptedAt}}
-		}
-		if _, coverage := shown(); coverage.Incomplete {
-			t.Errorf("with all nodes: %+v", coverage)
-		}
-		delete(c.peers, "n3")
-		if _, coverage := shown(); !coverage.Away() {
-			t.Errorf("without n3: %+v", coverage)
-		}
-	})
-}
-
 // INV query-all-recall: n3 is dead, and n1 has restarted since. So n2 alone remembers what n3 did last.
 func TestInquiry_read_recalledByAnotherNode(t *testing.T) {
 	t.Parallel()
@@ -113,23 +92,12 @@ func TestInquiry_read_recalledByAnotherNode(t *testing.T) {
 			c.logs[1].record = tried(event.StatusDelivered)
 			return time.Now()
 		}
-		other.Uncopied = func(_ string, away []string) []event.Gap {
-			if len(away) == 0 {
-				return nil
-			}
-			return []event.Gap{{Reason: event.GapUnreachable, From: ref(49).AcceptedAt, To: ref(51).AcceptedAt}}
-		}
 		if ok, coverage := shown(); ok || coverage.Incomplete {
 			t.Errorf("with all nodes, shown: %v, with %+v", ok, coverage)
 		}
 		delete(c.peers, "n3")
 		if ok, _ := shown(); !ok {
 			t.Error("the record that n2 has recreated is not shown")
-		}
-		c.logs[1].record = event.Record{}
-		other.Recall = func(context.Context, []string) time.Time { return time.Time{} }
-		if _, coverage := shown(); !coverage.Away() {
-			t.Errorf("the gap that n2 knows is not shown: %+v", coverage)
 		}
 	})
 }
@@ -147,7 +115,7 @@ func TestInquiry_recall_unanswered(t *testing.T) {
 	}
 }
 
-// A peer catches up before its check, or it may not know that the previous process has ended.
+// A peer catches up before its check, or it may not know what the previous process did last.
 func TestAnnounceStart(t *testing.T) {
 	t.Parallel()
 	c := newTrio(t)
@@ -155,9 +123,12 @@ func TestAnnounceStart(t *testing.T) {
 	other := &c.peers["n2"].o
 	other.Outbox = c.groups.Set
 	other.CatchUp = func(context.Context, int) error { did = append(did, "catch up"); return nil }
-	other.Recall = func(context.Context, []string) time.Time { did = append(did, "check"); return time.Time{} }
-	AnnounceStart(t.Context(), c, []string{"n2", "gone"})
-	if !slices.Equal(did, []string{"catch up", "check"}) {
+	other.Recall = func(_ context.Context, of []string) time.Time {
+		did = append(did, "check "+strings.Join(of, " "))
+		return time.Time{}
+	}
+	AnnounceStart(t.Context(), c, "n1", []string{"n2", "gone"})
+	if !slices.Equal(did, []string{"catch up", "check n1"}) {
 		t.Errorf("n2 did %q", did)
 	}
 }

@@ -14,19 +14,17 @@ import (
 
 // recallQuery is the request of methodRecall.
 type recallQuery struct {
-	// Account is the account whose gaps are wanted, given that the nodes in Away are unreachable.
-	Account string   `json:"account,omitempty"`
-	Away    []string `json:"away,omitempty"`
-	// Started reports that the caller has just started. The peer first catches up, and so learns that the caller's
-	// previous process has ended.
+	// Away are the unreachable nodes, or the one that has just started.
+	Away []string `json:"away,omitempty"`
+	// Started reports that the caller has just started. The peer first catches up, and so learns all that the caller's
+	// previous process has committed.
 	Started bool `json:"started,omitempty"`
 }
 
-// recallAnswer is the result of Options.Recall and Options.Uncopied on one node.
+// recallAnswer is the result of Options.Recall on one node.
 type recallAnswer struct {
 	// CheckedAgo is the time since the node's last check, which may have added records to the history.
 	CheckedAgo time.Duration `json:"checkedAgo"`
-	Uncopied   []event.Gap   `json:"uncopied,omitempty"`
 }
 
 // serveRecall answers methodRecall.
@@ -35,9 +33,6 @@ func (s *Service) serveRecall(ctx context.Context, q recallQuery) (a recallAnswe
 		return a, model.Errorf(model.CodeUnavailable, "this node cannot catch up")
 	}
 	a.CheckedAgo = time.Since(s.o.Recall(ctx, q.Away))
-	if !q.Started {
-		a.Uncopied = s.o.Uncopied(q.Account, q.Away)
-	}
 	return a, nil
 }
 
@@ -46,12 +41,9 @@ func (s *Service) serveRecall(ctx context.Context, q recallQuery) (a recallAnswe
 //
 // INV query-all-recall: every node that answers checks the last records of the unreachable nodes, since only one
 // node may remember them.
-func (q *inquiry) recall(ctx context.Context, account string, began time.Time) (stale bool) {
-	take := func(a recallAnswer) {
-		stale = stale || a.CheckedAgo <= time.Since(began)
-		q.uncopied = append(q.uncopied, a.Uncopied...)
-	}
-	question := recallQuery{Account: account, Away: q.silent}
+func (q *inquiry) recall(ctx context.Context, began time.Time) (stale bool) {
+	take := func(a recallAnswer) { stale = stale || a.CheckedAgo <= time.Since(began) }
+	question := recallQuery{Away: q.silent}
 	own, _ := q.s.serveRecall(ctx, question) // it fails only with Started
 	take(own)
 	if len(question.Away) > 0 {
@@ -60,13 +52,12 @@ func (q *inquiry) recall(ctx context.Context, account string, began time.Time) (
 	return stale
 }
 
-// AnnounceStart has the peers check the last records of this node's previous process, and waits up to Timeout for
-// them. The event groups must already have committed the start of this process. A peer that does not answer does
-// the check when it applies that command.
-func AnnounceStart(ctx context.Context, c Caller, peers []string) {
+// AnnounceStart has the peers check the last records of the previous process of this node, self, and waits up to
+// Timeout for them.
+func AnnounceStart(ctx context.Context, c Caller, self string, peers []string) {
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
-	Gather(ctx, c, peers, methodRecall, recallQuery{Started: true}, func(recallAnswer) {})
+	Gather(ctx, c, peers, methodRecall, recallQuery{Away: []string{self}, Started: true}, func(recallAnswer) {})
 }
 
 // whenRecovered wraps a peer handler so that it fails until this node has recreated the last records of its

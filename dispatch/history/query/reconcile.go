@@ -34,7 +34,7 @@ func (q *inquiry) reconciled(ctx context.Context, account string, ids []string, 
 		for _, id := range ids {
 			delete(byID, id)
 		}
-		return q.read(ctx, account, func() error {
+		return q.read(ctx, func() error {
 			for _, id := range ids {
 				switch rec, _, err := q.s.lookup(account, id); {
 				case err != nil:

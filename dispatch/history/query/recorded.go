@@ -20,7 +20,7 @@ type Recorded struct {
 // Recorded reports which of the ended deliveries have a record in the history. Each delivery has its final Status
 // and Attempt, and the time of its end in NextAt. The nodes in away are not asked. A delivery without an event id
 // is searched for, which takes longer. If all have the Status event.OnlyUnmatched, Recorded looks for their events
-// instead.
+// instead, which an earlier event with the same id does not stand for.
 func (s *Service) Recorded(ctx context.Context, ends []outbox.Delivery, away []string) (Recorded, error) {
 	q, has := s.inquiry(), map[string]bool{}
 	q.silent = union(q.silent, away)
@@ -57,7 +57,7 @@ func (s *Service) Recorded(ctx context.Context, ends []outbox.Delivery, away []s
 		for i, e := range own {
 			rec := merged[ids[i]]
 			others, seen := has[e.ID] // a resent delivery may have ended again
-			has[e.ID] = (others || !seen) && (hasEnd(deliveryOf(rec, e.ID), e) || !x.History && rec.Channel != "")
+			has[e.ID] = (others || !seen) && (hasEnd(deliveryOf(rec, e.ID), e) || !x.History && rec.Channel != "" && !rec.AcceptedAt.Before(e.AcceptedAt))
 		}
 	}
 	return Recorded{has, q.silent, !q.absence().Incomplete}, context.Cause(ctx)

@@ -23,3 +23,16 @@ func TestHasEnd(t *testing.T) {
 		}
 	}
 }
+
+// An earlier event with the same id does not stand for an unmatched one.
+func TestService_Recorded_unmatched(t *testing.T) {
+	t.Parallel()
+	c := newTrio(t)
+	c.logs[1].record = tried(event.StatusDelivered)
+	for after, want := range map[time.Duration]bool{0: true, time.Hour: false} {
+		d := outbox.Delivery{ID: "a/e1", Event: event.Event{Account: "a", ID: "e1"}, Status: event.OnlyUnmatched, AcceptedAt: c.logs[1].record.AcceptedAt.Add(after)}
+		if found, err := c.Recorded(t.Context(), []outbox.Delivery{d}, nil); err != nil || found.Has[d.ID] != want {
+			t.Errorf("%s after the recorded event: %+v, %v", after, found, err)
+		}
+	}
+}

@@ -92,7 +92,7 @@ func (q *inquiry) search(ctx context.Context, x scanQuery) (page event.Page, err
 
 // readAll runs pass through inquiry.read, and returns the results of all its calls.
 func readAll[T any](ctx context.Context, q *inquiry, x scanQuery, pass func(context.Context, scanQuery) ([]T, error)) (all []T, err error) {
-	err = q.read(ctx, x.Account, func() error {
+	err = q.read(ctx, func() error {
 		found, err := pass(ctx, x)
 		all = append(all, found...)
 		return err

@@ -100,9 +100,6 @@ type Options struct {
 	// Recall recreates the last history records of the nodes in away, which they may not have copied to others. It
 	// returns the time, by time.Now, of its last check, which may have added records.
 	Recall func(ctx context.Context, away []string) time.Time
-	// Uncopied returns the gaps in an account's unmatched events that the last Recall found, or that may exist because
-	// only the nodes in away have the events.
-	Uncopied func(account string, away []string) []event.Gap
 	// Recovered returns an error, after a short wait, while this node's history may lack the last records of its
 	// previous process.
 	Recovered func(ctx context.Context) error

@@ -22,7 +22,7 @@ func (s *Service) lookup(account, eventID string) (rec event.Record, found bool,
 }
 
 // supersedes reports whether r is shown in place of an event with the same id. One without
-// deliveries does not use up its id, so it gives way to one that has some, and to a later one.
+// deliveries gives way to one that has some, as after a catch-up, and to a later one.
 func supersedes(r, other *event.Record) bool {
 	return r.Channel != "" && other.Unmatched != nil && (r.Unmatched == nil || r.AcceptedAt.After(other.AcceptedAt))
 }

@@ -1,9 +1,9 @@
 // Package repair recreates the history records that a killed node had not yet written or
 // copied, or reports them as lost. [New] returns the [Buffer] that holds the recent ends of
-// deliveries for this. An end is a delivery's final outcome, and its owner is the node that
-// proposed it. See DESIGN.md.
+// deliveries for this. An end is a delivery's final outcome or an unmatched event, and its
+// owner is the node that proposed it. See DESIGN.md.
 //
-// INV repair-found-or-lost: a delivery that the outbox has ended gets a record, or a LOST gap
+// INV repair-found-or-lost: an end that the outbox has applied gets a record, or a LOST gap
 // covers it.
 package repair
 
@@ -26,7 +26,7 @@ import (
 const (
 	// Span is how far back an owner's ends are kept: within it a record is synced and copied.
 	Span = 5 * time.Second
-	// MaxEnds is how many ends are kept for all owners together.
+	// MaxEnds is how many ends of deliveries are kept for all owners together, and how many unmatched events.
 	MaxEnds = 1 << 15
 	// MaxQueued is how many lists of ends may wait for a check. More are dropped, the oldest first.
 	MaxQueued = 256
@@ -55,8 +55,6 @@ type History interface {
 // Options of Connect.
 type Options struct {
 	History History
-	// Unmatched is the log of unmatched events. It is nil if the node does not store them.
-	Unmatched Unmatched
 	// NodeID is this node's id, and Peers returns the ids of the other members.
 	NodeID string
 	Peers  func() []string
@@ -67,8 +65,9 @@ type Options struct {
 
 // source identifies the owner of some ends in one event group. If owner is "", any node may have proposed them.
 type source struct {
-	store *outbox.Store
-	owner string
+	store     *outbox.Store
+	owner     string
+	unmatched bool // they are unmatched events, which have a log of their own
 }
 
 // endList holds the last ends of a source, oldest first.
@@ -105,22 +104,23 @@ type Buffer struct {
 	wake        chan struct{}
 	// These are locks that a caller can give up on.
 	checking, syncing chan struct{}
-	tallies           tallies
+	own               own
 
 	mu       sync.Mutex
 	lists    map[source]*endList
 	queued   []*endList
 	deferred []*endList // queued lists whose check needs nodes that are unreachable
-	checked  time.Time  // when a list or a process was last checked
+	checked  time.Time  // when a list was last checked
 	claims   int
 }
 
 var _ outbox.Witness = (*Buffer)(nil)
 
-// New returns a Buffer that keeps about maxBytes of events. Of older ends it keeps only the ids.
+// New returns a Buffer that keeps about maxBytes of delivered events, and as much of unmatched ones. Of older
+// ends it keeps only the ids.
 func New(maxBytes int) *Buffer {
 	return &Buffer{
-		maxBytes: maxBytes, lists: map[source]*endList{}, tallies: tallies{of: map[uint64]*process{}, begun: map[string]uint64{}},
+		maxBytes: maxBytes, lists: map[source]*endList{},
 		connected: make(chan struct{}), recovered: make(chan struct{}), wake: make(chan struct{}, 1), checking: make(chan struct{}, 1), syncing: make(chan struct{}, 1),
 	}
 }
@@ -137,7 +137,31 @@ func (b *Buffer) Connect(o Options) {
 func (b *Buffer) Ended(s *outbox.Store, owner string, ends []outbox.Ended) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.add(source{s, owner}, ends)
+	from := source{s, owner, ends[0].Status == event.OnlyUnmatched}
+	if from.unmatched && b.own.log == nil {
+		return
+	}
+	if from.unmatched && owner == b.own.nodeID {
+		for i := range ends {
+			b.own.events = append(b.own.events, ends[i].Event())
+		}
+	}
+	b.add(from, ends)
+}
+
+// shares returns how many lists of one kind share the limits. The caller holds mu.
+func (b *Buffer) shares(unmatched bool) (n int) {
+	for from := range b.lists {
+		if from.unmatched == unmatched {
+			n++
+		}
+	}
+	for _, r := range b.queued {
+		if r.unmatched == unmatched {
+			n++
+		}
+	}
+	return n
 }
 
 // add appends ends to the list of a source, and drops the oldest ends beyond the limits. The caller holds mu.
@@ -151,7 +175,7 @@ func (b *Buffer) add(from source, ends []outbox.Ended) *endList {
 		r.bytes += ends[i].Size()
 	}
 	r.ends, r.touched, r.checked = append(r.ends, ends...), time.Now(), false
-	shares, since, old := len(b.lists)+len(b.queued), ends[len(ends)-1].At.Add(-Span), 0
+	shares, since, old := b.shares(from.unmatched), ends[len(ends)-1].At.Add(-Span), 0
 	for len(r.ends)-old > MaxEnds/shares || r.ends[old].At.Before(since) {
 		old++
 	}
@@ -182,7 +206,7 @@ func (b *Buffer) Claimed(s *outbox.Store, owner string) {
 	b.mu.Lock()
 	b.claims++
 	b.mu.Unlock()
-	b.queueCheck(func(r *endList) bool { return r.source == source{s, owner} })
+	b.queueCheck(func(r *endList) bool { return r.store == s && r.owner == owner })
 	b.wakeUp()
 }
 
@@ -212,12 +236,14 @@ func (b *Buffer) queueCheck(which func(*endList) bool) {
 }
 
 // Flushing implements outbox.Witness. It syncs the history before the outbox is flushed, so that after a restart
-// even a single node finds each of its ends in the history or applies it again. It waits for syncTime at most.
+// even a single node finds each of its ends in the history or applies it again. It waits for the log of attempts
+// for syncTime at most.
 func (b *Buffer) Flushing() {
+	b.SaveUnmatched()
 	b.mu.Lock()
 	empty := len(b.lists)+len(b.queued) == 0
 	b.mu.Unlock()
-	if empty && b.tallies.empty() && b.o.Load() == nil {
+	if empty && b.o.Load() == nil {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), syncTime)
@@ -235,7 +261,7 @@ func (b *Buffer) Flushing() {
 	<-ctx.Done()
 }
 
-// sync syncs the history logs. On a node without peers, it first records the ends of the previous process, which
+// sync syncs the log of attempts. On a node without peers, it first records the ends of the previous process, which
 // the restart has applied again.
 func (b *Buffer) sync(ctx context.Context) {
 	select {
@@ -247,13 +273,9 @@ func (b *Buffer) sync(ctx context.Context) {
 	if len(o.Peers()) == 0 { // or they have those ends too, and asking them may take long
 		b.queueCheck(func(r *endList) bool { return !r.checked })
 		b.Repair(ctx, nil)
+		b.SaveUnmatched() // the check may have added some
 	}
 	_ = o.History.Sync() // its own next sync reports the error
-	if o.Unmatched != nil {
-		b.recordOwnLosses(o)
-		b.recordUnfoundLosses(o)
-		_ = o.Unmatched.Sync() // likewise
-	}
 }
 
 // Run checks the queued lists until ctx ends.
@@ -261,11 +283,9 @@ func (b *Buffer) Run(ctx context.Context) error {
 	tick := time.NewTicker(interval)
 	defer tick.Stop()
 	for {
-		all := false
 		select {
 		case <-b.wake:
 		case <-tick.C:
-			all = true
 			b.mu.Lock()
 			b.queued, b.deferred = append(b.deferred, b.queued...), nil
 			b.mu.Unlock()
@@ -273,7 +293,7 @@ func (b *Buffer) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		}
-		b.repair(ctx, nil, all)
+		b.Repair(ctx, nil)
 	}
 }
 
@@ -281,14 +301,10 @@ func (b *Buffer) Run(ctx context.Context) error {
 // time of the last check. A read that began earlier may lack records that the check found, or that this node or
 // another has added to the history.
 func (b *Buffer) Repair(ctx context.Context, away []string) time.Time {
-	return b.repair(ctx, away, false)
-}
-
-func (b *Buffer) repair(ctx context.Context, away []string, all bool) time.Time {
 	select {
 	case b.checking <- struct{}{}:
 		b.queueCheck(func(r *endList) bool { return r.atRisk(away) })
-		b.checkAll(ctx, away, all)
+		b.checkAll(ctx, away)
 		<-b.checking
 	case <-ctx.Done():
 	}
@@ -297,21 +313,24 @@ func (b *Buffer) repair(ctx context.Context, away []string, all bool) time.Time 
 	return b.checked
 }
 
-func (b *Buffer) checkAll(ctx context.Context, away []string, all bool) {
+func (b *Buffer) checkAll(ctx context.Context, away []string) {
 	b.mu.Lock()
 	lists, claims := b.queued, b.claims
 	b.queued = nil
+	c := check{Options: b.o.Load(), unmatched: b.own.log, away: away}
 	b.mu.Unlock()
-	c := check{Options: b.o.Load(), away: away}
 	for _, r := range slices.Backward(lists) {
 		r.checked, r.away = false, c.away
 		recorded, lost, err := c.checkEnds(ctx, r)
 		if err != nil && ctx.Err() == nil {
-			c.Logger.Warn("cannot check whether the history has the last deliveries of a node, will retry", "node", r.owner, "error", err)
+			c.Logger.Warn("cannot check whether the history has the last records of a node, will retry", "node", r.owner, "error", err)
 		}
 		if recorded+lost > 0 {
-			c.Logger.Warn("the history lacked the last deliveries of a node; they were added without their attempts, or noted as lost",
-				"node", r.owner, "added", recorded, "lost", lost)
+			what := "deliveries of a node; they were added without their attempts"
+			if r.unmatched {
+				what = "unmatched events of a node; they were added"
+			}
+			c.Logger.Warn("the history lacked the last "+what+", or noted as lost", "node", r.owner, "added", recorded, "lost", lost)
 		}
 		b.mu.Lock()
 		b.checked = time.Now()
@@ -327,22 +346,13 @@ func (b *Buffer) checkAll(ctx context.Context, away []string, all bool) {
 		}
 		b.mu.Unlock()
 	}
-	for id, s := range b.tallies.due(away, all) {
-		if found, settled, err := c.checkProcess(ctx, &s); err == nil {
-			b.mu.Lock()
-			b.checked = time.Now()
-			b.mu.Unlock()
-			b.tallies.storeResult(id, &s, found, settled)
-		} else if ctx.Err() == nil {
-			c.Logger.Warn("cannot check whether the history has the last unmatched events of a node, will retry", "node", s.node, "error", err)
-		}
-	}
 }
 
-// check is one pass over the queued lists and the processes that are due.
+// check is one pass over the queued lists.
 type check struct {
 	*Options
-	away []string
+	unmatched Unmatched
+	away      []string
 }
 
 // checkEnds recreates the missing records of r, and marks r as checked if the history now has all its ends.
@@ -372,8 +382,11 @@ func (c *check) checkEnds(ctx context.Context, r *endList) (recorded, lost int, 
 			switch d := &ds[i]; {
 			case found.Has[d.ID]:
 				continue
-			case d.Event.ID == "":
+			case d.Event.Channel == "":
 				missing = append(missing, gone...)
+			case r.unmatched:
+				recorded++
+				c.unmatched.Keep(&d.Event)
 			default:
 				recorded++
 				c.History.Record(&d.Event, history.Entry{
@@ -394,7 +407,13 @@ func (c *check) checkEnds(ctx context.Context, r *endList) (recorded, lost int, 
 		return recorded, 0, nil
 	}
 	for i := range missing {
-		c.History.AddLosses(lossOf(&missing[i]))
+		e := &missing[i]
+		if r.unmatched {
+			d, _ := e.Delivery(r.store)
+			c.unmatched.AddLosses(history.Loss{Account: e.Account, Gap: event.Gap{Reason: event.GapLost, From: d.AcceptedAt, To: d.AcceptedAt}})
+		} else {
+			c.History.AddLosses(lossOf(e))
+		}
 	}
 	r.ends = nil
 	return recorded, len(missing), nil

@@ -50,12 +50,6 @@ func (r *replica) Record(ev *event.Event, e history.Entry) {
 	r.has[e.DeliveryID], r.added = true, append(r.added, string(ev.Payload))
 }
 
-func (r *replica) Lookup(account, eventID string) (event.Record, bool, error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return event.Record{}, r.has[account+"/"+eventID], nil
-}
-
 func (r *replica) AddLosses(losses ...history.Loss) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -112,12 +106,12 @@ func watch(t *testing.T, maxBytes int, f func(r *replica)) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &replica{Buffer: New(maxBytes), t: t, has: map[string]bool{}, peers: []string{"n2", "n3"}}
 		var err error
-		if r.store, err = outbox.Open(outbox.Options{Path: filepath.Join(t.TempDir(), "outbox.db"), NoSync: true, Witness: r.Buffer, OnTally: r.Tallied}); err != nil {
+		if r.store, err = outbox.Open(outbox.Options{Path: filepath.Join(t.TempDir(), "outbox.db"), NoSync: true, Witness: r.Buffer}); err != nil {
 			t.Fatal(err)
 		}
 		defer r.store.Close()
 		r.group = &dispatchtest.Group{Stores: []*outbox.Store{r.store}}
-		r.Connect(Options{History: r, Unmatched: r, NodeID: "n1", Peers: func() []string { return r.peers }, Recorded: r.recorded, Logger: hclog.NewNullLogger()})
+		r.Connect(Options{History: r, NodeID: "n1", Peers: func() []string { return r.peers }, Recorded: r.recorded, Logger: hclog.NewNullLogger()})
 		go func() { _ = r.Run(t.Context()) }()
 		r.apply(&outbox.Raise{Level: model.FeatureLevel})
 		r.apply(&outbox.Claim{Owner: "n2", Epoch: 1})
@@ -370,7 +364,7 @@ func TestBuffer_withoutTheEvent(t *testing.T) {
 
 func TestBuffer_limits(t *testing.T) {
 	watch(t, 1<<30, func(r *replica) {
-		from := source{r.store, "n2"}
+		from := source{store: r.store, owner: "n2"}
 		end := func(n, want int) {
 			r.t.Helper()
 			r.Ended(from.store, from.owner, slices.Repeat([]outbox.Ended{{At: time.Now()}}, n))

@@ -27,19 +27,11 @@ func (b *Buffer) Recover(ctx context.Context, catchUp func(context.Context) erro
 	if job.Retry(ctx, recoverPause, catchUp) != nil {
 		return
 	}
+	b.SaveUnmatched()
 	self := b.o.Load().NodeID
 	b.queueCheck(func(r *endList) bool { return r.owner == self || r.owner == "" })
-	b.repair(ctx, nil, false)
+	b.Repair(ctx, nil)
 	close(b.recovered)
-}
-
-func (b *Buffer) hasRecovered() bool {
-	select {
-	case <-b.recovered:
-		return true
-	default:
-		return false
-	}
 }
 
 // Recovered returns nil once Recover has finished or recoverFor has passed. Otherwise it returns CodeUnavailable

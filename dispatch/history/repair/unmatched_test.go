@@ -1,192 +1,173 @@
 package repair
 
 import (
+	"context"
 	"fmt"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/history"
 	"example.com/belfry/dispatch/outbox"
 )
 
-// tally has a process of a node count n events of the account a, one at a time.
-func (r *replica) tally(node string, n int, recorded bool) {
-	c := &outbox.Tally{At: time.Now(), NodeID: node, Sender: 1, Number: uint64(r.next + 1)}
+// unmatchedLog is the replica's log of unmatched events.
+type unmatchedLog struct {
+	r *replica
+
+	// r.mu guards these fields.
+	kept   []*event.Event
+	synced int // so many of kept
+	losses []history.Loss
+}
+
+func (l *unmatchedLog) Keep(e *event.Event) {
+	l.r.mu.Lock()
+	defer l.r.mu.Unlock()
+	if !l.r.has["a/"+e.ID] {
+		l.r.has["a/"+e.ID], l.kept = true, append(l.kept, e)
+	}
+}
+
+func (l *unmatchedLog) Restore(es []*event.Event) {
+	for _, e := range es {
+		l.Keep(e)
+	}
+}
+
+func (l *unmatchedLog) AddLosses(losses ...history.Loss) {
+	l.r.mu.Lock()
+	defer l.r.mu.Unlock()
+	l.losses = append(l.losses, losses...)
+}
+
+func (l *unmatchedLog) Sync() error {
+	l.r.mu.Lock()
+	defer l.r.mu.Unlock()
+	l.synced = len(l.kept)
+	return nil
+}
+
+func (l *unmatchedLog) want(kept, synced, losses int) {
+	l.r.t.Helper()
+	synctest.Wait()
+	l.r.mu.Lock()
+	defer l.r.mu.Unlock()
+	if len(l.kept) != kept || l.synced != synced || len(l.losses) != losses {
+		l.r.t.Errorf("%d kept, %d synced and %d lost, want %d, %d and %d", len(l.kept), l.synced, len(l.losses), kept, synced, losses)
+	}
+}
+
+func (r *replica) attach() *unmatchedLog {
+	l := &unmatchedLog{r: r}
+	r.Attach("n1", l)
+	return l
+}
+
+// post has a node accept n unmatched events, whose ids and payloads count up.
+func (r *replica) post(node string, n int, recorded bool) {
+	c := &outbox.Accept{At: time.Now(), NodeID: node}
 	r.mu.Lock()
 	for range n {
 		r.next++
-		c.Entries = append(c.Entries, outbox.Tallied{Acceptance: outbox.Acceptance{Account: "a", Events: 1}, At: c.At, Last: fmt.Sprint(r.next)})
-		r.has[fmt.Sprint("a/", r.next)] = recorded
+		e := event.Event{Account: "a", ID: fmt.Sprint(r.next), Channel: "SMS", Payload: fmt.Append(nil, r.next)}
+		c.Events, r.has["a/"+e.ID] = append(c.Events, outbox.AcceptedEvent{Event: e}), recorded
 	}
 	r.mu.Unlock()
 	r.apply(c)
 }
 
-func (r *replica) restart(node string) { r.apply(&outbox.Tally{NodeID: node, Sender: 2, Number: 1}) }
-
-func (r *replica) wantGaps(away []string, n int) {
-	r.t.Helper()
-	r.Repair(r.t.Context(), away)
-	if own, other := r.Gaps("a", away), r.Gaps("b", away); len(own) != n || len(other) > 0 {
-		r.t.Errorf("the gaps are %v, and %v of another account; want %d", own, other, n)
+// INV repair-found-or-lost.
+func TestBuffer_unmatchedOfAKilledNode(t *testing.T) {
+	t.Parallel()
+	for name, noticed := range map[string]func(*replica){
+		"it is away":         func(r *replica) { r.Repair(r.t.Context(), []string{"n2"}) },
+		"it is replaced":     (*replica).takeOver,
+		"it gets a snapshot": func(r *replica) { r.SendingSnapshot(r.store, "n2") },
+		"nobody asks":        func(*replica) { time.Sleep(Quiet + interval) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			watch(t, 1<<30, func(r *replica) {
+				l, at := r.attach(), time.Now()
+				r.post("n2", 3*batch, true)
+				r.post("n2", 1, false)
+				r.deliver(2*batch, true) // these are in another log, and say nothing about it
+				r.flush()
+				l.want(0, 0, 0)
+				noticed(r)
+				l.want(1, 0, 0)
+				r.want(0, 0)
+				if e := l.kept[0]; string(e.Payload) != fmt.Sprint(3*batch+1) || !e.ReceivedAt.Equal(at.Add(3*batch)) {
+					t.Errorf("kept %+v", e)
+				}
+			})
+		})
 	}
 }
 
-// INV repair-unmatched-found-or-gap.
-func TestBuffer_unmatchedOfAKilledNode(t *testing.T) {
+// INV repair-found-or-lost: the Buffer has no room for the event.
+func TestBuffer_unmatchedWithoutTheEvent(t *testing.T) {
 	watch(t, 0, func(r *replica) {
-		r.tally("n2", 3*batch, true)
-		time.Sleep(3 * time.Second)
-		at := time.Now()
-		r.tally("n2", 1, false)
-		r.wantGaps(nil, 0)
-		r.wantGaps([]string{"n2"}, 1)
-		r.wantGaps([]string{"n2"}, 1)
-		r.want(0, 0)
-		if r.asked != 2*batch {
-			t.Errorf("%d were looked up", r.asked)
-		}
-		r.restart("n2")
-		r.wantGaps(nil, 0)
-		r.want(0, 1)
-		if r.losses[0].Account != "a" || r.losses[0].Gap != (event.Gap{Reason: event.GapLost, From: at.Add(-tallySkew).UTC(), To: at.Add(tallySkew).UTC()}) {
-			t.Errorf("lost: %+v", r.losses)
+		l, at := r.attach(), time.Now().UTC()
+		r.post("n2", 1, true)
+		r.Repair(r.t.Context(), []string{"n2"})
+		l.want(0, 0, 0)
+		r.post("n2", 1, false)
+		r.Repair(r.t.Context(), []string{"n2"})
+		l.want(0, 0, 2) // the newest stands for all of its batch
+		if want := (history.Loss{Account: "a", Gap: event.Gap{Reason: event.GapLost, From: at.Add(1), To: at.Add(1)}}); !slices.Contains(l.losses, want) {
+			t.Errorf("lost: %+v", l.losses)
 		}
 	})
 }
 
-// INV repair-unmatched-found-or-gap: another node asks for the gaps while the check is under way.
-func TestBuffer_unmatchedOfARestartedNodeUntilTheCheck(t *testing.T) {
-	watch(t, 0, func(r *replica) {
-		r.tally("n2", 1, false)
-		answers := r.holdAnswers()
-		r.restart("n2")
-		if gaps := r.Gaps("a", nil); len(gaps) != 1 {
-			t.Errorf("during the check, the gaps are %v", gaps)
+// Ends of deliveries take no room from unmatched events, nor these from them.
+func TestBuffer_unmatchedHaveTheirOwnLimits(t *testing.T) {
+	watch(t, 1<<30, func(r *replica) {
+		r.attach()
+		r.deliver(1, true)
+		for _, n := range []int{MaxEnds, 1} {
+			r.Ended(r.store, "n2", slices.Repeat([]outbox.Ended{{At: time.Now(), Status: event.OnlyUnmatched}}, n))
+			if got := len(r.lists[source{r.store, "n2", true}].ends); got != MaxEnds {
+				t.Errorf("%d are kept, want %d", got, MaxEnds)
+			}
 		}
-		close(answers)
-		r.wantGaps(nil, 0)
-		r.want(0, 1)
 	})
 }
 
-// INV repair-own-before-flush: no check has settled the previous process, which may not even be known to have ended.
-func TestBuffer_ownUnmatchedBeforeAFlush(t *testing.T) {
-	watch(t, 0, func(r *replica) {
-		r.tally("n1", 1, true)
-		r.tally("n1", 1, false)
-		r.want(0, 0)
+// INV repair-own-before-flush: a restart applies them again. It needs neither room in the lists nor another node.
+func TestBuffer_ownUnmatched(t *testing.T) {
+	t.Parallel()
+	for name, save := range map[string]func(*replica){
+		"before a flush": (*replica).flush,
+		"at the start":   func(r *replica) { r.Recover(r.t.Context(), func(context.Context) error { return nil }) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			watch(t, 0, func(r *replica) {
+				l := r.attach()
+				r.post("n1", 2, false)
+				r.post("n1", 2*batch, true)
+				r.post("n2", 1, false)
+				save(r)
+				l.want(2, 2, 0)
+				if len(r.own.events) > 0 {
+					t.Error("events are still in memory")
+				}
+			})
+		})
+	}
+}
+
+func TestBuffer_onANodeThatKeepsNoUnmatched(t *testing.T) {
+	watch(t, 1<<30, func(r *replica) {
+		r.post("n1", 1, false)
+		r.post("n2", 1, false)
+		r.Repair(r.t.Context(), []string{"n2"})
 		r.flush()
-		r.want(0, 1)
-		r.restart("n1")
-		r.apply(&outbox.Tally{NodeID: "n1", Sender: 2, Number: 2, Entries: []outbox.Tallied{{Acceptance: outbox.Acceptance{Account: "a", Events: 1}, Last: "under way"}}})
-		r.flush()
-		r.want(0, 1)
-	})
-}
-
-// No check can settle the previous process of n2, and this node may be the last that knows its counts.
-func TestBuffer_unfoundUnmatchedBeforeAFlush(t *testing.T) {
-	watch(t, 0, func(r *replica) {
-		r.partial = true
-		r.tally("n2", 1, true)
-		r.tally("n2", 1, false)
-		r.wantGaps([]string{"n2", "n3"}, 1)
-		r.flush()
-		r.want(0, 0)
-		r.restart("n2")
-		r.wantGaps([]string{"n2", "n3"}, 1)
-		r.want(0, 0)
-		r.flush()
-		r.want(0, 1)
-	})
-}
-
-func TestBuffer_unmatchedOfANodeThatWasOnlyAway(t *testing.T) {
-	watch(t, 0, func(r *replica) {
-		r.tally("n2", 1, false)
-		r.wantGaps([]string{"n2"}, 1)
-		r.wantGaps(nil, 0)
-		r.wantGaps([]string{"n2"}, 1) // the request may have been under way
-		time.Sleep(Quiet + 2*interval)
-		r.tally("n2", 1, true)
-		r.restart("n2")
-		r.want(0, 0)
-	})
-}
-
-// INV repair-kept-until-quiet: it has answered from its memory.
-func TestBuffer_unmatchedOfANodeThatIsKilledWhenItIsBack(t *testing.T) {
-	watch(t, 0, func(r *replica) {
-		r.tally("n2", 1, false)
-		r.wantGaps([]string{"n2"}, 1)
-		r.has["a/1"] = true
-		r.wantGaps(nil, 0)
-		r.lose()
-		r.wantGaps([]string{"n2"}, 1)
-		r.has["a/1"] = true
-		r.wantGaps(nil, 0)
-		time.Sleep(Quiet + interval)
-		r.want(0, 0)
-		if len(r.tallies.of) > 0 {
-			t.Error("its counts are still in memory")
+		if r.asked+len(r.lists) > 0 {
+			t.Errorf("%d were looked up, and %d lists are kept", r.asked, len(r.lists))
 		}
-	})
-}
-
-func TestBuffer_unmatchedOfARemovedNode(t *testing.T) {
-	watch(t, 0, func(r *replica) {
-		r.tally("removed", MaxTallied+1, false)
-		time.Sleep(Quiet + interval)
-		r.want(0, MaxTallied)
-		if len(r.tallies.of) > 0 {
-			t.Error("its counts are still in memory")
-		}
-	})
-}
-
-// INV repair-unmatched-found-or-gap: n2 is silent for one reader. It answers another, or goes on counting.
-func TestBuffer_unmatchedOfANodeThatFailsOneCall(t *testing.T) {
-	watch(t, 0, func(r *replica) {
-		away := []string{"n2"}
-		r.tally("n2", 1, false)
-		r.Repair(r.t.Context(), away)
-		r.has["a/1"] = true
-		r.wantGaps(nil, 0)
-		if len(r.Gaps("a", away)) != 1 {
-			t.Error("another reader has ended the gap")
-		}
-		r.lose()
-		answers := r.holdAnswers()
-		go r.Repair(r.t.Context(), away)
-		synctest.Wait()
-		r.tally("n2", 1, false)
-		close(answers)
-		synctest.Wait()
-		if len(r.Gaps("a", away)) != 1 {
-			t.Error("a count during the check has ended the gap")
-		}
-	})
-}
-
-// A reader may have come before the copy that the check finds.
-func TestBuffer_unmatchedFoundByTheCheck(t *testing.T) {
-	watch(t, 0, func(r *replica) {
-		r.tally("n2", 1, true)
-		if read := time.Now(); r.Repair(r.t.Context(), []string{"n2"}).Before(read) {
-			t.Error("the reader does not read again")
-		}
-		r.wantGaps([]string{"n2"}, 0)
-	})
-}
-
-// INV repair-kept-until-quiet: the copy that a check has found is on n3.
-func TestBuffer_unmatchedWithAFurtherNodeAway(t *testing.T) {
-	watch(t, 0, func(r *replica) {
-		r.tally("n2", 1, true)
-		r.wantGaps([]string{"n2"}, 0)
-		r.lose()
-		r.wantGaps([]string{"n2", "n3"}, 1)
 	})
 }

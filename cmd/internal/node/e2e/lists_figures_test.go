@@ -113,7 +113,7 @@ func crowdedFigures(tb testing.TB, n int) query.Options {
 		NodeID: "n1", Peers: func() []string { return nil }, Deliveries: records, Attempts: records, Outbox: outbox.NewSet(owed, nil), Stats: counts,
 		Now: func() time.Time { return now }, Unmatched: noUnmatched{}, PlainHTTP: noPlainHTTP{},
 		Whole: func(away []string) bool { return len(away) == 0 }, Down: func() []string { return nil },
-		Recall: func(context.Context, []string) time.Time { return time.Time{} }, Uncopied: func(string, []string) []event.Gap { return nil },
+		Recall:    func(context.Context, []string) time.Time { return time.Time{} },
 		Recovered: func(context.Context) error { return nil }, CatchUp: func(context.Context, int) error { return nil },
 	}
 }

@@ -1,18 +1,37 @@
 package outbox
 
+// This file serves the logs of feature levels below 6. Releases up to 0.5 left events without deliveries out of an
+// Accept, and counted them by a Tally.
+
 import (
 	"encoding/binary"
+	"slices"
 	"time"
 
 	"example.com/belfry/dispatch/codec"
+	"example.com/belfry/dispatch/event"
 	"example.com/belfry/fsm/model"
 )
+
+// dateBelowSix returns the Result.At of the i-th event of a request, which is new.
+func (st *state) dateBelowSix(events []AcceptedEvent, i int) time.Time {
+	e := &events[i]
+	switch {
+	case len(e.Targets) == 0: // it takes no log time, so it is dated just before, where the next erasure covers it
+		st.noteUnmatched(e, st.date(e, i, st.lastAt-int64(len(events)-i)))
+		return time.Time{}
+	case st.level < model.LevelThree:
+		return time.Time{}
+	case i > 0: // the proposer has left a nanosecond of ReceivedAt for each event that it left out
+		st.lastAt += int64(min(max(0, e.Event.ReceivedAt.Sub(events[i-1].Event.ReceivedAt)), event.MaxBatchEvents))
+	}
+	return st.date(e, i, st.lastAt)
+}
 
 // MaxTally is how many entries one Tally has. It is part of the replicated rules.
 const MaxTally = 10_000
 
-// Tally is the command that adds accepted events without deliveries to the usage, since no Accept carries
-// them. It needs feature level 4. A Tally without entries announces that a process has started.
+// Tally is the command that adds accepted events without deliveries to the usage. It needs feature level 4.
 type Tally struct {
 	At     time.Time // the proposer's clock; Apply forces it monotonic
 	NodeID string
@@ -66,4 +85,41 @@ func (st *state) tally(c *Tally) any {
 		}
 	}
 	return []byte{format}
+}
+
+// maxTallySenders is how many processes tallySenders remembers. It is part of the replicated rules.
+const maxTallySenders = 256
+
+type tallySender struct{ id, number uint64 }
+
+// tallySenders has the number of the last command of each process that has sent counts, oldest first.
+type tallySenders []tallySender
+
+// Advance reports whether the command with this number is new for the process id, and remembers the number.
+func (s *tallySenders) Advance(id, number uint64) bool {
+	if i := slices.IndexFunc(*s, func(x tallySender) bool { return x.id == id }); i >= 0 {
+		if (*s)[i].number >= number {
+			return false
+		}
+		*s = slices.Delete(*s, i, i+1)
+	}
+	*s = append(slices.Delete(*s, 0, max(0, len(*s)+1-maxTallySenders)), tallySender{id, number})
+	return true
+}
+
+// Append encodes s.
+func (s *tallySenders) Append(b []byte) []byte {
+	for _, x := range *s {
+		b = codec.AppendUint(codec.AppendUint(b, x.id), x.number)
+	}
+	return b
+}
+
+// Read is the inverse of Append.
+func (s *tallySenders) Read(b []byte) error {
+	r := codec.NewReader(b)
+	for *s = nil; r.More(); {
+		*s = append(*s, tallySender{r.Uint(), r.Uint()})
+	}
+	return r.Done()
 }
