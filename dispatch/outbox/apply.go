@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/usage"
 	"example.com/belfry/fsm/model"
 )
 
@@ -111,7 +112,7 @@ func (st *state) accept(c *Accept) []Result {
 		from = to
 	}
 	for _, a := range st.journal.Accepted {
-		st.addUsage(a.Account, st.proposerTime(), usageCounts{usedAccepted: int64(a.Events), usedSystem: int64(a.System)})
+		st.addUsage(a.Account, st.proposerTime(), usage.Counts{usage.Accepted: int64(a.Events), usage.System: int64(a.System)})
 	}
 	return results
 }

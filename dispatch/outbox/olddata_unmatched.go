@@ -5,11 +5,11 @@ package outbox
 
 import (
 	"encoding/binary"
-	"slices"
 	"time"
 
 	"example.com/belfry/dispatch/codec"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/usage"
 	"example.com/belfry/fsm/model"
 )
 
@@ -65,7 +65,7 @@ func readTally(r *codec.Reader) *Tally {
 	for range r.Int(MaxTally) {
 		var e Tallied
 		e.Account, e.At, e.Last = r.String(maxString), r.Time(), r.String(maxString)
-		e.Events, e.System = int(readSigned(r)), int(readSigned(r))
+		e.Events, e.System = int(usage.ReadSigned(r)), int(usage.ReadSigned(r))
 		c.Entries = append(c.Entries, e)
 	}
 	return c
@@ -80,46 +80,9 @@ func (st *state) tally(c *Tally) any {
 	if st.senders.Advance(c.Sender, c.Number) {
 		st.dirtySenders = true
 		for _, e := range c.Entries {
-			st.addUsage(e.Account, unixNano(e.At), usageCounts{usedAccepted: int64(e.Events), usedSystem: int64(e.System)})
+			st.addUsage(e.Account, unixNano(e.At), usage.Counts{usage.Accepted: int64(e.Events), usage.System: int64(e.System)})
 			st.lastAt += int64(max(0, e.Events)) // each has an instant of its own, and log time is after it
 		}
 	}
 	return []byte{format}
-}
-
-// maxTallySenders is how many processes tallySenders remembers. It is part of the replicated rules.
-const maxTallySenders = 256
-
-type tallySender struct{ id, number uint64 }
-
-// tallySenders has the number of the last command of each process that has sent counts, oldest first.
-type tallySenders []tallySender
-
-// Advance reports whether the command with this number is new for the process id, and remembers the number.
-func (s *tallySenders) Advance(id, number uint64) bool {
-	if i := slices.IndexFunc(*s, func(x tallySender) bool { return x.id == id }); i >= 0 {
-		if (*s)[i].number >= number {
-			return false
-		}
-		*s = slices.Delete(*s, i, i+1)
-	}
-	*s = append(slices.Delete(*s, 0, max(0, len(*s)+1-maxTallySenders)), tallySender{id, number})
-	return true
-}
-
-// Append encodes s.
-func (s *tallySenders) Append(b []byte) []byte {
-	for _, x := range *s {
-		b = codec.AppendUint(codec.AppendUint(b, x.id), x.number)
-	}
-	return b
-}
-
-// Read is the inverse of Append.
-func (s *tallySenders) Read(b []byte) error {
-	r := codec.NewReader(b)
-	for *s = nil; r.More(); {
-		*s = append(*s, tallySender{r.Uint(), r.Uint()})
-	}
-	return r.Done()
 }

@@ -6,6 +6,7 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/index"
+	"example.com/belfry/dispatch/internal/usage"
 	"example.com/belfry/fsm/model"
 )
 
@@ -107,15 +108,15 @@ type journal struct {
 	owner string // the node that owns the partition of the last finished delivery
 }
 
-// usageIndexes maps the number of a final status to its index in usageCounts.
-var usageIndexes = [...]int{deliveredNo: usedDelivered, deadNo: usedDead, droppedNo: usedDropped}
+// usageIndexes maps the number of a final status to its index in usage.Counts.
+var usageIndexes = [...]int{deliveredNo: usage.Delivered, deadNo: usage.Dead, droppedNo: usage.Dropped}
 
 // noteEnd counts a row that has just got a final status in the usage, and adds it to the journal. Call it
 // before the row's event and target are released.
 //
 // INV outbox-ends-in-order: from feature level 4, each end of a delivery has a later time than the one before.
 func (st *state) noteEnd(r *row, id string) {
-	var n usageCounts
+	var n usage.Counts
 	n[usageIndexes[r.status]] = 1
 	//mutant:dead-not-billed
 	st.addUsage(r.lane.key.Account, st.proposerTime(), n)

@@ -11,21 +11,32 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/usage"
 	"example.com/belfry/fsm/model"
+)
+
+// maxUsageDays is how many of the latest days with usage are kept. Days expire by their number, not by their age,
+// so a clock that leaps ahead removes nothing; the extra week is for the days that such a clock adds. It is
+// part of the replicated rules.
+const maxUsageDays = event.UsageDays + 1 + 7
+
+type (
+	usageChanges = usage.Changes
+	tallySenders = usage.Senders
 )
 
 // addUsage adds n to an account's usage on the day of at, a time in Unix nanoseconds.
 //
 // INV outbox-usage-exact: from feature level 4, the usage counts each acceptance and each end that was
 // applied, once.
-func (st *state) addUsage(account string, at int64, n usageCounts) {
+func (st *state) addUsage(account string, at int64, n usage.Counts) {
 	if st.level >= model.LevelFour {
-		st.used.Of(usageKey{Day: usageDayAt(at), Account: account}).Add(n)
+		st.used.Of(usage.Key{Day: usage.DayAt(at), Account: account}).Add(n)
 	}
 }
 
 // writeUsage adds changes to the rows, and removes those of the days beyond maxUsageDays.
-func writeUsage(meta *bolt.Bucket, changes usageChanges) error {
+func writeUsage(meta *bolt.Bucket, changes usage.Changes) error {
 	for key, change := range changes {
 		k := key.Bytes()
 		n, err := readUsage(meta, k)
@@ -53,10 +64,10 @@ func writeUsage(meta *bolt.Bucket, changes usageChanges) error {
 }
 
 // daysOf returns the days that have rows, in order.
-func daysOf(meta *bolt.Bucket) (days []usageDay) {
-	for c, next := meta.Cursor(), (usageKey{}); ; {
+func daysOf(meta *bolt.Bucket) (days []usage.Day) {
+	for c, next := meta.Cursor(), (usage.Key{}); ; {
 		k, _ := c.Seek(next.Bytes())
-		key, ok := usageKeyOf(k)
+		key, ok := usage.KeyOf(k)
 		if !ok {
 			return days
 		}
@@ -65,20 +76,20 @@ func daysOf(meta *bolt.Bucket) (days []usageDay) {
 }
 
 // readUsage returns the counts stored under key k, or zero counts if there is no such row.
-func readUsage(meta *bolt.Bucket, k []byte) (usageCounts, error) {
+func readUsage(meta *bolt.Bucket, k []byte) (usage.Counts, error) {
 	v, err := getRow(meta, k)
 	if err != nil {
-		return usageCounts{}, fmt.Errorf("usage: %w", err)
+		return usage.Counts{}, fmt.Errorf("usage: %w", err)
 	}
-	return decodeUsage(v)
+	return usage.Decode(v)
 }
 
 // usageRows yields the keys and stored values of the usage from day first to day last.
-func usageRows(meta *bolt.Bucket, first, last usageDay) iter.Seq2[usageKey, []byte] {
-	return func(yield func(usageKey, []byte) bool) {
+func usageRows(meta *bolt.Bucket, first, last usage.Day) iter.Seq2[usage.Key, []byte] {
+	return func(yield func(usage.Key, []byte) bool) {
 		c := meta.Cursor()
-		for k, v := c.Seek(usageKey{Day: first}.Bytes()); ; k, v = c.Next() {
-			if key, ok := usageKeyOf(k); !ok || key.Day > last || !yield(key, v) {
+		for k, v := c.Seek(usage.Key{Day: first}.Bytes()); ; k, v = c.Next() {
+			if key, ok := usage.KeyOf(k); !ok || key.Day > last || !yield(key, v) {
 				return
 			}
 		}
@@ -87,7 +98,7 @@ func usageRows(meta *bolt.Bucket, first, last usageDay) iter.Seq2[usageKey, []by
 
 // loadUsage reads the senders of Tally commands. It also verifies the checksums of the usage rows, because a
 // flush cannot add to a damaged row.
-func loadUsage(meta *bolt.Bucket, senders *tallySenders) error {
+func loadUsage(meta *bolt.Bucket, senders *usage.Senders) error {
 	v, err := getRow(meta, metaSenders)
 	if err == nil {
 		err = senders.Read(v)
@@ -105,7 +116,7 @@ func loadUsage(meta *bolt.Bucket, senders *tallySenders) error {
 
 // viewUsage reads the usage of every event group. It calls read with the bucket of stored rows, and then
 // change with each set of changes that is not yet in the file.
-func (set *Set) viewUsage(read func(meta *bolt.Bucket) error, change func(usageChanges)) error {
+func (set *Set) viewUsage(read func(meta *bolt.Bucket) error, change func(usage.Changes)) error {
 	return set.each(func(s *Store) error {
 		s.flushMu.Lock() // or changes could be on their way into the file
 		defer s.flushMu.Unlock()
@@ -131,7 +142,7 @@ func (set *Set) Billed(first, last time.Time) ([]string, error) {
 				names[k.Account] = true
 			}
 			return nil
-		}, func(c usageChanges) {
+		}, func(c usage.Changes) {
 			for k := range c {
 				if k.Day == day {
 					names[k.Account] = true
@@ -146,8 +157,8 @@ func (set *Set) Billed(first, last time.Time) ([]string, error) {
 
 // dayRange returns the day of first, and the number of days from it up to and including the day of last, at
 // most maxUsageDays.
-func dayRange(first, last time.Time) (usageDay, int) {
-	day := usageDayAt(unixNano(first))
+func dayRange(first, last time.Time) (usage.Day, int) {
+	day := usage.DayAt(unixNano(first))
 	return day, max(0, min(int(last.Sub(day.Start())/(24*time.Hour))+1, maxUsageDays))
 }
 
@@ -156,8 +167,8 @@ func dayRange(first, last time.Time) (usageDay, int) {
 // level 4 on. Days without usage are missing.
 func (set *Set) Usage(account string, first, last time.Time) (days []event.UsageDay, _ error) {
 	from, n := dayRange(first, last)
-	sums := make([]usageCounts, n)
-	key := func(i int) usageKey { return usageKey{Day: from + usageDay(i), Account: account} } //nolint:gosec // a number of days
+	sums := make([]usage.Counts, n)
+	key := func(i int) usage.Key { return usage.Key{Day: from + usage.Day(i), Account: account} } //nolint:gosec // a number of days
 	err := set.viewUsage(func(meta *bolt.Bucket) error {
 		for i := range sums {
 			n, err := readUsage(meta, key(i).Bytes())
@@ -167,7 +178,7 @@ func (set *Set) Usage(account string, first, last time.Time) (days []event.Usage
 			sums[i].Add(n)
 		}
 		return nil
-	}, func(c usageChanges) {
+	}, func(c usage.Changes) {
 		for i := range sums {
 			if n := c[key(i)]; n != nil {
 				sums[i].Add(*n)
@@ -175,10 +186,10 @@ func (set *Set) Usage(account string, first, last time.Time) (days []event.Usage
 		}
 	})
 	for i, n := range sums {
-		if n != (usageCounts{}) {
+		if n != (usage.Counts{}) {
 			days = append(days, event.UsageDay{
 				Day: key(i).Day.Start(), Account: account,
-				Accepted: n[usedAccepted], SystemEvents: n[usedSystem], Delivered: n[usedDelivered], Dead: n[usedDead], Dropped: n[usedDropped],
+				Accepted: n[usage.Accepted], SystemEvents: n[usage.System], Delivered: n[usage.Delivered], Dead: n[usage.Dead], Dropped: n[usage.Dropped],
 			})
 		}
 	}
