@@ -36,7 +36,7 @@ func (c SetDefaults) apply(t *txn) (any, error) {
 	if c.Defaults.SchemeForms && t.level() < model.LevelFour {
 		return nil, errUpgradeFirst("signing")
 	}
-	if c.Defaults.DisableAfterDays != 0 && t.level() < model.LevelFive {
+	if c.Defaults.DisableAfterDays != 0 && t.level() < model.LevelFive || c.Defaults.NeverDisable && t.level() < model.LevelSix {
 		return nil, errUpgradeFirst("disableAfterDays")
 	}
 	if err := t.seen("set of", "defaults", readDefaults(t.tx).Version()); err != nil {
@@ -64,22 +64,41 @@ func readDefaults(tx *bbolt.Tx) model.ProfileDefaults {
 
 // recordedDefaults returns the part of the platform's defaults that a new profile records.
 func recordedDefaults(d model.ProfileDefaults) model.ProfileDefaults {
-	d.Routing, d.SchemeForms, d.DisableAfterDays = "", false, 0
+	d.Routing, d.SchemeForms, d.DisableAfterDays, d.NeverDisable = "", false, 0, false
 	return d
 }
 
-// Defaults returns the platform's defaults for new profiles.
-func (s *Store) Defaults() (model.ProfileDefaults, error) { return read(s, readDefaults) }
+// Defaults returns the platform's defaults as they are in force, so a DisableAfterDays of 0 means never.
+// Its built-in value applies from feature level six on, because "never" cannot be stored below.
+func (s *Store) Defaults() (model.ProfileDefaults, error) {
+	return read(s, func(tx *bbolt.Tx) model.ProfileDefaults {
+		d := readDefaults(tx)
+		if !d.NeverDisable && levelIn(tx) >= model.LevelSix {
+			d.DisableAfterDays = cmp.Or(d.DisableAfterDays, model.DefaultDisableAfterDays)
+		}
+		return d
+	})
+}
 
 // Defaults reads and changes the platform's defaults for new profiles.
 type Defaults struct{ Writer *Writer }
 
-// Get returns them as this node has them.
-func (d Defaults) Get() (model.ProfileDefaults, error) { return d.Writer.o.Store.Defaults() }
+// Get returns them as they were set, by this node's replica.
+func (d Defaults) Get() (model.ProfileDefaults, error) { return read(d.Writer.o.Store, readDefaults) }
+
+// replaced returns the defaults that to would replace, or an error if some node could not apply to.
+func (d Defaults) replaced(to model.ProfileDefaults) (old model.ProfileDefaults, _ error) {
+	if to.NeverDisable {
+		if err := d.Writer.allowsFrom(model.LevelSix, "disableAfterDays"); err != nil {
+			return old, err
+		}
+	}
+	return d.Get()
+}
 
 // Set replaces them. Existing profiles keep theirs.
 func (d Defaults) Set(ctx context.Context, by model.Actor, to model.ProfileDefaults) error {
-	old, err := d.Get()
+	old, err := d.replaced(to)
 	if err != nil {
 		return err
 	}
@@ -99,7 +118,7 @@ func withSchemeForms(old, to model.ProfileDefaults) model.ProfileDefaults {
 
 // step is Set as one of several changes.
 func (d Defaults) step(s preparedStep, to model.ProfileDefaults) (preparedStep, error) {
-	old, err := d.Get()
+	old, err := d.replaced(to)
 	to = withSchemeForms(old, to)
 	return s.unless(SetDefaults{Defaults: to}, old, to, err)
 }

@@ -47,12 +47,43 @@ func TestSetDefaults(t *testing.T) {
 		if do(t, s, c) == nil {
 			t.Errorf("%T is accepted", c)
 		}
-		if d, err := s.Defaults(); err != nil || d != (model.ProfileDefaults{}) {
+		if d, err := read(s, readDefaults); err != nil || d != (model.ProfileDefaults{}) {
 			t.Errorf("a rejected %T has left %+v, %v", c, d, err)
 		}
 	}
 	stale.Seen = model.ProfileDefaults{}.Version()
 	mustDo(t, s, stale)
+}
+
+func TestDefaults_disableAfterDays(t *testing.T) {
+	t.Parallel()
+	w, _, _ := newWriterAt(t, model.LevelFive)
+	d, never := Defaults{w}, model.ProfileDefaults{NeverDisable: true}
+	check := func(set model.ProfileDefaults, inForce int) {
+		t.Helper()
+		if err := d.Set(t.Context(), actor, set); err != nil {
+			t.Fatal(err)
+		}
+		stored, _ := d.Get()
+		if got, err := w.o.Store.Defaults(); err != nil || got.DisableAfterDays != inForce || stored != set {
+			t.Errorf("%+v is stored as %+v, and %d days are in force, want %d: %v", set, stored, got.DisableAfterDays, inForce, err)
+		}
+	}
+	check(model.ProfileDefaults{DisableAfterDays: 7}, 7)
+	check(model.ProfileDefaults{}, 0)
+	proposer := w.o.Proposer
+	w.o.Proposer = &overtaken{proposer, func() { t.Error("proposed a field at which release 0.5 stops") }}
+	_, together := d.step(preparedStep{}, never)
+	if alone := d.Set(t.Context(), actor, never); model.CodeOf(alone) != model.CodeConflict || model.CodeOf(together) != model.CodeConflict {
+		t.Errorf("never, at level five: %v, and in a file: %v", alone, together)
+	}
+	w.o.Proposer = proposer
+	if err := w.SetFeatureLevel(t.Context(), actor, model.LevelSix); err != nil {
+		t.Fatal(err)
+	}
+	check(model.ProfileDefaults{}, model.DefaultDisableAfterDays)
+	check(model.ProfileDefaults{DisableAfterDays: 7}, 7)
+	check(never, 0)
 }
 
 func TestComputedHeaders_apartFromAuthentication(t *testing.T) {

@@ -62,7 +62,7 @@ func TestDefaults_formStyle(t *testing.T) {
 		if err := (Defaults{w}).Set(t.Context(), actor, to); err != nil {
 			t.Fatal(err)
 		}
-		if got, err := w.o.Store.Defaults(); err != nil || got.FormStyle() != step.want || got.Version() != to.Version() {
+		if got, err := (Defaults{w}).Get(); err != nil || got.FormStyle() != step.want || got.Version() != to.Version() {
 			t.Errorf("step %d: got %+v, %v, want %q", i, got, err, step.want)
 		}
 	}

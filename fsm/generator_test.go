@@ -212,7 +212,7 @@ func (g *generator) next() Command {
 			return HideBuiltIn{h, g.chance(2)}
 		}
 		days := map[string]int{"most": 365, "more": 366, "less": -1}[g.pick("", "", "", "most", "most", "more", "less")]
-		return SetDefaults{h, model.ProfileDefaults{UserAgent: g.pick("", "one", "two", "bad\n"), Routing: g.routing(), DisableAfterDays: days}}
+		return SetDefaults{h, model.ProfileDefaults{UserAgent: g.pick("", "one", "two", "bad\n"), Routing: g.routing(), DisableAfterDays: days, NeverDisable: days == 0 && g.chance(4)}}
 	case 54:
 		if g.chance(2) {
 			return AdvanceErasures{Header: h, Members: finishing().Members}

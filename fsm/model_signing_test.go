@@ -49,7 +49,7 @@ func (r *reference) setDefaults(c SetDefaults) model.Code {
 		return model.CodeConflict
 	case strings.Contains(c.Defaults.UserAgent, "\n"), c.Defaults.DisableAfterDays < 0, c.Defaults.DisableAfterDays > 365:
 		return model.CodeInvalid
-	case c.Defaults.Routing != "" && r.level < model.LevelFour, c.Defaults.DisableAfterDays != 0 && r.level < model.LevelFive:
+	case c.Defaults.Routing != "" && r.level < model.LevelFour, c.Defaults.DisableAfterDays != 0 && r.level < model.LevelFive, c.Defaults.NeverDisable && r.level < model.LevelSix:
 		return model.CodeConflict
 	}
 	r.days = c.Defaults.DisableAfterDays
@@ -59,7 +59,7 @@ func (r *reference) setDefaults(c SetDefaults) model.Code {
 
 func (r *reference) readDefaults(t *testing.T, s *Store) {
 	t.Helper()
-	d, err := s.Defaults()
+	d, err := read(s, readDefaults)
 	if err != nil {
 		t.Fatal(err)
 	}

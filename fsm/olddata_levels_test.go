@@ -97,6 +97,7 @@ func TestApply_needsLevel(t *testing.T) {
 		{four, "embedded", link(true, "")},
 		{four, "theme", link(false, model.ThemeDark)},
 		{five, "disableAfterDays", SetDefaults{h, model.ProfileDefaults{DisableAfterDays: 5}}},
+		{model.LevelSix, "disableAfterDays", SetDefaults{h, model.ProfileDefaults{NeverDisable: true}}},
 		{model.LevelSix, "", StopKeeping{h, "a", "p"}},
 	} {
 		s := seededAt(t, tc.level-1)

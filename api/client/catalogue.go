@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"encoding/json"
 	"net/http"
 	"slices"
 
@@ -84,8 +85,40 @@ type ProfileDefaults struct {
 	// Routing is the default for Account.Routing in new accounts.
 	Routing model.Routing `json:"routing,omitempty"`
 	// DisableAfterDays disables a profile that has been failing for so many days, up to 365. Zero
-	// means never. Unlike the other fields, it also applies to existing profiles.
+	// means five. Unlike the other fields, it also applies to existing profiles.
 	DisableAfterDays int `json:"disableAfterDays,omitempty"`
+	// NeverDisable keeps failing profiles enabled, unless DisableAfterDays is set. The API writes it
+	// as a disableAfterDays of 0.
+	NeverDisable bool `json:"-"`
+}
+
+// plainDefaults is ProfileDefaults without its methods.
+type plainDefaults ProfileDefaults
+
+// defaultsJSON tells a disableAfterDays of 0 from one that is absent.
+type defaultsJSON struct {
+	plainDefaults
+	Days *int `json:"disableAfterDays,omitempty"`
+}
+
+// MarshalJSON writes NeverDisable as a disableAfterDays of 0.
+func (d ProfileDefaults) MarshalJSON() ([]byte, error) {
+	out := defaultsJSON{plainDefaults: plainDefaults(d)}
+	if d.NeverDisable || d.DisableAfterDays != 0 {
+		out.Days = &d.DisableAfterDays
+	}
+	return json.Marshal(out)
+}
+
+// UnmarshalJSON reads a disableAfterDays of 0 as NeverDisable.
+func (d *ProfileDefaults) UnmarshalJSON(b []byte) error {
+	in := defaultsJSON{plainDefaults: plainDefaults(*d)}
+	err := json.Unmarshal(b, &in)
+	*d = ProfileDefaults(in.plainDefaults)
+	if in.Days != nil {
+		d.DisableAfterDays, d.NeverDisable = *in.Days, *in.Days == 0
+	}
+	return err
 }
 
 // Catalogue reads and changes the platform's channels, event types and profile defaults, which all

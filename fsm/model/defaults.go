@@ -8,8 +8,11 @@ import (
 	"example.com/belfry/fsm/model/scheme"
 )
 
-// MaxDisableAfterDays is the highest ProfileDefaults.DisableAfterDays.
-const MaxDisableAfterDays = 365
+// The built-in and the highest value of ProfileDefaults.DisableAfterDays.
+const (
+	DefaultDisableAfterDays = 5
+	MaxDisableAfterDays     = 365
+)
 
 // ProfileDefaults are the platform's values for the fields that a profile does not set. A profile
 // records them when it is created, so later ones do not change it. From feature level three on.
@@ -20,9 +23,11 @@ type ProfileDefaults struct {
 	HeaderPrefix string        `json:"headerPrefix,omitempty"`
 	// Routing is the default of new accounts, which no profile records. From feature level four on.
 	Routing Routing `json:"routing,omitempty"`
-	// DisableAfterDays is for how long any profile may be failing before belfry disables it; 0: for ever. No
-	// profile records it. From feature level five on.
-	DisableAfterDays int `json:"disableAfterDays,omitempty"`
+	// DisableAfterDays is for how long any profile may be failing before belfry disables it; 0: not set.
+	// From feature level five on. NeverDisable lets profiles fail for ever, from feature level six on. No
+	// profile records either.
+	DisableAfterDays int  `json:"disableAfterDays,omitempty"`
+	NeverDisable     bool `json:"neverDisable,omitempty"`
 	// SchemeForms is Profile.SchemeForms for deliveries without a profile, and no profile records it.
 	// The writer sets it when Signing gets a scheme that has a form style. From feature level four on.
 	SchemeForms bool `json:"schemeForms,omitempty"`

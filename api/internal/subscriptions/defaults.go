@@ -65,7 +65,7 @@ type defaultsIn struct {
 func (in defaultsIn) checked(prefix string, v *model.Violations) model.ProfileDefaults {
 	signing := in.Signing.Value
 	d := model.ProfileDefaults{Signing: model.SigningScheme{Scheme: signing.Scheme, Header: signing.Header}, UserAgent: in.UserAgent.Value, HeaderPrefix: in.HeaderPrefix.Value, Routing: in.Routing.Value}
-	d.DisableAfterDays = in.DisableAfterDays.Value
+	d.DisableAfterDays, d.NeverDisable = in.DisableAfterDays.Value, in.DisableAfterDays == model.Some(0)
 	if signing.Secret != "" {
 		v.Add(prefix+"signing.secret", "cannot have a default: set it on each profile")
 	}
@@ -80,7 +80,7 @@ func (in defaultsIn) checked(prefix string, v *model.Violations) model.ProfileDe
 }
 
 func defaultsWire(d model.ProfileDefaults) client.ProfileDefaults {
-	out := client.ProfileDefaults{Retry: retryWire(d.Retry), UserAgent: d.UserAgent, HeaderPrefix: d.HeaderPrefix, Routing: d.Routing, DisableAfterDays: d.DisableAfterDays}
+	out := client.ProfileDefaults{Retry: retryWire(d.Retry), UserAgent: d.UserAgent, HeaderPrefix: d.HeaderPrefix, Routing: d.Routing, DisableAfterDays: d.DisableAfterDays, NeverDisable: d.NeverDisable}
 	if d.Signing != (model.SigningScheme{}) {
 		out.Signing = &client.ProfileSigning{Scheme: d.Signing.Scheme, Header: d.Signing.Header}
 	}

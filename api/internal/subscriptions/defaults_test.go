@@ -13,7 +13,7 @@ func TestDefaults(t *testing.T) {
 	t.Parallel()
 	h := apitest.New(t)
 	const all = `{"signing":{"scheme":"stripe","header":"Acme-Signature"},"retry":{"policy":"custom","schedule":[5,60],"maxAge":90},"userAgent":"Acme/1.0","headerPrefix":"NONE"}`
-	for _, body := range []string{`{}`, all, `{"headerPrefix":"Acme-"}`} { // each replaces all
+	for _, body := range []string{`{}`, all, `{"disableAfterDays":0}`, `{"disableAfterDays":7}`, `{"headerPrefix":"Acme-"}`} { // each replaces all
 		h.Must(t, "PUT", apitest.DefaultsPath, apitest.KeyAdmin, body, 200)
 		if got := strings.TrimSpace(h.Must(t, "GET", apitest.DefaultsPath, apitest.KeyManage, "", 200)); got != body {
 			t.Errorf("got %s, want %s", got, body)
@@ -38,8 +38,8 @@ func TestDefaults(t *testing.T) {
 		t.Errorf("a rejected request has changed them: %s", got)
 	}
 	c := apitest.ClientOf(t, h, apitest.KeyAdmin).Catalogue()
-	set := apitest.Must(c.SetDefaults(t.Context(), client.ProfileDefaults{UserAgent: "Acme/2.0"}))
-	if got := apitest.Must(c.Defaults(t.Context(), client.Read{})); got != set || got.UserAgent != "Acme/2.0" {
+	set := apitest.Must(c.SetDefaults(t.Context(), client.ProfileDefaults{UserAgent: "Acme/2.0", NeverDisable: true}))
+	if got := apitest.Must(c.Defaults(t.Context(), client.Read{})); got != set || got.UserAgent != "Acme/2.0" || !got.NeverDisable {
 		t.Errorf("the client has set %+v and reads %+v", set, got)
 	}
 }

@@ -34,14 +34,21 @@ func fillDefaults(f *web.Form, prefix string, d client.ProfileDefaults) {
 	f.Set(prefix+"userAgent", d.UserAgent)
 	f.Set(prefix+"headerPrefix", d.HeaderPrefix)
 	f.SetNumber("disableAfterDays", d.DisableAfterDays)
+	if d.NeverDisable {
+		f.Set("disableAfterDays", "0")
+	}
 	access.FillRouting(f, d.Routing)
 }
 
 func defaultsOf(f *web.Form) client.ProfileDefaults {
-	return client.ProfileDefaults{
+	d := client.ProfileDefaults{
 		Signing: signingField(f, ""), Retry: retryOf(f, ""), UserAgent: f.Text("userAgent"), HeaderPrefix: f.Text("headerPrefix"),
-		Routing: model.Routing(f.Text("routing")), DisableAfterDays: f.Number("disableAfterDays"),
+		Routing: model.Routing(f.Text("routing")), NeverDisable: f.Text("disableAfterDays") == "0",
 	}
+	if !d.NeverDisable {
+		d.DisableAfterDays = f.Number("disableAfterDays")
+	}
+	return d
 }
 
 // profileDefaults returns the platform's defaults for new profiles.

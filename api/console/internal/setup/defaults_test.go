@@ -56,6 +56,11 @@ func TestDefaults_edit(t *testing.T) {
 			url.Values{setup.FieldScheme: {"svix"}, setup.FieldSignatureHeader: {""}, "userAgent": {""}},
 			`{"signing": {"scheme": "svix"}, "retry": {"policy": "custom", "schedule": [5, 300]}, "headerPrefix": "Acme-"}`,
 		},
+		"never disable": {
+			editedDefaults,
+			url.Values{setup.FieldScheme: {"svix"}, setup.FieldSignatureHeader: {""}, "userAgent": {""}, "disableAfterDays": {"0"}},
+			`{"signing": {"scheme": "svix"}, "retry": {"policy": "custom", "schedule": [5, 300]}, "headerPrefix": "Acme-", "disableAfterDays": 0}`,
+		},
 		"profile untouched":  {editedShape, nil, ""},
 		"a secret":           {editedShape, url.Values{setup.FieldSigningSecret: {" s3cret"}}, `{"signing": {"scheme": "github", "header": "X-Sig", "secret": " s3cret"}}`},
 		"a secret, standard": {editedHook, url.Values{setup.FieldSigningSecret: {"whsec_x"}}, `{"signing": {"scheme": "standard", "secret": "whsec_x"}}`},

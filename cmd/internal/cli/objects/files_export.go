@@ -114,7 +114,7 @@ func exportPlatform(ctx context.Context, c *client.Client, to *configfile.Object
 	if err != nil {
 		return err
 	}
-	if defaults != (client.ProfileDefaults{Routing: defaults.Routing, DisableAfterDays: defaults.DisableAfterDays}) {
+	if defaults != (client.ProfileDefaults{Routing: defaults.Routing, DisableAfterDays: defaults.DisableAfterDays, NeverDisable: defaults.NeverDisable}) {
 		// Else a profile that is older than the defaults would take them on another cluster.
 		for i, p := range to.Profiles {
 			to.Profiles[i] = p.Explicit()

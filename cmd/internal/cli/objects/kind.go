@@ -150,7 +150,7 @@ func kinds() []*kind {
 		},
 		{
 			name: "defaults", plural: "profile-defaults", path: "/catalogue/1/defaults",
-			members: requestOptions(),
+			members: append(requestOptions(), Option{Flag: "disable-after-days", Field: "disableAfterDays", Form: FormNumber, Help: "disable any profile, also an existing one, that has been failing for so many days: 5 unless set, 0 for never"}),
 			own:     map[string]func(*objects) *cobra.Command{"get": getDefaultsCommand, "create": nil, "update": updateDefaultsCommand, "delete": nil},
 		},
 		{
