@@ -414,6 +414,9 @@ func clientWatch(t *testing.T, c *client.Client, m tried) {
 		t.Errorf("AuditIn: %+v", p)
 	}
 	m.ok(t, "ReplayDeadLetter", c.ReplayDeadLetter(ctx, "d1"))
+	if done := answerOf[client.Discarded](t, m, "DiscardDeadLetters")(c.DiscardDeadLetters(ctx, client.DiscardRequest{ProfileID: "prof-1"})); done.Count != 3 {
+		t.Errorf("DiscardDeadLetters: %+v", done)
+	}
 	job := answerOf[event.ReplayJob](t, m, "StartReplay")(c.StartReplay(ctx, client.ReplayRequest{Filter: dead, Rate: 3}))
 	if job.ID == "" || job.Rate != 3 || job.Filter != dead {
 		t.Errorf("StartReplay: %+v", job)

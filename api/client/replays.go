@@ -80,6 +80,42 @@ func (c *Client) ReplayDeadLetter(ctx context.Context, deliveryID string) error 
 	return c.do(ctx, call{method: http.MethodPost, path: path(deadLettersPath, deliveryID, "replay")})
 }
 
+// DiscardRequest selects dead letters to delete. It needs exactly one of ProfileID, Origin and All.
+type DiscardRequest struct {
+	// ProfileID selects the dead letters of a profile, which may have been deleted.
+	ProfileID string `json:"profileId,omitempty"`
+	// Origin selects those of events with their own URL on one host, such as "https://example.com".
+	Origin string `json:"origin,omitempty"`
+	// All selects those of every destination of the account.
+	All bool `json:"all,omitempty"`
+	// To, unless it is zero, spares the deliveries that became dead letters at this time or later.
+	To time.Time `json:"to,omitzero"`
+}
+
+// Discarded is the result of [Client.DiscardDeadLetters].
+type Discarded struct {
+	// Count is the number of dead letters that the request has deleted.
+	Count int `json:"count"`
+	// More reports whether some may be left. Repeat the request until it is false.
+	More bool `json:"more"`
+}
+
+// DiscardDeadLetters deletes dead letters without sending them, oldest first, for up to a few
+// seconds. It cannot be undone.
+//
+// It calls DELETE /events/1/dead-letters and requires the scope events:erase.
+func (c *Client) DiscardDeadLetters(ctx context.Context, r DiscardRequest) (out Discarded, _ error) {
+	q, err := queryOf(DiscardRequest{ProfileID: r.ProfileID, Origin: r.Origin, To: r.To}) // it takes only texts
+	if err != nil {
+		return out, err
+	}
+	if r.All {
+		q.Set("all", "true")
+	}
+	err = c.do(ctx, call{method: http.MethodDelete, path: deadLettersPath, query: q, out: &out})
+	return out, err
+}
+
 // ReplayRequest selects the deliveries that a replay job sends again. It needs either Filter or
 // All.
 type ReplayRequest struct {

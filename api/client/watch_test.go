@@ -99,6 +99,9 @@ func watchMethods() map[string]method {
 		}, "GET " + dead + "?eventId=e%2F1&limit=1&to=2026-11-23T10%3A00%3A00Z", "", `{"deadLetters":[{"deliveryId":"d","failure":{"outcome":"gone"}}]}`, DeadLetterList{DeadLetters: []DeadLetter{{DeliveryID: "d", Failure: event.Failure{Outcome: "gone"}}}}},
 		"DeadLetter":       {func(ctx context.Context, c *Client) (any, error) { return with(c.DeadLetter(ctx, "d/1")) }, "GET " + dead + "/d%2F1", "", `{"deliveryId":"d/1","deadAt":"2026-11-23T10:00:00Z"}`, DeadLetter{DeliveryID: "d/1", DeadAt: at}},
 		"ReplayDeadLetter": {func(ctx context.Context, c *Client) (any, error) { return alone(c.ReplayDeadLetter(ctx, "d/1")) }, "POST " + dead + "/d%2F1/replay", "", "", nil},
+		"DiscardDeadLetters": {func(ctx context.Context, c *Client) (any, error) {
+			return with(c.DiscardDeadLetters(ctx, DiscardRequest{All: true, To: at}))
+		}, "DELETE " + dead + "?all=true&to=2026-11-23T10%3A00%3A00Z", "", `{"count":3,"more":true}`, Discarded{Count: 3, More: true}},
 		"StartReplay": {func(ctx context.Context, c *Client) (any, error) {
 			return with(c.StartReplay(ctx, ReplayRequest{Filter: event.DeadFilter{Channel: "SMS", From: at}, Rate: 5}))
 		}, "POST " + replays, `{"filter":{"channel":"SMS","from":"2026-11-23T10:00:00Z"},"rate":5}`, job, wantJob},

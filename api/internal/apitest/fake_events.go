@@ -93,6 +93,20 @@ func (f *FakeArchive) Replay(ctx context.Context, account, id string) error {
 	return bounded(ctx)
 }
 
+// FakeDiscarder notes what it is asked to discard.
+type FakeDiscarder struct {
+	mu    sync.Mutex
+	Asked []string
+}
+
+// Discard implements rest.Discarder.
+func (f *FakeDiscarder) Discard(ctx context.Context, account, profileID, origin string, before time.Time) (n int, more bool, _ error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.Asked = append(f.Asked, account+"|"+profileID+"|"+origin+"|"+before.UTC().Format(time.DateOnly))
+	return 3, true, bounded(ctx)
+}
+
 // Body knows the delivery d1 of acme, whose body says how it was asked for.
 func (*FakeArchive) Body(_ context.Context, account string, ref event.AttemptRef) (event.SentBody, error) {
 	if account != Acme || ref.DeliveryID != "d1" {

@@ -179,6 +179,7 @@ func Samples() map[string]Sample {
 
 		"GET /events/1/events":                                      {URL: EventsPath + "?channel=SMS&limit=1", Status: 200, Other: 200},
 		"GET /events/1/dead-letters":                                {URL: DeadLettersPath + "?profileId=prof-1", Status: 200, Other: 200},
+		"DELETE /events/1/dead-letters":                             {URL: DeadLettersPath + "?profileId=prof-1", Status: 200, Other: 200},
 		"GET /events/1/dead-letters/{deliveryId}":                   {URL: DeadLettersPath + "/d1", Status: 200, Other: 404},
 		"POST /events/1/dead-letters/{deliveryId}/replay":           {URL: DeadLettersPath + "/d1/replay", Body: `{}`, Status: 202, Other: 404},
 		"POST /events/1/replays":                                    {Body: `{"filter":{"profileId":"prof-1"},"rate":5,"all":false}`, Status: 202, Other: 400},

@@ -136,7 +136,7 @@ func exportOfDead(form rest.ExportForm, before time.Time, look func(context.Cont
 }
 
 func errNoDeadLetter() error {
-	return model.Errorf(model.CodeNotFound, "there is no dead letter for this delivery: it has not failed permanently, was replayed, or has expired")
+	return model.Errorf(model.CodeNotFound, "there is no dead letter for this delivery: it has not failed permanently, was replayed or discarded, or has expired")
 }
 
 func (h *deadLetterHandler) getDeadLetter(r *rest.Request) error {

@@ -29,6 +29,7 @@ func Routes(o rest.Options, s *rest.Router) []rest.Route {
 			erasures.guard((&replayHandler{reader: o.Reader, archive: o.Archive, audit: s.Audit}).routes()),
 			erasures.guard((&resendHandler{resender: o.Resender, audit: s.Audit}).routes()),
 			erasures.routes(),
+			(&discardHandler{discarder: o.Discarder, audit: s.Audit}).routes(),
 			(&tailHandler{watcher: o.Watcher, tails: s.Tails}).routes(),
 			(&pullHandler{reader: o.Reader, puller: o.Puller, audit: s.Audit, polls: s.Polls}).routes(),
 			(&watchHandler{watcher: o.Watcher, overrides: overrides, now: o.Now, maxEventBytes: o.Limits.EventBytes, rates: s.Rates, payloads: payloads}).routes(),

@@ -64,6 +64,13 @@ type Archive interface {
 	Body(ctx context.Context, account string, ref event.AttemptRef) (event.SentBody, error)
 }
 
+// Discarder removes dead letters.
+type Discarder interface {
+	// Discard removes those of a profile, of an origin of events' own URLs, or else all, unless they died at a time
+	// that is not zero or later. It works for a limited time; more reports whether some may be left.
+	Discard(ctx context.Context, account, profileID, origin string, before time.Time) (n int, more bool, err error)
+}
+
 // Watcher shows what happens and what would happen.
 type Watcher interface {
 	// Tail calls send with what happened since the call before, at least every

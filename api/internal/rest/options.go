@@ -44,6 +44,7 @@ type Options struct {
 	Watcher      Watcher
 	Destinations Destinations
 	Resender     Resender
+	Discarder    Discarder
 	EventHealth  EventHealth
 	Finder       Finder
 	Puller       Puller

@@ -63,6 +63,7 @@ func addCommands(root *cobra.Command, o *Options) {
 		server.BackupCommand(o),
 		server.ConfigCommand(o),
 		events.EraseCommand(o),
+		events.DiscardCommand(o),
 		server.BenchCommand(o),
 		server.DebugCommand(o),
 	)

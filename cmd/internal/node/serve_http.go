@@ -119,7 +119,7 @@ func (n *Node) serveHTTP() error {
 		Processors:     n.processors,
 
 		Events:  tenant.Events{Queries: queries, Publisher: n.publisher, Recorder: n.stats, MatchedAt: n.index.ConfigIndex},
-		Archive: queries, Watcher: queries, Destinations: queries, Resender: queries,
+		Archive: queries, Watcher: queries, Destinations: queries, Resender: queries, Discarder: n.questions,
 		URLs: n.guard, Intake: n.intake, Tracer: n.tracer, Erasures: n.erasures, Memory: capacity.Memory(),
 		EventHealth: tenant.Health{Queries: queries, Recorder: n.stats},
 		Finder:      finder{n.store, queries},

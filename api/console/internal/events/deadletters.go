@@ -15,6 +15,7 @@ import (
 func deadLetterScreens() []web.Screen {
 	return []web.Screen{
 		{Path: "/dead-letters", File: "deadletters.html", Title: "Dead letters", Scope: model.ScopeEventsRead, ForOperators: true, Get: listDeadLetters},
+		{Path: "/discard-dead-letters", File: "confirm.html", Title: "Discard dead letters", Scope: model.ScopeEventsErase, Only: web.Operators, Get: askDiscard, Post: discardDeadLetters},
 		{Path: "/dead-letters/{id}", File: "deadletter.html", Title: "Dead letter", Scope: model.ScopeEventsRead, Get: showDeadLetter},
 		{Path: "/dead-letters/{id}/replay", Scope: model.ScopeEventsRead, PostScope: model.ScopeEventsResend, Get: backToDeadLetter, Post: replayDeadLetter},
 	}
@@ -34,6 +35,8 @@ type deadLettersView struct {
 	More, Filtered bool
 	// Bulk is the URL of the form that replays all matching dead letters.
 	Bulk string
+	// Discard is the URL of the page that discards them, if the filters allow that.
+	Discard string
 	// Export has the links that download the matching dead letters.
 	Export []web.ExportLink
 }
@@ -68,7 +71,7 @@ func listDeadLetters(v *web.Visit) (*web.Answer, error) {
 	for _, d := range list.DeadLetters {
 		view.Letters = append(view.Letters, deadRowOf(d))
 	}
-	view.History = HistoryOf(list.Coverage, nil)
+	view.History, view.Discard = HistoryOf(list.Coverage, nil), discardAddress(filter)
 	view.Pager, view.Bulk, view.Export = v.CursorPager(list.NextCursor), bulkAddress(filter), web.ExportLinks("dead-letters", f, deadNames)
 	return v.Show(&view), nil
 }

@@ -179,7 +179,10 @@ func deadFixtures() []consoletest.Fixture {
 		{Screen: "/dead-letters", Path: "/dead-letters?profileId=orders", Kind: "nothing", API: list(0, ""), Want: []string{"No matching dead letters"}},
 		{Screen: "/dead-letters", Path: "/dead-letters?profileId=orders&channel=SMS", Kind: "one", API: list(7, "orders"), Want: []string{
 			"d-6", "Retries exhausted", "/new-replay?filter.channel=SMS&filter.profileId=orders", "/dead-letters/d-0/replay",
-		}},
+		}, Not: []string{"/discard-dead-letters"}},
+		{Screen: "/dead-letters", Path: "/dead-letters?profileId=orders", Kind: "profile", API: list(2, "orders"), Want: []string{"/discard-dead-letters?profileId=orders"}},
+		{Screen: "/discard-dead-letters", Path: "/discard-dead-letters?profileId=orders&to=2026-11-26T10:00:00Z", Kind: "one", Want: []string{"the dead letters of orders?", "or later are kept"}},
+		{Screen: "/discard-dead-letters", Path: "/discard-dead-letters?all=true", Kind: "all", Want: []string{"of all destinations?", "to confirm"}},
 		{Screen: "/dead-letters", Path: "/dead-letters", Kind: "behind", Want: []string{"Results may be incomplete"}, API: func(f *fakeapi.API) {
 			f.Set("GET /events/1/dead-letters", client.DeadLetterList{Coverage: event.Coverage{Incomplete: true, Gaps: []event.Gap{{Reason: event.GapUnreachable, To: fakeapi.Now}}}})
 		}},

@@ -35,7 +35,7 @@ func sectionsOf(portal bool) []sectionGroup {
 		events         = section{
 			"Events", "events",
 			paths{"/events", "/erasures", "/test-event"},
-			paths{"/tail", "/dead-letters", "/replays", "/new-replay", "/new-erasure", "/match", "/expressions", "/signature"},
+			paths{"/tail", "/dead-letters", "/discard-dead-letters", "/replays", "/new-replay", "/new-erasure", "/match", "/expressions", "/signature"},
 		}
 	)
 	if portal {

@@ -253,7 +253,7 @@ func (x *eraser) preview(ctx context.Context) error {
 
 // inAccount returns a phrase such as "in account acme" for the account of a response. Without a response,
 // it falls back on the selected account.
-func (x *eraser) inAccount(account string) string {
+func (x *runner) inAccount(account string) string {
 	if account = cmp.Or(account, x.r.Account); account == "" {
 		return "in the API key's account"
 	}
