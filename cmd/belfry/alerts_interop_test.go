@@ -55,7 +55,7 @@ func TestInterop_alerts(t *testing.T) {
 	}
 	post("/fails")
 	want := map[string]bool{}
-	for _, name := range []string{"WebhooksFailing", "DeliveriesLate", "DeadLettersDropped", "CertificateExpires", "DiskNearlyFull", "EventsRefused", "EgressProxyDown", "ArchiveBehind", "BackupTooOld"} {
+	for _, name := range []string{"WebhooksFailing", "DeliveriesLate", "DeadLettersFillingUp", "CertificateExpires", "DiskNearlyFull", "EventsRefused", "EgressProxyDown", "ArchiveBehind", "BackupTooOld"} {
 		want["Belfry"+name] = true
 	}
 	p.waitForAlerts(t, want, func() {

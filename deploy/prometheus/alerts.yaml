@@ -125,12 +125,12 @@ groups:
           summary: "a delivery has been pending for {{ $value | humanizeDuration }}"
           runbook: docs/operations/alerts.md#belfrydeliverieslate
 
-      - alert: BelfryDeadLettersDropped
-        expr: sum by (cluster) (increase(belfry_outbox_dead_letters_forgotten_total{reason!="age"}[1h])) > 0
+      - alert: BelfryDeadLettersFillingUp
+        expr: max by (cluster) (belfry_outbox_dead_letter_limit_ratio) >= 0.5
         labels: {severity: warning}
         annotations:
-          summary: "dead letters are deleted before their time, for lack of room"
-          runbook: docs/operations/alerts.md#belfrydeadlettersdropped
+          summary: "dead letters use {{ $value | humanizePercentage }} of their room: `belfry health --all-accounts` names the endpoint to repair, disable or discard"
+          runbook: docs/operations/alerts.md#belfrydeadlettersfillingup
 
       - alert: BelfryHistoryNotCopied
         expr: belfry_history_uncopied_bytes > 0

@@ -46,6 +46,12 @@ type Health struct {
 	Rejections []Rejection `json:"rejections,omitempty"`
 	// Unmatched has the kinds of events that have stopped matching, the most events first.
 	Unmatched []Unmatching `json:"unmatched,omitempty"`
+	// Fillers are listed once the dead letters of all accounts have reached half of their limit, the largest first.
+	Fillers []Filler `json:"deadLetterFillers,omitempty"`
+	// HistoryFrom is how far back the history reaches on the node that has answered.
+	HistoryFrom time.Time `json:"historyFrom,omitzero"`
+	// Room is that of all accounts together. It is nil for a caller who may not see them all.
+	Room *Room `json:"room,omitempty"`
 	// Truncated says that one of the lists may go on.
 	Truncated bool `json:"truncated"`
 	// Unreachable names the nodes whose latest attempts and refusals are missing.
@@ -79,6 +85,37 @@ type WebhookHealth struct {
 	// Remedy says which http URL of the profile must be changed, because HTTPS is required. A profile that is also
 	// disabled or paused has it too.
 	Remedy string `json:"remedy,omitempty"`
+}
+
+// Filler is the destination with the most dead letters in an account that has a large part of them.
+type Filler struct {
+	Account     string `json:"accountId"`
+	AccountName string `json:"accountName,omitempty"`
+	// Either ProfileID is set, or the Origin of URLs that came with events.
+	ProfileID string `json:"profileId,omitempty"`
+	Origin    string `json:"origin,omitempty"`
+	// DeadLetters and Bytes are those of the destination.
+	DeadLetters int64 `json:"deadLetters"`
+	Bytes       int64 `json:"bytes"`
+	// Remedy says what makes room.
+	Remedy string `json:"remedy"`
+}
+
+// Room says how much of the limits on pending deliveries and dead letters is used.
+type Room struct {
+	// DeliveriesPerSecond is the average of the last day.
+	DeliveriesPerSecond float64 `json:"deliveriesPerSecond"`
+	Backlog             Space   `json:"backlog"`
+	// DeadLetters has a lower Limit than the configured count if fewer of their average size fit the limit on bytes.
+	DeadLetters Space `json:"deadLetters"`
+}
+
+// Space is the use of one limit.
+type Space struct {
+	Count int64 `json:"count"`
+	Limit int64 `json:"limit"`
+	// LastsSeconds is how long the rest would last if every delivery ended up there. It is nil without deliveries.
+	LastsSeconds *float64 `json:"lastsSeconds,omitempty"`
 }
 
 // Unmatching is a kind of events of an account that used to match a subscription, and

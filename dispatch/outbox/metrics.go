@@ -38,14 +38,11 @@ func newMetrics(reg prometheus.Registerer, s *shared, now func() time.Time) *met
 		m.flushSeconds, m.flushErrors, m.flushWrites,
 		gauge("pending", "Pending deliveries in all event groups.", func(t Stats) float64 { return float64(t.Pending) }),
 		gauge("dead_letters", "Dead letters.", func(t Stats) float64 { return float64(t.DeadLetters) }),
-		gauge("dead_letter_bytes", "Size of the dead letters, as the retention limit counts it.", func(t Stats) float64 { return float64(t.DeadBytes) }),
+		gauge("dead_letter_bytes", "Size of the dead letters, as --dead-letter-bytes counts it.", func(t Stats) float64 { return float64(t.DeadBytes) }),
 		gauge("receipts", "Event ids remembered for idempotency.", func(t Stats) float64 { return float64(t.Receipts) }),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "belfry_outbox_event_id_window_seconds", Help: "How long a repeated event id is currently recognised; shorter than configured while there are too many.",
 		}, func() float64 { return s.shortest((*Store).IDWindow, now()).Now.Seconds() }),
-		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "belfry_outbox_dead_letter_window_seconds", Help: "Current retention of dead letters; shorter than configured while there are too many.",
-		}, func() float64 { return s.shortest((*Store).DeadWindow, now()).Now.Seconds() }),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "belfry_outbox_oldest_pending_seconds", Help: "How long the oldest pending delivery has been waiting, since it was accepted or replayed; 0 if none is pending.",
 		}, func() float64 {
@@ -63,13 +60,11 @@ func newMetrics(reg prometheus.Registerer, s *shared, now func() time.Time) *met
 		}, func() float64 { return float64(len(s.list())) }),
 		groupPending{s, prometheus.NewDesc("belfry_event_group_pending", "Pending deliveries by event group.", []string{"group"}, nil)},
 		gauge("memory_bytes", "Envelopes and payloads held in memory.", func(t Stats) float64 { return float64(t.MemoryBytes) }),
-	}
-	for why := range forgetReasons {
-		all = append(all, prometheus.NewCounterFunc(prometheus.CounterOpts{
-			Name:        "belfry_outbox_dead_letters_forgotten_total",
-			Help:        "Dead letters removed by retention, by the limit that was exceeded.",
-			ConstLabels: prometheus.Labels{"reason": forgetNames[why]},
-		}, func() float64 { return sum(s.list(), func(s *Store) float64 { return float64(s.forgotten(why)) }) }))
+		prometheus.NewCounterFunc(prometheus.CounterOpts{
+			Name: "belfry_outbox_dead_letters_forgotten_total", Help: "Dead letters removed at --dead-letter-age.", ConstLabels: prometheus.Labels{"reason": forgetNames[forgetAge]},
+		}, func() float64 {
+			return sum(s.list(), func(s *Store) float64 { return float64(s.forgotten(forgetAge)) })
+		}),
 	}
 	if reg != nil {
 		reg.MustRegister(all...)

@@ -93,14 +93,30 @@ func (f *FakeArchive) Replay(ctx context.Context, account, id string) error {
 	return bounded(ctx)
 }
 
-// FakeDiscarder notes what it is asked to discard.
-type FakeDiscarder struct {
+// FakeRoom is filled by acme, and notes what it is asked to discard.
+type FakeRoom struct {
 	mu    sync.Mutex
 	Asked []string
 }
 
-// Discard implements rest.Discarder.
-func (f *FakeDiscarder) Discard(ctx context.Context, account, profileID, origin string, before time.Time) (n int, more bool, _ error) {
+// HistoryFrom implements rest.Room.
+func (*FakeRoom) HistoryFrom(string) time.Time { return time.Unix(1, 0).UTC() }
+
+// Fillers implements rest.Room.
+func (*FakeRoom) Fillers(account string) []event.Filler {
+	if account != Acme && account != "" {
+		return nil
+	}
+	return []event.Filler{{Account: Acme, ProfileID: "hook.acme.example", DeadLetters: 6, Bytes: 600, Remedy: "Repair it."}}
+}
+
+// Left implements rest.Room.
+func (*FakeRoom) Left() event.Room {
+	return event.Room{DeliveriesPerSecond: 1, Backlog: event.Space{Limit: 10, LastsSeconds: new(10.)}, DeadLetters: event.Space{Count: 7, Limit: 10, LastsSeconds: new(3.)}}
+}
+
+// Discard implements rest.Room.
+func (f *FakeRoom) Discard(ctx context.Context, account, profileID, origin string, before time.Time) (n int, more bool, _ error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.Asked = append(f.Asked, account+"|"+profileID+"|"+origin+"|"+before.UTC().Format(time.DateOnly))

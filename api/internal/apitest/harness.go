@@ -75,7 +75,7 @@ func New(tb testing.TB, change ...func(*api.Options)) *Harness {
 		Reader: h.Config, Writer: h.Config, Opener: h.Config, SigningSecrets: h.Config, Catalogue: h.Config.Catalogue.Load, Channels: fakeChannels{h.Config},
 		Defaults: &fakeDefaults{}, Drops: idle{}, Tester: &FakeTester{}, URLs: idle{}, StoredURLs: idle{},
 		Events: &FakeEvents{Events: map[string]*event.Event{}}, Intake: idle{}, Archive: NewFakeArchive(), Watcher: &FakeWatcher{}, Destinations: &FakeDestinations{},
-		Resender: fakeResender{}, Discarder: &FakeDiscarder{}, EventHealth: idle{}, Finder: fakeFinder{}, Puller: &FakePuller{}, Erasures: NewFakeErasures(),
+		Resender: fakeResender{}, Room: &FakeRoom{}, EventHealth: idle{}, Finder: fakeFinder{}, Puller: &FakePuller{}, Erasures: NewFakeErasures(),
 		PortalLinks: FakePortal{}, SignOuts: idle{}, TokenKeys: tokenKeys,
 		Cluster: h.Cluster, Fleet: &FakeFleet{}, EventGroups: &FakeEventGroups{}, JoinTokens: &FakeJoinTokens{}, MasterKeys: &FakeMasterKeys{},
 		Backup: FakeBackup{"a backup"}, Drill: func() bool { return false },

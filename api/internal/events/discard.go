@@ -14,8 +14,8 @@ import (
 
 // discardHandler removes dead letters without sending them.
 type discardHandler struct {
-	discarder rest.Discarder
-	audit     *rest.AccessAudit
+	room  rest.Room
+	audit *rest.AccessAudit
 }
 
 func (h *discardHandler) routes() []rest.Route {
@@ -76,7 +76,7 @@ func (h *discardHandler) discardDeadLetters(r *rest.Request) error {
 	if err := h.audit.Record(ctx, r, r.Caller.Account, "deadletter.discard", what); err != nil {
 		return err
 	}
-	n, more, err := h.discarder.Discard(ctx, r.Caller.Account, in.ProfileID, in.Origin, in.To)
+	n, more, err := h.room.Discard(ctx, r.Caller.Account, in.ProfileID, in.Origin, in.To)
 	if err != nil {
 		return err
 	}

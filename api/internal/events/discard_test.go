@@ -13,8 +13,8 @@ import (
 // INV api-discard-no-more-than-asked.
 func TestDiscard(t *testing.T) {
 	t.Parallel()
-	trail, discarder := &apitest.AuditTrail{}, &apitest.FakeDiscarder{}
-	h := apitest.New(t, trail.Use, func(o *api.Options) { o.Discarder = discarder })
+	trail, room := &apitest.AuditTrail{}, &apitest.FakeRoom{}
+	h := apitest.New(t, trail.Use, func(o *api.Options) { o.Room = room })
 	const key, resends = "key-that-erases-events", "key-that-only-resends"
 	h.AddKey(t, key, model.Key{Account: apitest.Acme, Scopes: []model.Scope{model.ScopeEventsErase}})
 	h.AddKey(t, resends, model.Key{Account: apitest.Acme, Scopes: []model.Scope{model.ScopeEventsRead, model.ScopeEventsWrite, model.ScopeEventsResend}})
@@ -46,8 +46,8 @@ func TestDiscard(t *testing.T) {
 			t.Errorf("%s: %s", query, got)
 		}
 	}
-	if want := []string{"acme|p||2026-11-24", "acme||https://a.example:8443/|0001-01-01", "acme|||0001-01-01"}; !slices.Equal(discarder.Asked, want) {
-		t.Errorf("discarded %q", discarder.Asked)
+	if want := []string{"acme|p||2026-11-24", "acme||https://a.example:8443/|0001-01-01", "acme|||0001-01-01"}; !slices.Equal(room.Asked, want) {
+		t.Errorf("discarded %q", room.Asked)
 	}
 	if len(trail.Records) != 3 || !strings.Contains(trail.Records[0], "acme deadletter.discard p before 2026-11-24T00:00:00Z") {
 		t.Errorf("recorded %q", trail.Records)

@@ -21,6 +21,7 @@ const (
 type eventHealthHandler struct {
 	reader rest.ConfigReader
 	health rest.EventHealth
+	room   rest.Room
 	now    func() time.Time
 	drill  func() bool
 }
@@ -44,6 +45,11 @@ func (h *eventHealthHandler) showEventHealth(r *rest.Request) error {
 		return err
 	}
 	state.Webhooks, state.Refusals, state.Unreachable = rest.NonNil(state.Webhooks), rest.NonNil(state.Refusals), rest.NonNil(state.Unreachable)
+	fillers := h.room.Fillers(of)
+	state.HistoryFrom, state.Fillers, state.Truncated = h.room.HistoryFrom(of), fillers[:min(len(fillers), limit)], state.Truncated || len(fillers) > limit
+	if r.ReachesAllAccounts() { // INV api-room-for-operators: its figures are those of all accounts
+		state.Room = new(h.room.Left())
+	}
 	out := client.EventHealth{Health: state, Drill: h.drill()}
 	if model.ScopeSubscriptionsRead.Allows(r.Caller.Scopes) {
 		if out.ExpiredCertificates, out.ExpiringCertificates, err = h.endingCertificates(account); err != nil {

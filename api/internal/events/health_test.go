@@ -32,7 +32,8 @@ func TestEventHealth(t *testing.T) {
 	found := []string{"hook.acme.example"}
 	for _, sc := range []apitest.Scenario{
 		{Key: apitest.KeyFull, Status: 200, Has: []string{`"expiredCertificates":1`, `"expiringCertificates":1`}},
-		{Key: apitest.KeyAdmin, Status: 200, HasNot: found},
+		{Key: apitest.KeyFull, Status: 200, Has: []string{`"historyFrom"`, `"deadLetterFillers"`}, HasNot: []string{`"room"`}}, // INV api-room-for-operators
+		{Key: apitest.KeyAdmin, Status: 200, Has: []string{`"room"`}, HasNot: found},
 		{Key: apitest.KeyAdmin, URL: "?accountId=acme", Status: 200, Has: []string{found[0], `"expiredCertificates":1`}},
 		{Key: apitest.KeyEvents, URL: "?accountId=acme", Status: 200, Has: found, HasNot: []string{"Certificates"}},
 		{Key: apitest.KeyAdmin, URL: "?allAccounts=true&limit=200", Status: 200, Has: found},

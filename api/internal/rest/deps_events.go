@@ -64,10 +64,15 @@ type Archive interface {
 	Body(ctx context.Context, account string, ref event.AttemptRef) (event.SentBody, error)
 }
 
-// Discarder removes dead letters.
-type Discarder interface {
-	// Discard removes those of a profile, of an origin of events' own URLs, or else all, unless they died at a time
-	// that is not zero or later. It works for a limited time; more reports whether some may be left.
+// Room knows how full the history, the backlog and the dead letters are. It asks no other node.
+type Room interface {
+	// HistoryFrom and Fillers are those of event.Health, for an account or for all with "".
+	HistoryFrom(account string) time.Time
+	Fillers(account string) []event.Filler
+	// Left is the room of all accounts together.
+	Left() event.Room
+	// Discard removes the dead letters of a profile, of an origin of events' own URLs, or else all. Unless before is
+	// zero, later ones stay. It works for a limited time; more reports whether some may be left.
 	Discard(ctx context.Context, account, profileID, origin string, before time.Time) (n int, more bool, err error)
 }
 

@@ -44,7 +44,7 @@ type Options struct {
 	Watcher      Watcher
 	Destinations Destinations
 	Resender     Resender
-	Discarder    Discarder
+	Room         Room
 	EventHealth  EventHealth
 	Finder       Finder
 	Puller       Puller

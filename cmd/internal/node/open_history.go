@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"example.com/belfry/cmd/internal/node/datadir"
 	"example.com/belfry/dispatch/boltfile"
 	"example.com/belfry/dispatch/capacity"
@@ -60,6 +62,9 @@ func (n *Node) openQueries(limits publish.Admission) {
 		MaxBacklog: limits.MaxBacklog, IdempotencyWindow: n.cfg.IdempotencyWindow, HadNamesake: fsm.Shared{Store: n.store}.HadNamesake, HasErasures: fsm.Shared{Store: n.store}.HasErasures,
 	}
 	n.questions = query.New(querying)
+	n.reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "belfry_outbox_dead_letter_limit_ratio", Help: "Used part of --max-dead-letters or of --dead-letter-bytes, whichever is larger. At 1, accounts above their share get 429.",
+	}, func() float64 { return n.outboxes.DeadLoad().Part(limits.DeadLetters) }))
 	n.repair.Connect(repair.Options{NodeID: n.cfg.NodeID, Peers: n.members.others, History: n.attempts, Recorded: n.questions.Recorded, Logger: n.log.Named("attempts")})
 	n.run("recall", n.repair.Run)
 	n.openErasures()

@@ -128,11 +128,10 @@ type suspect struct {
 // deadLetterCache reads the numbers of dead letters once for each account.
 type deadLetterCache struct {
 	s    *Service
-	now  time.Time
 	held map[string]map[string]int // by account and destination
 }
 
-// hasUnrecovered reports false only if the recent dead letters of a webhook are known to be recovered.
+// hasUnrecovered reports false only if the recent dead letters of a webhook are known to be recovered or discarded.
 func (c deadLetterCache) hasUnrecovered(w stats.Webhook) bool {
 	if w.ProfileID == "" { // it stands for many destinations
 		return true
@@ -142,13 +141,13 @@ func (c deadLetterCache) hasUnrecovered(w stats.Webhook) bool {
 	}
 	p := event.ProfileStats{ProfileID: w.ProfileID, DeadLetters: c.held[w.Account][profileLane(w.Account, w.ProfileID).Destination]}
 	err := c.s.subtractNamesakes(w.Account, &p)
-	return err != nil || p.DeadLetters > 0 || c.s.o.Outbox.DeadCut(w.Account, c.now.Add(-event.HealthWindow))
+	return err != nil || p.DeadLetters > 0
 }
 
 // suspects returns them worst first.
 func (s *Service) suspects(account string) []*suspect {
 	latest, found := s.o.Stats.Latest(account), map[stats.Webhook]*suspect{}
-	dead := deadLetterCache{s, s.o.Now(), map[string]map[string]int{}}
+	dead := deadLetterCache{s, map[string]map[string]int{}}
 	for k, l := range latest {
 		if l.Dead > 0 && dead.hasUnrecovered(k) {
 			found[k] = &suspect{Webhook: k, latest: l, lost: true}

@@ -47,6 +47,8 @@ type attentionRow struct {
 	Reason  string
 	// Href is the URL of the affected events, or empty if no page lists them.
 	Href string
+	// Discard is the URL of the page that discards the dead letters that the row is about.
+	Discard string
 }
 
 func (o *overviewView) addAttention(v *web.Visit) {
@@ -72,6 +74,9 @@ func (o *overviewView) addAttention(v *web.Visit) {
 	for _, r := range h.Rejections {
 		rejected(rejectionRow(v, r), r.LastAt)
 	}
+	for _, f := range h.Fillers {
+		a.Rows = append(a.Rows, fillerRow(v, f))
+	}
 	for _, u := range h.Unmatched { // unmatched events are not queued for a later delivery
 		a.Rows = append(a.Rows, unmatchedRow(u))
 	}
@@ -94,7 +99,7 @@ func (o *overviewView) addAttention(v *web.Visit) {
 	if v.Query("more") == "" && len(a.Rows) > attentionRows {
 		a.Rows, a.More = a.Rows[:attentionRows], len(a.Rows)-attentionRows
 	}
-	o.Attention = a
+	o.Attention, o.Room = a, roomNotes(h.Health)
 }
 
 // noteDeadLetters adds a row for the dead letters that are held, unless the list already tells of

@@ -24,6 +24,8 @@ type overviewView struct {
 	Whose     string
 	All       bool
 	Attention attention
+	// Room has sentences on how far back the history reaches and how long the room lasts.
+	Room []string
 	// Accounts is nil if the figures are those of the page's account.
 	Accounts *accountList
 	Usage    []web.ExportLink

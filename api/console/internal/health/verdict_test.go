@@ -96,3 +96,22 @@ func TestOverview_stoppedMatching(t *testing.T) {
 		}
 	}
 }
+
+func TestOverview_room(t *testing.T) {
+	t.Parallel()
+	api := fakeapi.New().Set(fakeapi.HealthRoute, event.Health{
+		At: fakeapi.Now, HistoryFrom: fakeapi.Now.Add(-10 * time.Hour),
+		Fillers: []event.Filler{{Account: "bank", ProfileID: "shop", DeadLetters: 6, Remedy: "Repair it."}, {Account: "bank", Origin: "https://a.example", DeadLetters: 1, Remedy: "Repair it."}},
+		Room:    &event.Room{Backlog: event.Space{Limit: 9, LastsSeconds: new(1e13)}, DeadLetters: event.Space{Count: 7, Limit: 10, LastsSeconds: new(7200.)}},
+	})
+	api.Caller.Scopes = []model.Scope{model.ScopeEventsRead, model.ScopeAdminAccounts}
+	page := consoletest.Get(t, consoletest.New(t, api), "/").Body.String()
+	for _, want := range []string{
+		`"status warn"`, "The room for dead letters is filling up", "6 dead letters", "Repair it.", "/discard-dead-letters?profileId=shop&amp;account=bank", "https://a.example · 1 dead letter",
+		"reaches back 10 h", "over a year", "7 of 10. If all deliveries failed, the room would last 2 h",
+	} {
+		if !strings.Contains(page, want) {
+			t.Errorf("the overview lacks %q", want)
+		}
+	}
+}

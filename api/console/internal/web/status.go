@@ -165,6 +165,9 @@ func (s *StatusLine) addDeliveries() {
 	}
 	s.addRefusals(h.Health, all)
 	s.addUnmatched(h.Unmatched, all)
+	if len(h.Fillers) > 0 {
+		s.add("warn", s.overview(), "The room for dead letters is filling up.", "When it is full, new events are rejected")
+	}
 	if h.Disabled > 0 {
 		s.add("bad", failing, format.Plural(h.Disabled, ProfileWord(v)+" was", ProfileWord(v)+"s were")+" disabled automatically.", "")
 	}

@@ -3,7 +3,9 @@ package events
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
+	"strconv"
 	"strings"
 	"text/tabwriter"
 
@@ -23,7 +25,8 @@ func HealthCommand(o *cmdutil.Options) *cobra.Command {
 		Use: "health", Short: "List failing endpoints, backlogs and rejected events",
 		Long: "List failing endpoints, backlogs, rejected events and event types that no longer match a\n" +
 			"subscription, worst first. With the admin:cluster scope, the nodes' warnings precede them.\n" +
-			"For node health, see \"belfry cluster\".",
+			"It also shows how far back the history reaches and what fills the room for dead letters, and with\n" +
+			"the admin:events scope how long the room lasts. For node health, see \"belfry cluster\".",
 		Example: "  belfry health --all-accounts",
 		Args:    cmdutil.NoArgs,
 	}
@@ -58,6 +61,9 @@ func writeEventHealth(r *cmdutil.Remote, w *tabwriter.Writer, h client.EventHeal
 		fmt.Fprintln(w, "This cluster is a drill: it sends nothing, so deliveries stay pending.")
 	}
 	fmt.Fprintf(w, "Webhooks: %d failing, %d degraded. Pending deliveries: %d.\n", h.Failing, h.Degraded, h.Pending)
+	if !h.HistoryFrom.IsZero() {
+		fmt.Fprintf(w, "The history reaches back %s, to %s.\n", roughly(h.At.Sub(h.HistoryFrom).Seconds()), r.FormatTime(h.HistoryFrom))
+	}
 	if h.PlainHTTP > 0 {
 		fmt.Fprintf(w, "Webhooks that use plain HTTP, which this service does not allow: %d. Their deliveries stay pending.\n", h.PlainHTTP)
 	}
@@ -67,6 +73,7 @@ func writeEventHealth(r *cmdutil.Remote, w *tabwriter.Writer, h client.EventHeal
 	if len(h.Unreachable) > 0 {
 		fmt.Fprintf(w, "Recent statistics are missing from these nodes: %s.\n", cmdutil.Escape(strings.Join(h.Unreachable, ", ")))
 	}
+	writeRoom(w, h.Health)
 	if len(h.Refusals) > 0 {
 		fmt.Fprintln(w, "\nACCOUNT\tREFUSED POSTS\tLAST\tREASON")
 	}
@@ -106,6 +113,45 @@ func writeEventHealth(r *cmdutil.Remote, w *tabwriter.Writer, h client.EventHeal
 	}
 	if h.Truncated {
 		fmt.Fprintln(w, "\nOnly the most severe problems are listed.")
+	}
+}
+
+// writeRoom says how long the room lasts, and what fills it.
+func writeRoom(w *tabwriter.Writer, h event.Health) {
+	if h.Room != nil {
+		fmt.Fprintf(w, "\nROOM OF ALL ACCOUNTS\tUSED\tLIMIT\tLASTS IF ALL DELIVERIES FAIL (%s/s TODAY)\n", strconv.FormatFloat(math.Ceil(h.Room.DeliveriesPerSecond*100)/100, 'f', -1, 64))
+		row := func(name string, x event.Space) {
+			lasts := "-"
+			if x.LastsSeconds != nil {
+				lasts = roughly(*x.LastsSeconds)
+			}
+			fmt.Fprintf(w, "%s\t%d\t%d\t%s\n", name, x.Count, x.Limit, lasts)
+		}
+		row("pending deliveries", h.Room.Backlog)
+		row("dead letters", h.Room.DeadLetters)
+	}
+	if len(h.Fillers) > 0 {
+		fmt.Fprintln(w, "\nAt least half of the room for dead letters is used. When it is full, an account above its share gets 429.")
+	}
+	for _, f := range h.Fillers {
+		name, flag := "Profile "+f.ProfileID, "--profile "+f.ProfileID
+		if f.ProfileID == "" {
+			name, flag = "Host "+f.Origin, "--origin "+f.Origin
+		}
+		fmt.Fprintf(w, "\n%s of %s has %s. %s\n", cmdutil.Escape(name), cmdutil.Escape(f.Account), cmdutil.Plural(int(f.DeadLetters), "dead letter"), cmdutil.Escape(f.Remedy))
+		fmt.Fprintf(w, "To discard them: belfry discard dead-letters --account %s %s\n", cmdutil.Escape(f.Account), cmdutil.Escape(flag))
+	}
+}
+
+// roughly returns a number of seconds in whole minutes, hours or days.
+func roughly(seconds float64) string {
+	switch minutes := int(max(0, seconds) / 60); {
+	case minutes < 120:
+		return cmdutil.Plural(minutes, "minute")
+	case minutes < 48*60:
+		return cmdutil.Plural(minutes/60, "hour")
+	default:
+		return cmdutil.Plural(minutes/(24*60), "day")
 	}
 }
 

@@ -37,6 +37,26 @@ func TestHealth_allAccounts(t *testing.T) {
 	clitest.Run(t, "", env, "health", "--all-accounts", "--account", "acme").Expect(t, cli.ExitUsage, "cannot be combined")
 }
 
+func TestHealth_room(t *testing.T) {
+	t.Parallel()
+	node := clitest.NodeServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = io.WriteString(w, `{"at":"2026-01-02T10:00:00Z","historyFrom":"2026-01-02T00:00:00Z",
+			"room":{"deliveriesPerSecond":100,"backlog":{"count":1,"limit":9,"lastsSeconds":259200},"deadLetters":{"count":6,"limit":10,"lastsSeconds":60}},
+			"deadLetterFillers":[{"accountId":"acme","origin":"https://a.example","deadLetters":5,"remedy":"Repair it."}],
+			"webhooks":[{"trouble":"DISABLED","disabledReason":"gone","keptUntil":"2026-01-02T05:00:00Z"}]}`)
+	}))
+	defer node.Close()
+	got := strings.Join(strings.Fields(clitest.Run(t, "", []string{cmdutil.EnvURL + "=" + node.URL, cmdutil.EnvAPIKey + "=key-of-the-operator"}, "health", "--utc").Out), " ")
+	for _, want := range []string{
+		"reaches back 10 hours", "(100/s TODAY) pending deliveries 1 9 3 days dead letters 6 10 1 minute", "Host https://a.example of acme has 5 dead letters. Repair it.",
+		"discard dead-letters --account acme --origin https://a.example", "Events since 2026-01-02T05:00:00Z are not kept",
+	} {
+		if !strings.Contains(got, want) {
+			t.Errorf("%q lacks %q", got, want)
+		}
+	}
+}
+
 func TestHealth_plainHTTP(t *testing.T) {
 	t.Parallel()
 	node := clitest.NodeServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
