@@ -47,10 +47,12 @@ type ConfigurationChange struct {
 	ID string `json:"id"`
 	// Members lists the fields that an update changes, or the defaults that a new profile takes.
 	Members []MemberChange `json:"members,omitempty"`
-	// DroppedDeliveries is the number of pending deliveries that a deletion drops.
+	// DroppedDeliveries is the number of pending deliveries that a deletion stops. Those of a
+	// profile are dropped. Those of a subscription become dead letters, and are counted only if no
+	// other subscription of the profile matches them.
 	DroppedDeliveries int `json:"droppedDeliveries,omitempty"`
 	// DroppedMore reports whether too many deliveries were pending to count them all, so that the
-	// deletion may drop more than DroppedDeliveries.
+	// deletion may stop more than DroppedDeliveries.
 	DroppedMore bool `json:"droppedMore,omitempty"`
 }
 

@@ -26,7 +26,7 @@ type EndpointUpdate struct {
 	// Subscriptions lists subscriptions to create or to replace. Each must name the endpoint's
 	// profile by its ProfileID, and none may exist with another profile.
 	Subscriptions []ChannelSubscription `json:"subscriptions,omitempty"`
-	// Remove lists subscriptions to delete, which drops their pending deliveries. Those that do not
+	// Remove lists subscriptions to delete, as [Client.DeleteSubscription] does. Those that do not
 	// exist are ignored.
 	Remove []SubscriptionRef `json:"remove,omitempty"`
 }
@@ -59,7 +59,7 @@ func (c *Client) UpdateEndpoint(ctx context.Context, profileID string, u Endpoin
 }
 
 // CompareEndpoint returns the changes that [Client.UpdateEndpoint] would make, with the pending
-// deliveries that they would drop, without making them. It requires the scope
+// deliveries that they would stop, without making them. It requires the scope
 // subscriptions:manage.
 func (c *Client) CompareEndpoint(ctx context.Context, profileID string, u EndpointUpdate) ([]ConfigurationChange, error) {
 	u.Subscriptions = allListed(u.Subscriptions)

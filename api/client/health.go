@@ -100,7 +100,7 @@ type NodeHealth struct {
 
 // KeptHealth compares the configured and the actual retention of one kind of data.
 type KeptHealth struct {
-	// What is the kind of data: "eventIds", "deadLetters" or "attempts".
+	// What is the kind of data: "eventIds" or "attempts", and from a node of release 0.5 also "deadLetters".
 	What string `json:"what"`
 	// PromisedSeconds is the configured retention.
 	PromisedSeconds float64 `json:"promisedSeconds"`

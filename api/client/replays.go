@@ -36,7 +36,7 @@ type DeadLetter struct {
 	Attempts int `json:"attempts"`
 	// Failure explains why the delivery was given up.
 	Failure event.Failure `json:"failure"`
-	// Unwanted explains why a replay would not send the delivery: its profile or subscriptions were
+	// Unwanted explains why a replay would not send the delivery: its profile or all matching subscriptions were
 	// deleted, or its filter had failed and does not pass it now. It is empty if the delivery would be sent.
 	Unwanted string `json:"unwanted"`
 	// Event is the undelivered event. Only Client.DeadLetter includes its payload.

@@ -216,7 +216,8 @@ func (c *Client) ReplaceSubscription(ctx context.Context, channel, id string, s 
 	return put[Refs](ctx, c, path(subscriptionsPath, channel, id), s.listed())
 }
 
-// DeleteSubscription deletes a subscription and drops its pending deliveries. Its profile is kept.
+// DeleteSubscription deletes a subscription. Its pending deliveries become dead letters, unless
+// another subscription of its profile matches them. Its profile is kept.
 //
 // It calls DELETE /subscriptions/1/subscription/{channel}/{subscriptionId} and requires the scope
 // subscriptions:manage.

@@ -18,7 +18,7 @@ type Channels interface {
 // Drops says what changes of the configuration cost.
 type Drops interface {
 	// Drops counts, for each change that is about to be made, the pending deliveries that it
-	// would drop. all is false if deleted subscriptions may have more.
+	// would drop or make dead letters. all is false if deleted subscriptions may have more.
 	Drops(ctx context.Context, account string, changes []model.ObjectOutcome) (each []int, all bool)
 }
 

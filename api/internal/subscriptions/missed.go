@@ -41,7 +41,7 @@ func (h *profileHandler) missed(p model.Profile) (out missedOut) {
 	out.Missed = h.missedEvents.Missed(p.Account, p.ID, p.CreatedAt)
 	if out.DeadLetters > 0 {
 		out.ReplayURL = "/events/1/replays"
-		if at := p.DisabledAt; !at.IsZero() && at.Before(out.Filter.From) { // so that the replay counts those that the limits have removed
+		if at := p.DisabledAt; !at.IsZero() && at.Before(out.Filter.From) { // so that the replay counts those that have expired or were discarded
 			out.Filter.From = at.UTC()
 		}
 	}

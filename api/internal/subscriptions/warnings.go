@@ -22,11 +22,15 @@ type warner struct {
 func (w *warner) warnOfDrops(r *rest.Request, subject string, object any) {
 	ctx, cancel := context.WithTimeout(r.Context(), maxDropCountTime)
 	defer cancel()
+	effect := "its pending deliveries are dropped"
+	if _, is := object.(model.Subscription); is {
+		effect = "the pending deliveries that no other subscription of its profile matches become dead letters"
+	}
 	switch each, all := w.drops.Drops(ctx, r.Caller.Account, []model.ObjectOutcome{{Before: object}}); {
 	case !all:
-		r.Warn(fmt.Sprintf("%s: its pending deliveries are dropped (%d or more)", subject, each[0]))
+		r.Warn(fmt.Sprintf("%s: %s (%d or more)", subject, effect, each[0]))
 	case each[0] > 0:
-		r.Warn(fmt.Sprintf("%s: its pending deliveries are dropped (%d)", subject, each[0]))
+		r.Warn(fmt.Sprintf("%s: %s (%d)", subject, effect, each[0]))
 	}
 }
 

@@ -107,7 +107,7 @@ func TestWarnings_drops(t *testing.T) {
 	h := apitest.New(t, func(o *api.Options) { o.Drops = &growingDrops{} })
 	apitest.Apply(t, h, "", shopConfiguration)
 	for _, tc := range [][2]string{
-		{apitest.SubsSMS + "/x", "subscription SMS/x: its pending deliveries are dropped (1)"},
+		{apitest.SubsSMS + "/x", "subscription SMS/x: the pending deliveries that no other subscription of its profile matches become dead letters (1)"},
 		{apitest.Profiles + "/p", "profile p: its pending deliveries are dropped (2 or more)"},
 	} {
 		apitest.Scenario{Method: http.MethodDelete, URL: tc[0], Key: apitest.KeyManage, Status: 200, Headers: map[string]string{apitest.HeaderWarning: tc[1]}}.On(t, h)

@@ -344,7 +344,7 @@ type Count struct {
 // Any reports whether there may be any.
 func (c Count) Any() bool { return c.N > 0 || c.More }
 
-// Drops counts the pending deliveries that the change would drop. It changes nothing.
+// Drops counts the pending deliveries that the change would drop or make dead letters. It changes nothing.
 func (c Change) Drops(ctx context.Context, api *client.Client) (n Count, _ error) {
 	if len(c.update.Remove) == 0 {
 		return n, nil

@@ -115,15 +115,16 @@ func remedyForStatus(status int, path string) Remedy {
 
 // outcomes has the label and tone of each attempt outcome.
 var outcomes = map[string]struct{ words, tone string }{
-	"ok":        {"Delivered", "ok"},
-	"temporary": {"Failed", "warn"},
-	"throttled": {"Throttled by endpoint", "warn"},
-	"gone":      {"Endpoint returned 410 Gone", "bad"},
-	"auth":      {"Credentials error", "bad"},
-	"blocked":   {"Address not allowed", "bad"},
-	"expired":   {"Expired", "bad"},
-	"disabled":  {"Not sent while disabled", "warn"},
-	"filter":    {"Not sent: filter failed", "bad"},
+	"ok":           {"Delivered", "ok"},
+	"temporary":    {"Failed", "warn"},
+	"throttled":    {"Throttled by endpoint", "warn"},
+	"gone":         {"Endpoint returned 410 Gone", "bad"},
+	"auth":         {"Credentials error", "bad"},
+	"blocked":      {"Address not allowed", "bad"},
+	"expired":      {"Expired", "bad"},
+	"disabled":     {"Not sent while disabled", "warn"},
+	"unsubscribed": {"Not sent: no longer subscribed", "warn"},
+	"filter":       {"Not sent: filter failed", "bad"},
 }
 
 // Outcome returns the label and tone for the outcome of an attempt, such as "ok" or "temporary".

@@ -25,29 +25,27 @@ func askDeleteEndpoint(v *web.Visit) (*web.Answer, error) {
 		return nil, err
 	}
 	k := deleteQuestion(v, e)
-	k.Effects = append(k.Effects, deletionEffects(v, e.Deletion(), failedOf(v, e.Profile.ProfileID, nil))...)
+	switch drops, err := e.Deletion().Drops(v.Ctx(), v.API); {
+	case err != nil: // deleting reports what is wrong
+		k.Effects = append(k.Effects, "Pending deliveries are dropped. They could not be counted.")
+	case drops.Any():
+		k.Effects = append(k.Effects, counted(drops, "pending delivery is", "pending deliveries are")+" dropped, and never sent.")
+	default:
+		k.Effects = append(k.Effects, "No pending deliveries are dropped.")
+	}
+	if failed := failedOf(v, e.Profile.ProfileID, nil); failed.N > 0 {
+		k.Effects = append(k.Effects, counted(failed, "failed delivery", "failed deliveries")+" can no longer be resent.")
+	}
 	return v.Confirm(k), nil
 }
 
-// deletionEffects says what becomes of pending and failed deliveries if a change deletes their subscriptions.
-func deletionEffects(v *web.Visit, change endpoint.Change, failed endpoint.Count) (effects []string) {
-	drops, err := change.Drops(v.Ctx(), v.API)
-	switch {
-	case err != nil: // deleting reports what is wrong
-		effects = []string{"Pending deliveries are dropped. They could not be counted."}
-	case !drops.Any():
-		effects = []string{"No pending deliveries are dropped."}
-	}
-	return append(effects, losses(drops, failed)...)
-}
-
-// losses says what is lost with the subscriptions that a change deletes.
+// losses says what is not sent if a change deletes some subscriptions of an endpoint.
 func losses(pending, failed endpoint.Count) (out []string) {
 	if pending.Any() {
-		out = append(out, counted(pending, "pending delivery is", "pending deliveries are")+" dropped, and never sent.")
+		out = append(out, counted(pending, "pending delivery fails", "pending deliveries fail")+", and can be recovered only if you add the events again.")
 	}
 	if failed.N > 0 {
-		out = append(out, counted(failed, "failed delivery", "failed deliveries")+" can no longer be resent.")
+		out = append(out, counted(failed, "failed delivery", "failed deliveries")+" can be resent only while the endpoint receives such events.")
 	}
 	return out
 }
@@ -97,7 +95,9 @@ func askRemoveEvents(v *web.Visit) (*web.Answer, error) {
 		return nil, err
 	}
 	plan := endpoint.Plan{Delete: []client.ChannelSubscription{s}}
-	k.Effects = append(k.Effects, deletionEffects(v, e.Change(e.URL(), e.Profile.Description, plan), failedOf(v, e.Profile.ProfileID, plan.Delete))...)
+	pending, err := e.Change(e.URL(), e.Profile.Description, plan).Drops(v.Ctx(), v.API)
+	pending.More = pending.More || err != nil // deleting reports what is wrong
+	k.Effects = append(k.Effects, losses(pending, failedOf(v, e.Profile.ProfileID, plan.Delete))...)
 	return web.UnderWebhook(v, v.Confirm(k), e.Profile), nil
 }
 

@@ -21,7 +21,7 @@ const (
 	// uses the same ID.
 	fieldAttempted   = "attempted"
 	fieldDescription = "description"
-	// fieldDrop names the channels whose deliveries the customer has agreed to lose.
+	// fieldDrop names the channels whose deliveries the customer has agreed to stop.
 	fieldDrop = "drop"
 	// fieldTwin names the endpoint with the same URL, beside which the customer wants another.
 	fieldTwin = "twin"

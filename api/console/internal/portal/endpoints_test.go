@@ -54,7 +54,7 @@ func endpointFixtures() []consoletest.Fixture {
 		{Screen: "/new-endpoint", Path: "/new-endpoint", Kind: "many", API: crowded, Want: []string{"object99.action49"}},
 		{Screen: one + "/edit", Path: "/endpoints/staging/edit", Kind: "one", API: fakeapi.Billed, Want: []string{`value="BILLING invoice.sent" checked`, "its conditions also apply", "Filter payload.total > 0"}},
 		{Screen: one + "/delete", Path: "/endpoints/live/delete", Kind: "one", API: failing, Want: []string{"7 pending deliveries are dropped", "3 failed deliveries can no longer be resent"}},
-		{Screen: one + "/conditions/{channel}/{subscription}/delete", Path: removalPath, Kind: "one", API: removable("live"), Want: []string{"7 pending deliveries are dropped", "1 failed delivery can"}},
+		{Screen: one + "/conditions/{channel}/{subscription}/delete", Path: removalPath, Kind: "one", API: removable("live"), Want: []string{"7 pending deliveries fail", "1 failed delivery can"}},
 	}
 	for kind, text := range map[string]string{"unicode": fakeapi.TextUnicode, "rtl": fakeapi.TextRTL, "long": fakeapi.LongText} {
 		for screen, path := range map[string]string{"/endpoints": "/endpoints", "/profiles/{id}": "/profiles/" + url.PathEscape(text) + "?tab=settings", "/new-endpoint": "/new-endpoint"} {
@@ -169,7 +169,7 @@ func TestPortal_entries(t *testing.T) {
 	}
 }
 
-// INV console-endpoint-atomic. What would drop deliveries is saved only after a question.
+// INV console-endpoint-atomic. What would stop deliveries is saved only after a question.
 func TestEndpoint_save(t *testing.T) {
 	t.Parallel()
 	const same, moved = "events=BILLING+invoice.*&events=BILLING+orders/Create", "events=SMS+CLICK"
@@ -184,10 +184,10 @@ func TestEndpoint_save(t *testing.T) {
 		"no description":    {form: same + "&description=", saved: `{"profile":{"description":""}}`, want: "was saved"},
 		"all at once":       {form: moved + "&webhook.notifyUrl=https://a.example/", saved: `a.example.*"CLICK".*"remove":\[{"channel":"BILLING"`, want: "was saved"},
 		"rejected":          {form: moved, refusal: model.Invalid("profile.description", "is too long"), saved: "CLICK", want: "Description: Is too long"},
-		"pending":           {form: moved, pending: client.ConfigurationChange{DroppedDeliveries: 3}, want: "3 pending deliveries are dropped"},
+		"pending":           {form: moved, pending: client.ConfigurationChange{DroppedDeliveries: 3}, want: "3 pending deliveries fail"},
 		"too many to count": {form: moved, pending: client.ConfigurationChange{DroppedDeliveries: 3, DroppedMore: true}, want: "At least 3 pending deliveries"},
 		"agreed":            {form: moved + "&drop=BILLING", pending: client.ConfigurationChange{DroppedDeliveries: 3}, saved: "remove", want: "was saved"},
-		"agreed to another": {form: moved + "&drop=RCS", pending: client.ConfigurationChange{DroppedDeliveries: 1}, want: "1 pending delivery is dropped"},
+		"agreed to another": {form: moved + "&drop=RCS", pending: client.ConfigurationChange{DroppedDeliveries: 1}, want: "1 pending delivery fails"},
 	} {
 		var writes []string
 		api := fakeapi.New()

@@ -65,7 +65,7 @@ func spanOfLoss(v *web.Visit, p client.Profile) string {
 		if err != nil || len(held.DeadLetters) > 0 || held.NextCursor != "" {
 			continue
 		}
-		// The history also has the dead letters that a limit has removed.
+		// The history also has the dead letters that have expired or were discarded.
 		past, err := v.API.SearchEvents(v.Ctx(), event.Filter{ProfileID: p.ProfileID, Status: event.StatusDead, To: from}, client.Part{Limit: 1})
 		if err == nil && len(past.Events) == 0 {
 			return s.Value

@@ -16,7 +16,7 @@ func selectables() []selectable {
 	return []selectable{
 		{"/subscriptions", "subscription", "subscriptions", setup, []bulkAction{
 			{Verb: "Move", done: "moved", Icon: "hook", Effect: "New events go to the selected profile. Pending deliveries stay with the current profile.", ToProfile: true, do: moveSubscription},
-			deleting("Their events are no longer delivered, and their pending deliveries are dropped.", "Also delete profiles and authentication settings that become unused", dropSubscription),
+			deleting("Their events are no longer delivered. Their pending deliveries become dead letters, unless another subscription of the profile matches them.", "Also delete profiles and authentication settings that become unused", dropSubscription),
 		}},
 		{"/profiles", "profile", "profiles", setup, append(profileSwitches(),
 			deleting("Their pending deliveries are dropped.", "Also delete authentication settings that become unused", dropProfile).unless(subscriptionsThrough),

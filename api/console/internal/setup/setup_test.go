@@ -58,7 +58,7 @@ func setupFixtures() []consoletest.Fixture {
 	out = append(out, consoletest.Fixture{Screen: "/new-subscription", Path: "/new-subscription?channel=VOICE_VIDEO", Kind: "first", API: fakeapi.Account{}.Behind, Want: []string{"DTMF_CAPTURED", `value="new" checked`}})
 	one("/subscriptions/{channel}/{id}", "/subscriptions/SMS/orders-sms", "INBOUND_MESSAGE (MO_JSON_2)", "application shop and entity eu", "https://hooks.shop.example/orders", "/match?applicationId=shop&channel=SMS&entityId=eu&event=DELIVERY")
 	one("/subscriptions/{channel}/{id}/edit", "/subscriptions/SMS/orders-sms/edit", "cannot be changed", `value="DELIVERY" checked`, "INBOUND_MESSAGE MO_JSON_2")
-	one("/subscriptions/{channel}/{id}/delete", "/subscriptions/SMS/orders-sms/delete", "Its pending deliveries are dropped", "1 other subscription uses")
+	one("/subscriptions/{channel}/{id}/delete", "/subscriptions/SMS/orders-sms/delete", "Its pending deliveries become dead letters", "1 other subscription uses")
 	one("/new-profile", "/new-profile", "Webhook URL", "shop-client")
 	one("/profiles/{id}", "/profiles/orders-hook?tab=settings", "orders-whatsapp", "5s, 30s, 5m, 1h", "shop-client")
 	also("/profiles/{id}", "/profiles/crm", "disabled", "410 Gone")

@@ -327,7 +327,7 @@ func askDeleteSubscription(v *web.Visit) (*web.Answer, error) {
 	if s.Name != "" {
 		k.Question = "Delete subscription “" + format.Clip(s.Name, 80) + "”?"
 	}
-	k.Effects = []string{"It stops receiving " + web.ChannelName(s.Channel) + " events. Its pending deliveries are dropped."}
+	k.Effects = []string{"It stops receiving " + web.ChannelName(s.Channel) + " events. Its pending deliveries become dead letters, unless another subscription of the profile matches them."}
 	if n := users.Total - 1; n > 0 {
 		k.Effects = append(k.Effects, "The profile "+p.ProfileID+" is kept: "+format.Plural(n, "other subscription uses", "other subscriptions use")+" it.")
 	} else {

@@ -96,14 +96,14 @@ func TestApply_plan(t *testing.T) {
 	_, env := clitest.Scripted(t, map[string]string{comparePath: `{"changes":[{"action":"update","kind":"subscriptions","channel":"SMS","id":"f","members":[{"member":"filter","after":"a \u003e 1 \u0026\u0026 b"}]},
 		{"action":"delete","kind":"subscriptions","channel":"SMS","id":"s","droppedDeliveries":22,"droppedMore":true},{"action":"delete","kind":"profiles","id":"p","droppedDeliveries":1}]}`})
 	got := clitest.Run(t, "profiles: []", env, "apply", "-f", "-", "--prune")
-	got.Expect(t, cli.ExitUsage, "this would delete 2 objects and 23 or more pending deliveries")
+	got.Expect(t, cli.ExitUsage, "this would delete 2 objects and 1 pending delivery, and make dead letters of 22 or more pending deliveries")
 	const want = `~ subscription SMS/f
     filter: (none) → "a > 1 && b"
 - subscription SMS/s
-    drops 22 or more pending deliveries
+    makes dead letters of 22 or more pending deliveries
 - profile p
     drops 1 pending delivery
-0 to create, 1 to update, 2 to delete, 23 or more pending deliveries to drop
+0 to create, 1 to update, 2 to delete, 1 pending delivery to drop, 22 or more pending deliveries to keep as dead letters
 `
 	if got.Out != want {
 		t.Errorf("printed\n%s", got.Out)

@@ -133,8 +133,11 @@ func applySet(ctx context.Context, o *cmdutil.Options, r *cmdutil.Remote, c *cli
 			return err
 		}
 		what := cmdutil.Plural(deleted, "object")
-		if dropped := droppedText(changes...); dropped != "" {
+		if dropped := pendingText(configfile.Profiles, changes...); dropped != "" {
 			what += " and " + dropped
+		}
+		if dead := pendingText(configfile.Subscriptions, changes...); dead != "" {
+			what += ", and make dead letters of " + dead
 		}
 		if !o.Terminal {
 			return cmdutil.Usagef("this would delete %s: run the command again with --yes to confirm", what)
@@ -174,18 +177,23 @@ func printChanges(o *cmdutil.Options, r *cmdutil.Remote, set *configfile.Set, ch
 			return
 		}
 		fmt.Fprintf(w, "%d to create, %d to update, %d to delete", numbers["create"], numbers["update"], numbers["delete"])
-		if dropped := droppedText(changes...); dropped != "" {
+		if dropped := pendingText(configfile.Profiles, changes...); dropped != "" {
 			fmt.Fprintf(w, ", %s to drop", dropped)
+		}
+		if dead := pendingText(configfile.Subscriptions, changes...); dead != "" {
+			fmt.Fprintf(w, ", %s to keep as dead letters", dead)
 		}
 		fmt.Fprintln(w)
 	})
 }
 
-// droppedText counts the pending deliveries that changes drop; empty: there are none.
-func droppedText(changes ...client.ConfigurationChange) string {
+// pendingText counts the pending deliveries that the deletions of one kind stop; empty: there are none.
+func pendingText(kind string, changes ...client.ConfigurationChange) string {
 	n, more := 0, false
 	for _, c := range changes {
-		n, more = n+c.DroppedDeliveries, more || c.DroppedMore
+		if c.Kind == kind {
+			n, more = n+c.DroppedDeliveries, more || c.DroppedMore
+		}
 	}
 	switch {
 	case more:

@@ -145,8 +145,11 @@ func writeChanges(w io.Writer, changes []client.ConfigurationChange) {
 			what = configfile.One(c.Kind) + " " + cmdutil.Escape(c.Channel+"/"+c.ID)
 		}
 		fmt.Fprintf(w, "%s %s\n", signs[c.Action], what)
-		if dropped := droppedText(c); dropped != "" {
+		if dropped := pendingText(configfile.Profiles, c); dropped != "" {
 			fmt.Fprintf(w, "    drops %s\n", dropped)
+		}
+		if dead := pendingText(configfile.Subscriptions, c); dead != "" {
+			fmt.Fprintf(w, "    makes dead letters of %s\n", dead)
 		}
 		for _, m := range c.Members {
 			switch how, ofEvents := strings.CutPrefix(m.Member, "events."); {

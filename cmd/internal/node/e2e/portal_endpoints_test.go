@@ -174,7 +174,7 @@ func TestPortal_endpoint(t *testing.T) {
 	u.sees("This endpoint is paused")
 	u.open(page+"/edit", nil)
 	u.submit("/edit", url.Values{"events": {"RCS *"}})
-	u.sees("Nothing was saved yet", "1 pending delivery is dropped")
+	u.sees("Nothing was saved yet", "1 pending delivery fails")
 	u.open(page+"/delete", nil)
 	u.sees("1 pending delivery is dropped")
 	u.open(page, nil)
