@@ -50,19 +50,21 @@ func (r Room) Fillers(account string) (all []event.Filler) {
 			continue
 		}
 		if a, err := r.Service.o.Account(id); err == nil && a.EventName() == f.Account {
-			all = append(all, fillerOf(a, f))
+			all = append(all, r.filler(a, f))
 		}
 	}
 	return all
 }
 
-func fillerOf(a model.Account, f outbox.Filler) event.Filler {
+func (r Room) filler(a model.Account, f outbox.Filler) event.Filler {
 	out := event.Filler{
 		Account: a.ID, AccountName: a.Name, ProfileID: outbox.ProfileOf(f.Destination), Origin: outbox.OriginOf(f.Destination), DeadLetters: f.Count, Bytes: f.Bytes,
 		Remedy: "Repair the endpoint and recover its events, disable it, or discard its dead letters.",
 	}
 	if out.ProfileID == "" {
 		out.Remedy = "Repair the host and replay its dead letters, stop posting events for it, or discard them."
+	} else if p, err := r.Service.o.Profile(f.Account, out.ProfileID); err == nil && p.Disabled {
+		out.Remedy = "Repair and enable the endpoint and recover its events, or discard its dead letters."
 	}
 	return out
 }

@@ -157,6 +157,9 @@ func worstCards(v *web.Visit, webhooks []event.WebhookHealth) (all []IncidentCar
 		if w.Trouble == event.TroubleBacklog || w.Trouble == event.TroublePlainHTTP || web.StoppedByPerson(w) || w.ProfileID == "" || len(reads) == attentionCards {
 			continue
 		}
+		if !w.KeptUntil.IsZero() { // its row says since when
+			continue
+		}
 		if w.Account == v.Caller.AccountID {
 			w.Account = ""
 		}

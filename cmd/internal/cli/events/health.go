@@ -146,6 +146,8 @@ func writeRoom(w *tabwriter.Writer, h event.Health) {
 // roughly returns a number of seconds in whole minutes, hours or days.
 func roughly(seconds float64) string {
 	switch minutes := int(max(0, seconds) / 60); {
+	case minutes == 0:
+		return "under a minute"
 	case minutes < 120:
 		return cmdutil.Plural(minutes, "minute")
 	case minutes < 48*60:
