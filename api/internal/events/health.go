@@ -47,7 +47,8 @@ func (h *eventHealthHandler) showEventHealth(r *rest.Request) error {
 	state.Webhooks, state.Refusals, state.Unreachable = rest.NonNil(state.Webhooks), rest.NonNil(state.Refusals), rest.NonNil(state.Unreachable)
 	fillers := h.room.Fillers(of)
 	state.HistoryFrom, state.Fillers, state.Truncated = h.room.HistoryFrom(of), fillers[:min(len(fillers), limit)], state.Truncated || len(fillers) > limit
-	if r.ReachesAllAccounts() { // INV api-room-for-operators: its figures are those of all accounts
+	// INV api-room-for-operators. An operator who names another account sees what that account sees.
+	if r.ReachesAllAccounts() && account == r.Caller.OwnAccount() {
 		state.Room = new(h.room.Left())
 	}
 	out := client.EventHealth{Health: state, Drill: h.drill()}

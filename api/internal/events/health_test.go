@@ -35,8 +35,8 @@ func TestEventHealth(t *testing.T) {
 		{Key: apitest.KeyFull, Status: 200, Has: []string{`"historyFrom"`, `"deadLetterFillers"`}, HasNot: []string{`"room"`}}, // INV api-room-for-operators
 		{Key: apitest.KeyAdmin, Status: 200, Has: []string{`"room"`}, HasNot: found},
 		{Key: apitest.KeyAdmin, URL: "?accountId=acme", Status: 200, Has: []string{found[0], `"expiredCertificates":1`}},
-		{Key: apitest.KeyEvents, URL: "?accountId=acme", Status: 200, Has: found, HasNot: []string{"Certificates"}},
-		{Key: apitest.KeyAdmin, URL: "?allAccounts=true&limit=200", Status: 200, Has: found},
+		{Key: apitest.KeyEvents, URL: "?accountId=acme", Status: 200, Has: found, HasNot: []string{"Certificates", `"room"`}},
+		{Key: apitest.KeyAdmin, URL: "?allAccounts=true&limit=200", Status: 200, Has: []string{found[0], `"room"`}},
 		{Key: apitest.KeyAdmin, URL: "?limit=201", Status: 400},
 		{Key: apitest.KeyAdmin, URL: "?allAccounts=true&accountId=acme", Status: 400},
 		{Key: apitest.KeyFull, URL: "?allAccounts=true", Status: 403},
