@@ -107,7 +107,8 @@ func (r Room) Discard(ctx context.Context, account, profileID, origin string, be
 		destination = outbox.Target{ProfileID: profileID, URL: origin}.Destination()
 	}
 	for began := time.Now(); ; {
-		removed, more, err := r.Service.o.Outbox.Discard(ctx, a.EventName(), destination, before, r.Service.o.Now())
+		var removed int
+		removed, more, err = r.Service.o.Outbox.Discard(ctx, a.EventName(), destination, before, r.Service.o.Now())
 		n += removed
 		if err != nil || !more || time.Since(began) >= discardFor {
 			return n, more, err

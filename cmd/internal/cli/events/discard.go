@@ -73,9 +73,10 @@ func (x *runner) discard(ctx context.Context, req client.DiscardRequest) error {
 	for total.More {
 		part, err := x.client.DiscardDeadLetters(ctx, req)
 		x.o.Progress("")
-		if err != nil && total.Count > 0 {
+		switch {
+		case err != nil && total.Count > 0:
 			return fmt.Errorf("stopped after %s; run the command again for the rest: %w", cmdutil.Plural(total.Count, "dead letter"), err)
-		} else if err != nil {
+		case err != nil:
 			return err
 		}
 		total = client.Discarded{Count: total.Count + part.Count, More: part.More}
