@@ -345,7 +345,7 @@ func (d *Dispatcher) record(a *attempt, dest *webhook.Destination, res webhook.R
 		e := history.Entry{URL: url, Status: status, NextAt: s.NextAt, Attempt: &seen, Sent: sent, More: i+1 < len(a.request.deliveries)}
 		sent = sentWith
 		if status.Final() {
-			a.ends[i] = report.End{Of: o, Entry: e, Why: res.Error, Failure: s.Failure, Attempts: s.Attempt, Replaced: replaced}
+			a.ends[i] = report.End{Of: o, Entry: e, Why: res.Error, Replaced: replaced}
 		} else {
 			d.recorder.RecordEntry(o, e)
 		}

@@ -13,7 +13,6 @@ import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/flow"
 	"example.com/belfry/dispatch/outbox"
-	"example.com/belfry/dispatch/report"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/model"
 )
@@ -155,14 +154,6 @@ func TestDispatcher_windowAdapts(t *testing.T) {
 func TestDispatcher_ageWhileWaiting(t *testing.T) {
 	bubble(t, func(w *world) {
 		t := w.t
-		var dead []string
-		w.opts.OnNotice = func(n report.Notice) {
-			w.sender.mu.Lock()
-			defer w.sender.mu.Unlock()
-			if n.Name == event.NoticeDead {
-				dead = append(dead, fmt.Sprint(n.Fields["outcome"], " after ", n.Fields["attempts"]))
-			}
-		}
 		w.sender.script(func(ctx context.Context, _ int, _ *webhook.Request) webhook.Result { return hangs(ctx, time.Second) })
 		w.profile("p", func(p *model.Profile) {
 			p.WindowSize = 20
@@ -172,11 +163,12 @@ func TestDispatcher_ageWhileWaiting(t *testing.T) {
 		w.start()
 		pass(3 * time.Hour)
 		w.wantPending(0)
+		page, err := w.store.DeadLetters("acme", event.DeadFilter{}, time.Time{}, 100)
 		outcomes := map[string]int{}
-		for _, d := range dead {
-			outcomes[d]++
+		for _, d := range page.DeadLetters {
+			outcomes[fmt.Sprint(d.Failure.Outcome, " after ", d.Attempts)]++
 		}
-		if len(dead) != 40 || outcomes["expired after 0"]+outcomes["expired after 1"] == 0 {
+		if err != nil || len(page.DeadLetters) != 40 || outcomes["expired after 0"]+outcomes["expired after 1"] == 0 {
 			t.Errorf("dead letters: got %v, want 40, most of them expired", outcomes)
 		}
 	})

@@ -123,7 +123,7 @@ type Tracer interface {
 	Attempt(r *webhook.Request, ds []outbox.Delivery) (sent event.Trace, end func(webhook.Result))
 }
 
-// DispatcherOptions of NewDispatcher. The fields up to OnNotice are required.
+// DispatcherOptions of NewDispatcher. The fields up to PlainHTTP are required.
 type DispatcherOptions struct {
 	NodeID        string
 	Groups        *outbox.Set
@@ -154,9 +154,6 @@ type DispatcherOptions struct {
 	// PlainHTTP reports whether a profile has an http URL that the Sender would refuse. Its deliveries then wait, and
 	// use no attempts. It must not block, and be at least as new as Subscriptions.
 	PlainHTTP func(account, profileID string) bool
-	// OnNotice receives the notices of dead letters. It must not block. Notices of failing and recovered webhooks
-	// are queued in the outbox.
-	OnNotice func(n report.Notice)
 
 	// Processors are shared by the transforms of all accounts; nil: they take no turns.
 	Processors *expr.Processors
@@ -186,7 +183,7 @@ func (o *DispatcherOptions) validate() error {
 		return errors.New("dispatch: DispatcherOptions.NodeID is required")
 	case o.Groups == nil, o.Attempts == nil, o.Sender == nil, o.Resolver == nil, o.Subscriptions == nil,
 		o.Lease == nil, o.Ownership == nil, o.Figures == nil, o.Tail == nil, o.Catalogue == nil, o.NoticeSample == nil,
-		o.OnWebhookGone == nil, o.OnAbandoned == nil, o.CheckProxy == nil, o.PlainHTTP == nil, o.OnNotice == nil:
+		o.OnWebhookGone == nil, o.OnAbandoned == nil, o.CheckProxy == nil, o.PlainHTTP == nil:
 		return errors.New("dispatch: DispatcherOptions lacks a collaborator")
 	case o.MaxInFlight < 0, o.MaxUnsettled < 0, o.DrainTimeout < 0, o.MaxInFlightBytes < 0, o.MaxIdleBytes < 0:
 		return errors.New("dispatch: DispatcherOptions must not be negative")

@@ -19,7 +19,6 @@ import (
 	"example.com/belfry/dispatch/history"
 	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/outbox"
-	"example.com/belfry/dispatch/report"
 	"example.com/belfry/dispatch/stats"
 	"example.com/belfry/dispatch/tail"
 	"example.com/belfry/dispatch/webhook"
@@ -244,7 +243,7 @@ func optionsOf(groups *outbox.Set, log Attempts, sender Sender, config *fakeConf
 	return DispatcherOptions{
 		NodeID: "n1", Groups: groups, Attempts: log, Sender: sender, Resolver: config, Subscriptions: config, Lease: config, Ownership: config,
 		Catalogue: func() *model.Catalogue { return nil }, OnWebhookGone: func(string, string, uint64, string) {},
-		Figures: stats.New(stats.Options{}), Tail: tail.New(), OnNotice: func(report.Notice) {}, OnAbandoned: func(string, model.Abandoned) {},
+		Figures: stats.New(stats.Options{}), Tail: tail.New(), OnAbandoned: func(string, model.Abandoned) {},
 		NoticeSample: func(_, _, _ string) []byte { return nil }, CheckProxy: func(context.Context) error { return nil }, PlainHTTP: func(_, _ string) bool { return false },
 	}
 }

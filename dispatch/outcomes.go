@@ -53,14 +53,14 @@ func (d *Dispatcher) ended(ds []outbox.Delivery, epoch uint64, s outbox.Settleme
 		}
 		out.ends[i] = report.End{
 			Of: o, Entry: history.Entry{URL: o.Target.URL, Status: s.Status, Reason: why},
-			Why: why, Failure: s.Failure, Attempts: o.Attempt, Replaced: why == orphanRecreated,
+			Why: why, Replaced: why == orphanRecreated,
 		}
 	}
 	return out
 }
 
-// tellEnd counts a finished delivery in the metrics, logs it if it was not delivered, and notifies the account
-// of a dead letter. It is called once the outbox has applied the outcome.
+// tellEnd counts a finished delivery in the metrics, and logs it if it was not delivered. It is called once the
+// outbox has applied the outcome.
 func (d *Dispatcher) tellEnd(end *report.End) {
 	status := end.Entry.Status
 	d.metrics.deliveries.WithLabelValues(string(status)).Inc()
@@ -69,16 +69,6 @@ func (d *Dispatcher) tellEnd(end *report.End) {
 	}
 	if status == event.StatusDead {
 		d.report.Ended(report.DeliveriesDead, []outbox.Delivery{*end.Of}, end.Why)
-		d.tellDead(end)
-	}
-}
-
-// tellDead reports that a delivery became a dead letter, unless its event is being erased. There are no
-// notices about notices: with a dead webhook they would never end.
-func (d *Dispatcher) tellDead(end *report.End) {
-	o := end.Of
-	if o.Event.Channel != event.ChannelOperator && !d.hidden(o) {
-		d.opts.OnNotice(report.Dead(o, end.Attempts, end.Failure))
 	}
 }
 

@@ -147,6 +147,6 @@ func (c *concluding) outcome(d *Dispatcher, one []outbox.Delivery, epoch uint64)
 	seen, failure := d.view(res, o.Attempt+1, ""), failureOf(status, res)
 	return outcomeSet{
 		settlements: settlements(one, epoch, outbox.Settlement{Status: status, Failure: failure}, 1),
-		ends:        []report.End{{Of: o, Entry: history.Entry{Status: status, Attempt: &seen}, Why: res.Error, Failure: failure, Attempts: seen.Attempt}},
+		ends:        []report.End{{Of: o, Entry: history.Entry{Status: status, Attempt: &seen}, Why: res.Error}},
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/outbox"
-	"example.com/belfry/dispatch/report"
 	"example.com/belfry/fsm/model"
 )
 
@@ -40,7 +39,6 @@ func (d *desk) wantOutbox(pending, dead int) {
 // INV publish-repeat-makes-up.
 func TestPublish_kept(t *testing.T) {
 	atDesk(t, func(d *desk) {
-		d.opts.OnNotice = func(n report.Notice) { d.t.Errorf("a notice: %+v", n) }
 		d.subscribe("a", "audit")
 		d.subscribe("s", "shop")
 		d.switchTo("shop", gone)

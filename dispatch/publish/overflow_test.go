@@ -13,7 +13,6 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/outbox"
-	"example.com/belfry/dispatch/report"
 	"example.com/belfry/fsm/model"
 )
 
@@ -141,10 +140,8 @@ func TestPublish_sharedBacklog(t *testing.T) {
 
 // INV publish-destinations-independent.
 func TestPublish_overflow(t *testing.T) {
-	var notices []report.Notice
 	atDesk(t, func(d *desk) {
 		d.opts.Admission.MaxAccountBacklog = 10
-		d.opts.OnNotice = func(n report.Notice) { notices = append(notices, n) }
 		d.subscribeTo("down", "SEEN", "down")
 		d.subscribeTo("fine", "DELIVERY", "fine")
 		d.subscribeTo("down-too", "DELETED", "down")
@@ -182,9 +179,6 @@ func TestPublish_overflow(t *testing.T) {
 		dead := page.DeadLetters[0]
 		if dead.ProfileID != "down" || dead.Failure.Outcome != "overflow" || dead.Attempts != 0 || !strings.Contains(dead.Failure.Error, "the account's limit of 10") {
 			t.Errorf("dead letter %+v", dead)
-		}
-		if len(notices) != 2 || notices[0].Name != event.NoticeDead || notices[0].ProfileID != "down" || notices[0].Fields["outcome"] != "overflow" {
-			t.Errorf("notices %+v, want one for each dead letter", notices)
 		}
 		if n := testutil.ToFloat64(d.p.metrics.overflowed); n != 2 {
 			t.Errorf("%v deliveries counted, want 2", n)

@@ -83,10 +83,8 @@ type Options struct {
 	Unmatched func(e *event.Event)
 	// Censors reports whether the history would erase a new event with that date.
 	Censors func(e *event.Event, acceptedAt time.Time) bool
-	// History and OnNotice report deliveries that are dead letters from the start, as the
-	// Dispatcher reports others.
-	History  report.History
-	OnNotice func(n report.Notice)
+	// History records deliveries that are dead letters from the start, as the Dispatcher records others.
+	History report.History
 	// Figures is told of new events and of those dead letters; repeated events do not count.
 	Figures Figures
 
@@ -112,7 +110,7 @@ func (o *Options) validate() error {
 	case o.NodeID == "":
 		return errors.New("publish: Options.NodeID is required")
 	case o.Index == nil, o.Groups == nil, o.First == nil, o.Profile == nil, o.StopKeeping == nil, o.Staleness == nil, o.Refresh == nil,
-		o.Tail == nil, o.Unmatched == nil, o.Censors == nil, o.History == nil, o.OnNotice == nil, o.Figures == nil:
+		o.Tail == nil, o.Unmatched == nil, o.Censors == nil, o.History == nil, o.Figures == nil:
 		return errors.New("publish: Options lacks a collaborator")
 	}
 	a := &o.Admission

@@ -23,7 +23,6 @@ import (
 	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/partition"
-	"example.com/belfry/dispatch/report"
 	"example.com/belfry/dispatch/stats"
 	"example.com/belfry/dispatch/tail"
 	"example.com/belfry/fsm/model"
@@ -89,7 +88,7 @@ func newDesk(tb testing.TB) *desk {
 		Profile:     func(string, string) (model.Profile, error) { return model.Profile{}, nil },
 		StopKeeping: func(context.Context, string, string) error { return nil },
 		Censors:     func(*event.Event, time.Time) bool { return false },
-		Tail:        tail.New(), History: noHistory{}, Figures: stats.New(stats.Options{}), Unmatched: func(*event.Event) {}, OnNotice: func(report.Notice) {},
+		Tail:        tail.New(), History: noHistory{}, Figures: stats.New(stats.Options{}), Unmatched: func(*event.Event) {},
 	}
 	d.beginAt(model.FeatureLevel)
 	return d

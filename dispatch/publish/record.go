@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/history"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/report"
@@ -43,25 +42,20 @@ func (p *Publisher) recordAccept(group int, t outbox.Transitions) {
 	ends := make([]report.End, len(t.Ends))
 	for i := range ends {
 		o, _ := t.Ends[i].Delivery(p.opts.Groups.Store(group)) // it was in memory
-		ends[i] = report.End{Of: &o, Entry: history.Entry{URL: o.Target.URL, Status: o.Status, Reason: o.Failure.Error}, Failure: o.Failure}
+		ends[i] = report.End{Of: &o, Entry: history.Entry{URL: o.Target.URL, Status: o.Status, Reason: o.Failure.Error}}
 	}
 	p.recorder.RecordEnds(ends, t)
 }
 
-// reportDead reports a delivery that is a dead letter from the start. One that is kept for a disabled
-// profile causes no notice, because the account has had one about the profile.
+// reportDead counts and logs a delivery that is a dead letter from the start. That of a failed filter was counted and
+// logged when the filter ran.
 func (p *Publisher) reportDead(end *report.End) {
-	o := end.Of
-	if end.Failure.Outcome == outbox.OutcomeDisabled {
+	switch o := end.Of; o.Failure.Outcome {
+	case outbox.OutcomeDisabled:
 		p.metrics.kept.Inc()
 		p.report.Ended(report.DeliveriesKept, []outbox.Delivery{*o}, "the profile was disabled automatically")
-		return
-	}
-	if end.Failure.Outcome == outbox.OutcomeOverflow { // a failed filter was counted and logged when it ran
+	case outbox.OutcomeOverflow:
 		p.metrics.overflowed.Inc()
-		p.report.Ended(report.DeliveriesOverflow, []outbox.Delivery{*o}, end.Failure.Error)
-	}
-	if o.Event.Channel != event.ChannelOperator {
-		p.opts.OnNotice(report.Dead(o, 0, end.Failure))
+		p.report.Ended(report.DeliveriesOverflow, []outbox.Delivery{*o}, o.Failure.Error)
 	}
 }

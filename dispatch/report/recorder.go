@@ -41,10 +41,8 @@ type End struct {
 	// Entry has the final status, and the attempt or the reason. The Recorder fills in the delivery's ids and
 	// target.
 	Entry history.Entry
-	// Why is the reason for the node's log. Failure and Attempts describe a dead letter.
-	Why      string
-	Failure  event.Failure
-	Attempts int
+	// Why is the reason for the node's log.
+	Why string
 	// Replaced means that the profile was deleted and a new one has its id. The delivery must not count in the new
 	// profile's statistics.
 	Replaced bool

@@ -119,7 +119,6 @@ type Node struct {
 	started        chan struct{} // closed when the node can deliver, and do the duties of a leader
 	dispatcher     *dispatch.Dispatcher
 	temporaries    *upkeep.TemporaryProfiles
-	notices        *upkeep.Notices
 	platform       *upkeep.Platform
 	stats          *stats.Recorder
 	statsFile      *stats.File
@@ -343,7 +342,6 @@ func (n *Node) openStores(keyFile keyring.File) error {
 	n.plainHTTP = plainhttp.New(webhook.PlainRule{RequireHTTPS: n.cfg.RequireHTTPS, Allow: allow})
 	n.ownership = observe.NewOwnership()
 	n.waker, n.sweeper = &observe.Waker{}, upkeep.NewSweeper()
-	n.notices = upkeep.NewNotices(n.time.Now, n.log, n.reg)
 	destinations, accounts := destination.NewCache(), keyring.NewChanges()
 	destinations.Grow(n.sizes.Sessions) // one for each host that is remembered
 	n.stats = n.newStats()

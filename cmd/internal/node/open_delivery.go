@@ -50,7 +50,7 @@ func (n *Node) openDelivery() (err error) {
 	renewals := destination.NewRenewals(destination.RenewalsOptions{
 		NodeID: n.cfg.NodeID, Partitions: n.ownership.Holders, Config: n.store, Writer: n.writer, Sealer: n.keys.Sealer(), CatchUp: n.members.Linearize, Caller: n.cluster.Caller(),
 	})
-	updater := destination.Updater{Writer: n.writer, Notify: n.notices.Notify, Logger: n.log}
+	updater := destination.Updater{Writer: n.writer, Logger: n.log}
 	seen := job.Checksum(n.cfg.WebhookCA)
 	roots, err := trustedCAs(n.cfg.WebhookCA)
 	if err != nil {
@@ -98,7 +98,7 @@ func (n *Node) openDelivery() (err error) {
 	if n.dispatcher, err = dispatch.NewDispatcher(dispatch.DispatcherOptions{
 		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Groups: n.outboxes, Attempts: n.attempts, Sender: n.sender, Resolver: n.resolver,
 		Subscriptions: n.index, Lease: n.drainer.Guard(keyring.Lease{Next: identity.Lease{Next: n.cluster, Cluster: n.identity}, Keys: n.keys}), Ownership: n.ownership, OnWebhookGone: updater.DisableGone,
-		OnNotice: n.notices.Notify, Figures: n.stats, Tail: n.tail, Tracer: n.tracer, Processors: n.processors, Catalogue: n.store.Catalogue, NoticeSample: n.platform.Sample,
+		Figures: n.stats, Tail: n.tail, Tracer: n.tracer, Processors: n.processors, Catalogue: n.store.Catalogue, NoticeSample: n.platform.Sample,
 		OnAbandoned: updater.DisableAbandoned, CheckProxy: n.sender.CheckProxy, PlainHTTP: n.plainHTTP.Has,
 		MaxInFlight: n.sizes.Slots, MaxInFlightBytes: n.sizes.BodyBytes, MaxIdleBytes: n.sizes.IdleBytes,
 		DrainTimeout: n.cfg.DrainTimeout / inFlightShare,
@@ -114,7 +114,7 @@ func (n *Node) openDelivery() (err error) {
 	n.openQueries(limits)
 	if n.publisher, err = publish.New(publish.Options{
 		NodeID: n.cfg.NodeID, Now: n.cluster.Now, Index: n.index, Groups: n.outboxes, IdempotencyWindow: n.cfg.IdempotencyWindow,
-		Staleness: n.cluster.Staleness, Refresh: refreshOnce(n.cluster), Tail: n.tail, History: n.attempts, Figures: n.stats, OnNotice: n.notices.Notify, First: n.questions.Event, Unmatched: n.keepUnmatched,
+		Staleness: n.cluster.Staleness, Refresh: refreshOnce(n.cluster), Tail: n.tail, History: n.attempts, Figures: n.stats, First: n.questions.Event, Unmatched: n.keepUnmatched,
 		Censors: n.attempts.Censors, Profile: n.resolver.Profile, StopKeeping: n.writer.StopKeeping, Processors: n.processors, Admission: limits, Registerer: n.reg, Logger: n.log,
 	}); err != nil {
 		return err
@@ -122,7 +122,6 @@ func (n *Node) openDelivery() (err error) {
 	n.closers.add("last statistics", func(ctx context.Context) error { n.questions.LeaveFigures(ctx); return nil })
 	n.run("publisher", n.publisher.Run)
 	n.run("last records of the previous process", n.recoverHistory)
-	n.run("notices", func(ctx context.Context) error { return n.notices.Run(ctx, n.publisher) })
 	n.platform.Connect(n.publisher, n.questions.Event)
 	n.closers.add("partitions and leadership", n.handOver)
 	n.run("dispatcher", n.dispatcher.Run)

@@ -22,8 +22,8 @@ import (
 	"example.com/belfry/cmd/internal/node/lifecycle"
 	"example.com/belfry/cmd/internal/node/upkeep"
 	"example.com/belfry/dispatch/capacity"
-	"example.com/belfry/dispatch/intake"
 	"example.com/belfry/dispatch/history/query"
+	"example.com/belfry/dispatch/intake"
 	"example.com/belfry/dispatch/tenant"
 	"example.com/belfry/fsm"
 )

@@ -29,7 +29,6 @@ import (
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/partition"
 	"example.com/belfry/dispatch/publish"
-	"example.com/belfry/dispatch/report"
 	"example.com/belfry/dispatch/stats"
 	"example.com/belfry/dispatch/tail"
 	"example.com/belfry/fsm"
@@ -344,7 +343,7 @@ func (n *simNode) start(c *cluster.Node) {
 			return event.Record{}, model.Errorf(model.CodeNotFound, "there is no such event")
 		},
 		Profile: n.resolver.Profile, StopKeeping: n.writer.StopKeeping, Censors: func(*event.Event, time.Time) bool { return false },
-		Tail: tail.New(), History: noHistory{}, Figures: stats.New(stats.Options{}), Unmatched: func(*event.Event) {}, OnNotice: func(report.Notice) {},
+		Tail: tail.New(), History: noHistory{}, Figures: stats.New(stats.Options{}), Unmatched: func(*event.Event) {},
 	}); err != nil {
 		t.Fatal(err)
 	}
@@ -352,7 +351,7 @@ func (n *simNode) start(c *cluster.Node) {
 		NodeID: n.id, Groups: n.outboxes, Attempts: noHistory{}, Sender: simSender{n}, Resolver: n.resolver, Subscriptions: n.index,
 		Lease: c, Ownership: n.ownership, DrainTimeout: time.Millisecond,
 		OnWebhookGone: n.gone, Catalogue: n.store.Catalogue, Logger: n.s.log.Named(n.id),
-		Figures: stats.New(stats.Options{}), Tail: tail.New(), OnNotice: func(report.Notice) {}, OnAbandoned: func(string, model.Abandoned) {},
+		Figures: stats.New(stats.Options{}), Tail: tail.New(), OnAbandoned: func(string, model.Abandoned) {},
 		NoticeSample: func(_, _, _ string) []byte { return nil }, CheckProxy: func(context.Context) error { return nil }, PlainHTTP: func(_, _ string) bool { return false },
 	}); err != nil {
 		t.Fatal(err)

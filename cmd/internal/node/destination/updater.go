@@ -5,7 +5,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"example.com/belfry/dispatch/report"
 	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
@@ -14,8 +13,6 @@ import (
 // Updater makes the changes to the configuration that follow from responses of destinations.
 type Updater struct {
 	Writer *fsm.Writer
-	// Notify is not called.
-	Notify func(report.Notice)
 	Logger hclog.Logger
 }
 
