@@ -197,21 +197,6 @@ func (st *state) again(k key, before recalled, now int64) recalled {
 	return st.inTable(k, now)
 }
 
-// may reports whether an id may be remembered, without reading the disk.
-func (st *state) may(k key) bool {
-	if _, known := st.receipts.place(k); known {
-		return true
-	}
-	for _, p := range st.parts.list {
-		for _, f := range p.files {
-			if f.May((*[16]byte)(&k)) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
 // remembered is how many event ids are remembered.
 func (st *state) remembered() int {
 	if !st.levelTwo() {

@@ -99,7 +99,7 @@ func TestEventIDs_wholeWindow(t *testing.T) {
 		if got := d.accept(at, given("e3"), 2, 24*hour, "x"); !got.Conflict {
 			t.Errorf("%s: other content is answered %+v", what, got)
 		}
-		if !d.s.Knows("acme", "e3") || d.s.Knows("other", "e3") {
+		if !d.s.knows("acme", "e3") || d.s.knows("other", "e3") {
 			t.Errorf("%s: want the id of acme to be known, and that of another account not", what)
 		}
 	}

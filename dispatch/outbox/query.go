@@ -196,15 +196,6 @@ func (s *Store) Delivery(id string) (Delivery, bool, error) {
 	return ds[0], true, nil
 }
 
-// Knows reports whether an id given by a client may be remembered. Apply
-// decides whether it still is, and with which content.
-func (s *Store) Knows(account, eventID string) bool {
-	k := eventKey(account, eventID)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.st.may(k)
-}
-
 // Remembered returns the digest by which the content of an event is remembered,
 // its first 16 bytes, and how many deliveries the event had; ok is false if the
 // id is not remembered. It may read the disk.

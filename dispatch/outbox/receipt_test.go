@@ -31,7 +31,7 @@ func TestReceipts_placeInUseAgain(t *testing.T) {
 	d.apply(&Settle{At: testEpoch}) // one too many: the next command forgets the first
 	flush()
 	d.accept(testEpoch, given("young"), 1, time.Hour, "d-young") // takes its place
-	if s.Knows("acme", "old") || !s.Knows("acme", "next") || !s.Knows("acme", "young") {
+	if s.knows("acme", "old") || !s.knows("acme", "next") || !s.knows("acme", "young") {
 		t.Fatal("want the ids next and young")
 	}
 	s.mu.Lock()
@@ -135,7 +135,7 @@ func TestStore_findsByGivenID(t *testing.T) {
 	check("dead, and not flushed", "a2")
 	d.settle(testEpoch, Settlement{DeliveryID: "b1", Status: event.StatusDelivered, Attempt: 1})
 	d.apply(&Settle{At: testEpoch}) // the receipt of a makes room
-	if s.Knows("acme", "a") {
+	if s.knows("acme", "a") {
 		t.Fatal("the receipt is still there")
 	}
 	check("dead, and not flushed, without a receipt", "a2")

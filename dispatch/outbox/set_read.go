@@ -8,16 +8,6 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// Knows is Store.Knows over all groups.
-func (set *Set) Knows(account, eventID string) bool {
-	for _, s := range set.Of(account) {
-		if s.Knows(account, eventID) {
-			return true
-		}
-	}
-	return false
-}
-
 // RememberedBefore is Store.Remembered over the groups that an account has left for home,
 // a result of Home. Their ids are final, so the local replicas suffice. It goes by now,
 // because the log time of such a group may stand still.

@@ -83,7 +83,6 @@ type Options struct {
 	Logger     hclog.Logger          // nil: none
 	Registerer prometheus.Registerer // nil: none
 	Witness    Witness               // nil: none
-	OnTally    func(c *Tally)        // is called with every applied Tally, and must not block; nil: none
 	Hooks      Hooks
 }
 

@@ -145,14 +145,13 @@ func checkWindow(t *testing.T, d *driver) {
 	check("above the count", d.accept(at, given("x"), 2, time.Hour, "n9"), first)
 }
 
-// TestStore_epochs checks INV outbox-epoch-monotonic and outbox-owner-settles.
-// Knows is a hint that may only err towards yes.
-func TestStore_Knows(t *testing.T) {
+// Only ids that clients give are remembered, and for their account.
+func TestStore_Remembered(t *testing.T) {
 	t.Parallel()
 	s := openTest(t, Options{})
 	d := drive(t, s)
 	at := testEpoch
-	if s.Knows("acme", "e") {
+	if s.knows("acme", "e") {
 		t.Error("an id of nobody is known")
 	}
 	d.accept(at, given("e"), 1, time.Minute, "d1")
@@ -160,15 +159,21 @@ func TestStore_Knows(t *testing.T) {
 	made.GivenID = false
 	d.accept(at, made, 1, time.Minute, "d2")
 	for id, want := range map[string]bool{"e": true, "f": false, "g": false} {
-		if got := s.Knows("acme", id); got != want {
-			t.Errorf("Knows(%s) = %v, want %v", id, got, want)
+		if got := s.knows("acme", id); got != want {
+			t.Errorf("knows(%s) = %v, want %v", id, got, want)
 		}
 	}
-	if s.Knows("bolt", "e") {
+	if s.knows("bolt", "e") {
 		t.Error("the id of another account is known")
 	}
 }
 
+func (s *Store) knows(account, eventID string) bool {
+	_, _, ok := s.Remembered(account, eventID)
+	return ok
+}
+
+// TestStore_epochs checks INV outbox-epoch-monotonic and outbox-owner-settles.
 func TestStore_epochs(t *testing.T) {
 	t.Parallel()
 	d := drive(t, openTest(t, Options{}))

@@ -72,7 +72,7 @@ func (t Target) Matched() []string { return append(slices.Clip(t.SubscriptionIDs
 type Result struct {
 	Status     event.Acceptance
 	Deliveries int
-	// At is the instant of an event that was accepted with targets, from feature level 3 on.
+	// At is the instant of an accepted event: from feature level 3 on, and from level 6 on also without targets.
 	At       time.Time
 	Conflict bool // the id is known with other content; the event was not accepted
 	// Refused: another event of the same request is in conflict, so this one

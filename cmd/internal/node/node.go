@@ -369,7 +369,7 @@ func (n *Node) openStores(keyFile keyring.File) error {
 	n.repair = repair.New(int(n.cfg.MemoryBudget / 2))
 	first, err := outbox.Open(outbox.Options{
 		Path: filepath.Join(n.cfg.DataDir, "outbox.db"), Hooks: n.machine.outbox, MemoryBytes: int(n.cfg.MemoryBudget), IdempotencyWindow: n.cfg.IdempotencyWindow,
-		Witness: n.repair, OnTally: n.repair.Tallied, Now: n.time.Now, Logger: n.log, Registerer: n.reg,
+		Witness: n.repair, Now: n.time.Now, Logger: n.log, Registerer: n.reg,
 	})
 	if err != nil {
 		return err

@@ -40,7 +40,10 @@ func TestCluster_search(t *testing.T) {
 	c.Eventually("it is delivered", func() bool { return says("/events/1/events/sent", "DELIVERED") })
 
 	for _, tn := range c.Nodes {
-		c.Eventually("the node has the backlog", func() bool { return tn.Outboxes().Knows("default", "waits") })
+		c.Eventually("the node has the backlog", func() bool {
+			_, _, known := tn.Outboxes().Store(0).Remembered("default", "waits")
+			return known
+		})
 		c.WantListed(tn, "channel=SMS", "lonely", "sent", "tried", "waits")
 		c.WantListed(tn, "search=0155+5010+0001", "lonely", "sent", "tried", "waits")
 		c.WantListed(tn, "search=M-SENT", "sent")

@@ -5,7 +5,6 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/history"
-	"example.com/belfry/dispatch/outbox"
 )
 
 // Unmatched is the log of events without deliveries. It is history.Unmatched.
@@ -52,6 +51,3 @@ func (b *Buffer) SaveUnmatched() {
 		_ = log.Sync() // its own next sync reports the error
 	}
 }
-
-// Tallied is outbox.Options.OnTally, which the outbox does not call.
-func (*Buffer) Tallied(*outbox.Tally) {}

@@ -113,12 +113,6 @@ func readIndex(f *os.File, number uint64) (*index, error) {
 // Len is how many records the file has.
 func (f *File) Len() int { return int(f.index.keys) }
 
-// May reports whether the file may have the key, without a look at the disk.
-func (f *File) May(key *[16]byte) bool {
-	_, ok := f.index.find(key, 0)
-	return ok
-}
-
 // Find gives the record of a key that ends after now, if the file has one. It
 // reads RecordBytes from the disk for each record that the index takes for it.
 func (f *File) Find(key *[16]byte, now int64) (r Record, ok bool, err error) {

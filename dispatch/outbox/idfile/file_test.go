@@ -57,7 +57,7 @@ func TestFile_Find(t *testing.T) {
 			for _, f := range []*File{made, opened} {
 				for i := range rs {
 					got, ok, err := f.Find(&rs[i].Key, rs[i].End-1)
-					if err != nil || !ok || got != rs[i] || !f.May(&rs[i].Key) {
+					if err != nil || !ok || got != rs[i] || !f.may(&rs[i].Key) {
 						t.Fatalf("record %d: %+v, %v, %v; want %+v", i, got, ok, err, rs[i])
 					}
 					if _, ok, _ = f.Find(&rs[i].Key, rs[i].End); ok {
@@ -67,7 +67,7 @@ func TestFile_Find(t *testing.T) {
 				may := 0
 				others := random(99, 100_000)
 				for i := range others {
-					if f.May(&others[i].Key) {
+					if f.may(&others[i].Key) {
 						may++
 					}
 					if _, ok, err := f.Find(&others[i].Key, 0); ok || err != nil {
@@ -282,4 +282,10 @@ func BenchmarkFind(b *testing.B) {
 	for _, f := range files {
 		_ = f.Release()
 	}
+}
+
+// may reports whether the index takes a record for the key, so that Find reads the disk.
+func (f *File) may(key *[16]byte) bool {
+	_, ok := f.index.find(key, 0)
+	return ok
 }
