@@ -57,7 +57,6 @@ type deadLetters struct {
 	due           int64     // due time of the last replayed request
 	set           Retention // by Retain; zero: the defaults
 	forgot        [forgetReasons]uint64
-	cutAt         int64
 }
 
 // retention returns the limits in force.

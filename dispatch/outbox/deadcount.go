@@ -4,24 +4,7 @@ import (
 	"cmp"
 	"math"
 	"sort"
-	"time"
 )
-
-// DeadByDestination counts an account's dead letters for each destination.
-func (set *Set) DeadByDestination(account string) map[string]int {
-	return counts(set.DeadLoads(account))
-}
-
-// DeadByAccount counts the dead letters of every account that has any.
-func (set *Set) DeadByAccount() map[string]int { return counts(set.deadOfAccounts()) }
-
-func counts(held map[string]Load) map[string]int {
-	n := make(map[string]int, len(held))
-	for name, l := range held {
-		n[name] = int(l.Count)
-	}
-	return n
-}
 
 // DeadOfNamesakes counts the dead letters of deleted profiles that had the same id as the profile created at
 // createdIndex. They are older than the current profile's dead letters, so a binary search finds the last one.
@@ -52,6 +35,3 @@ func (set *Set) DeadOfNamesakes(account, profileID string, createdIndex uint64) 
 	}
 	return n, err
 }
-
-// DeadCut is gone.
-func (set *Set) DeadCut(string, time.Time) bool { return false }

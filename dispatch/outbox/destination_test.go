@@ -74,7 +74,7 @@ func TestOldData_ownURLsAreGathered(t *testing.T) {
 		if err != nil || !slices.Equal(got, urls[4:]) || countLanes(d.s) != 1 {
 			t.Errorf("%s: got %v, %v in %d lanes; want %v in one", when, got, err, countLanes(d.s), urls[4:])
 		}
-		if dead := Single(d.s, nil).DeadByDestination("acme"); len(dead) != 1 || dead[origin] != 1 {
+		if dead := Single(d.s, nil).DeadByDestination("acme"); len(dead) != 1 || dead[origin].Count != 1 {
 			t.Errorf("%s: dead letters by destination: %v", when, dead)
 		}
 		if _, _, known := d.s.Remembered("acme", "d0"); !known {

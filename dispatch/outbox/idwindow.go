@@ -29,20 +29,6 @@ func (s *Store) IDWindow(now time.Time) Window {
 	return w
 }
 
-// DeadWindow returns how long dead letters are kept for every account; one
-// above its share may lose some earlier. It does not know about removals before
-// this process started.
-func (s *Store) DeadWindow(now time.Time) Window {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	age := s.st.retention().Age
-	w := Window{Promised: age, Now: age}
-	if at := s.st.dead.cutAt; at > 0 && at > s.st.lastAt-int64(age) {
-		w.Now = max(0, min(w.Now, now.Sub(fromNano(at))))
-	}
-	return w
-}
-
 // runIDs moves event ids to files until ctx ends. A damaged file is an error.
 func (s *Store) runIDs(ctx context.Context) error {
 	if err := s.verifyFiles(ctx); err != nil {

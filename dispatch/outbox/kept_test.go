@@ -144,7 +144,7 @@ func TestKept_isMadeOnce(t *testing.T) {
 					t.Fatalf("seed %d, step %d: %d are missed, want %d", seed, step, got, want)
 				}
 				set, want := Single(a.s, nil), len(b.deadIDs("acme"))
-				if to, of := set.DeadByDestination("acme"), set.DeadByAccount(); to[Target{ProfileID: "p"}.Destination()] != want || len(to) != min(want, 1) || of["acme"] != want {
+				if to, of := set.DeadByDestination("acme"), set.DeadByAccount(); to[Target{ProfileID: "p"}.Destination()].Count != int64(want) || len(to) != min(want, 1) || of["acme"].Count != int64(want) {
 					t.Fatalf("seed %d, step %d: the dead letters are counted as %v and %v, want %d", seed, step, to, of, want)
 				}
 			}

@@ -42,7 +42,7 @@ func newMetrics(reg prometheus.Registerer, s *shared, now func() time.Time) *met
 		gauge("receipts", "Event ids remembered for idempotency.", func(t Stats) float64 { return float64(t.Receipts) }),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "belfry_outbox_event_id_window_seconds", Help: "How long a repeated event id is currently recognised; shorter than configured while there are too many.",
-		}, func() float64 { return s.shortest((*Store).IDWindow, now()).Now.Seconds() }),
+		}, func() float64 { return s.IDWindow(now()).Now.Seconds() }),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "belfry_outbox_oldest_pending_seconds", Help: "How long the oldest pending delivery has been waiting, since it was accepted or replayed; 0 if none is pending.",
 		}, func() float64 {

@@ -71,8 +71,8 @@ func (set *Set) DeadRoom(account string, limit Load) (r DeadRoom) {
 	return r
 }
 
-// DeadLoads returns an account's dead letters for each destination. It reads nothing from disk.
-func (set *Set) DeadLoads(account string) map[string]Load {
+// DeadByDestination returns an account's dead letters for each destination. It reads nothing from disk.
+func (set *Set) DeadByDestination(account string) map[string]Load {
 	held := map[string]Load{}
 	for _, s := range set.Of(account) {
 		s.mu.Lock()
@@ -86,8 +86,8 @@ func (set *Set) DeadLoads(account string) map[string]Load {
 	return held
 }
 
-// deadOfAccounts returns the dead letters of every account that has any.
-func (set *Set) deadOfAccounts() map[string]Load {
+// DeadByAccount returns the dead letters of every account that has any.
+func (set *Set) DeadByAccount() map[string]Load {
 	held := map[string]Load{}
 	for _, s := range set.Stores() {
 		s.mu.Lock()
@@ -123,11 +123,11 @@ func (set *Set) DeadFillers(limit Load) (fillers []Filler) {
 	if !set.DeadLoad().Reaches(limit.Over(2)) {
 		return nil
 	}
-	held := set.deadOfAccounts()
+	held := set.DeadByAccount()
 	equal := limit.Over(2 * int64(max(1, len(held))))
 	maps.DeleteFunc(held, func(_ string, l Load) bool { return !l.Reaches(equal) })
 	for _, account := range Largest(held, limit)[:min(len(held), MaxFillers)] {
-		each := set.DeadLoads(account)
+		each := set.DeadByDestination(account)
 		if names := Largest(each, limit); len(names) > 0 {
 			fillers = append(fillers, Filler{account, names[0], each[names[0]]})
 		}

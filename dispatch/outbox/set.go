@@ -29,11 +29,12 @@ func (sh *shared) list() []*Store { return *sh.stores.Load() }
 // partOf is one store's part of a limit on the memory of the node.
 func (sh *shared) partOf(limit int) int { return max(1, limit/len(sh.list())) }
 
-func (sh *shared) shortest(of func(*Store, time.Time) Window, now time.Time) Window {
+// IDWindow is the shortest Store.IDWindow of all groups.
+func (sh *shared) IDWindow(now time.Time) Window {
 	stores := sh.list()
-	w := of(stores[0], now)
+	w := stores[0].IDWindow(now)
 	for _, s := range stores[1:] {
-		if x := of(s, now); x.Short() {
+		if x := s.IDWindow(now); x.Short() {
 			w.Now = min(w.Now, x.Now)
 		}
 	}

@@ -132,9 +132,3 @@ func (set *Set) DeadLetters(account string, f event.DeadFilter, before time.Time
 	}
 	return event.DeadPage{DeadLetters: slices.DeleteFunc(found, func(d event.DeadLetter) bool { return d.DeadAt.Before(next) }), Next: next}, nil
 }
-
-// IDWindow is the shortest Store.IDWindow of all groups.
-func (set *Set) IDWindow(now time.Time) Window { return set.shortest((*Store).IDWindow, now) }
-
-// DeadWindow is the shortest Store.DeadWindow of all groups.
-func (set *Set) DeadWindow(now time.Time) Window { return set.shortest((*Store).DeadWindow, now) }

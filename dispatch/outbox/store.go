@@ -447,7 +447,7 @@ func (s *Store) swap(next string) error {
 // adopt replaces the state by one that was loaded from the file. The caller holds flushMu and mu.
 func (s *Store) adopt(st *state) {
 	s.files = st.idFiles()
-	st.watched, st.dead.forgot, st.dead.cutAt = s.st.watched, s.st.dead.forgot, s.st.dead.cutAt
+	st.watched, st.dead.forgot = s.st.watched, s.st.dead.forgot
 	st.doubts.before = s.st.doubts.before
 	for p, on := range st.watched {
 		if on {

@@ -48,7 +48,7 @@ func (p *Publisher) refuseDead(account string) *model.Error {
 		return nil
 	}
 	hoards := room.Own.Count >= limit.Count+2*int64(p.admission.MaxAccountBacklog)
-	held, counted, largest := p.opts.Groups.DeadLoads(account), outbox.Load{}, ""
+	held, counted, largest := p.opts.Groups.DeadByDestination(account), outbox.Load{}, ""
 	for _, to := range outbox.Largest(held, room.Share) {
 		if id := outbox.ProfileOf(to); id != "" && !hoards {
 			if profile, err := p.opts.Profile(account, id); err != nil || profile.Disabled {

@@ -98,8 +98,8 @@ func (s *Service) platformStats(ctx context.Context, window time.Duration) event
 		st.Total.Backlog += l.Pending
 	}
 	for account, n := range s.o.Outbox.DeadByAccount() {
-		totalOf(account).DeadLetters = n
-		st.Total.DeadLetters += n
+		totalOf(account).DeadLetters = int(n.Count)
+		st.Total.DeadLetters += int(n.Count)
 	}
 	return st
 }
@@ -130,7 +130,7 @@ func (s *Service) serveSeries(_ context.Context, q seriesQuery) (seriesAnswer, e
 }
 
 // addHeld adds the numbers of pending deliveries, and of dead letters by destination, to the statistics st.
-func addHeld(st *event.Stats, lanes []outbox.LaneBacklog, dead map[string]int) {
+func addHeld(st *event.Stats, lanes []outbox.LaneBacklog, dead map[string]outbox.Load) {
 	places := make(map[string]int, len(st.Profiles))
 	for i := range st.Profiles {
 		places[st.Profiles[i].ProfileID] = i
@@ -144,8 +144,8 @@ func addHeld(st *event.Stats, lanes []outbox.LaneBacklog, dead map[string]int) {
 		return &st.Profiles[places[id]]
 	}
 	for to, n := range dead {
-		rowOf(to).DeadLetters += n
-		st.Total.DeadLetters += n
+		rowOf(to).DeadLetters += int(n.Count)
+		st.Total.DeadLetters += int(n.Count)
 	}
 	for _, l := range lanes {
 		for _, p := range []*event.ProfileStats{rowOf(l.Destination), &st.Total} {

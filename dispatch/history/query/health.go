@@ -128,7 +128,7 @@ type suspect struct {
 // deadLetterCache reads the numbers of dead letters once for each account.
 type deadLetterCache struct {
 	s    *Service
-	held map[string]map[string]int // by account and destination
+	held map[string]map[string]outbox.Load // by account and destination
 }
 
 // hasUnrecovered reports false only if the recent dead letters of a webhook are known to be recovered or discarded.
@@ -139,7 +139,7 @@ func (c deadLetterCache) hasUnrecovered(w stats.Webhook) bool {
 	if c.held[w.Account] == nil {
 		c.held[w.Account] = c.s.o.Outbox.DeadByDestination(w.Account)
 	}
-	p := event.ProfileStats{ProfileID: w.ProfileID, DeadLetters: c.held[w.Account][profileLane(w.Account, w.ProfileID).Destination]}
+	p := event.ProfileStats{ProfileID: w.ProfileID, DeadLetters: int(c.held[w.Account][profileLane(w.Account, w.ProfileID).Destination].Count)}
 	err := c.s.subtractNamesakes(w.Account, &p)
 	return err != nil || p.DeadLetters > 0
 }
@@ -147,7 +147,7 @@ func (c deadLetterCache) hasUnrecovered(w stats.Webhook) bool {
 // suspects returns them worst first.
 func (s *Service) suspects(account string) []*suspect {
 	latest, found := s.o.Stats.Latest(account), map[stats.Webhook]*suspect{}
-	dead := deadLetterCache{s, map[string]map[string]int{}}
+	dead := deadLetterCache{s, map[string]map[string]outbox.Load{}}
 	for k, l := range latest {
 		if l.Dead > 0 && dead.hasUnrecovered(k) {
 			found[k] = &suspect{Webhook: k, latest: l, lost: true}

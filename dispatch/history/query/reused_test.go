@@ -210,7 +210,7 @@ func TestService_recreatedProfile(t *testing.T) {
 		if err != nil || len(page.DeadLetters) != tc.dead {
 			t.Errorf("created at %d: %d dead letters, want %d: %v", tc.created, len(page.DeadLetters), tc.dead, err)
 		}
-		if lost := (deadLetterCache{l.Service, map[string]map[string]int{}}).hasUnrecovered(stats.Webhook{Account: "a", ProfileID: "p"}); lost != (tc.dead > 0) {
+		if lost := (deadLetterCache{l.Service, map[string]map[string]outbox.Load{}}).hasUnrecovered(stats.Webhook{Account: "a", ProfileID: "p"}); lost != (tc.dead > 0) {
 			t.Errorf("created at %d: health finds dead letters: %t", tc.created, lost)
 		}
 		figures := event.ProfileStats{ProfileID: "p", DeadLetters: 3}

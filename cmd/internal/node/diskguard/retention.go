@@ -15,7 +15,7 @@ import (
 // retentionInterval is how often the node checks whether data is kept as long as configured.
 const retentionInterval = 10 * time.Second
 
-// Data with a retention time, which is shorter when there is no room for all of it.
+// Data with a retention time. That of event ids and attempts is shorter when there is no room for all of them.
 const (
 	keptEventIDs    = "eventIds"
 	keptDeadLetters = "deadLetters"
@@ -24,9 +24,8 @@ const (
 
 // retentionWarnings are the warnings, with what to do.
 var retentionWarnings = map[string]string{
-	keptEventIDs:    "duplicate event IDs are detected for less than --idempotency-window, because their storage limit is reached: raise --event-id-bytes on every node",
-	keptDeadLetters: "the accounts with the most dead letters keep them for less than --dead-letter-age, because the storage limit is reached: raise --max-dead-letters or --dead-letter-bytes on every node",
-	keptAttempts:    "attempts are kept for less than --attempt-log-age, because the storage limit is reached: raise --attempt-log-bytes",
+	keptEventIDs: "duplicate event IDs are detected for less than --idempotency-window, because their storage limit is reached: raise --event-id-bytes on every node",
+	keptAttempts: "attempts are kept for less than --attempt-log-age, because the storage limit is reached: raise --attempt-log-bytes",
 }
 
 // Retention reports when data is kept for a shorter time than configured.
@@ -40,11 +39,11 @@ type Retention struct {
 // Health returns the configured and the actual retention times.
 func (r Retention) Health() []client.KeptHealth {
 	now := r.Now()
-	ids, dead := r.Outboxes.IDWindow(now), r.Outboxes.DeadWindow(now)
+	ids, dead := r.Outboxes.IDWindow(now), r.Outboxes.Store(0).Retention().Age
 	promised, attempts := r.Attempts.Window()
 	return []client.KeptHealth{
 		{What: keptEventIDs, PromisedSeconds: ids.Promised.Seconds(), Seconds: ids.Now.Seconds()},
-		{What: keptDeadLetters, PromisedSeconds: dead.Promised.Seconds(), Seconds: dead.Now.Seconds()},
+		{What: keptDeadLetters, PromisedSeconds: dead.Seconds(), Seconds: dead.Seconds()},
 		{What: keptAttempts, PromisedSeconds: promised.Seconds(), Seconds: attempts.Seconds()},
 	}
 }
