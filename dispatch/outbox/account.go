@@ -86,7 +86,7 @@ func (st *state) dropLane(l *lane) {
 func (st *state) count(r *row, n int) {
 	st.pending += n
 	a := st.account(r.lane.key.Account)
-	st.spread.move(a.pending, a.pending+n)
+	st.spread.Move(a.pending, a.pending+n)
 	a.pending += n
 }
 

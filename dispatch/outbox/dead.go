@@ -3,6 +3,7 @@ package outbox
 import (
 	"time"
 
+	"example.com/belfry/dispatch/internal/flow"
 	"example.com/belfry/fsm/model"
 )
 
@@ -51,7 +52,7 @@ var forgetNames = [forgetReasons]string{"age", "bytes", "count"}
 // deadLetters are the totals over all accounts; each account has its own list.
 type deadLetters struct {
 	load          Load
-	counts, sizes spread // of the accounts' loads
+	counts, sizes flow.Spread // of the accounts' loads
 	ranks         [rankings]ranking
 	last          int64     // the latest DeadAt so far
 	due           int64     // due time of the last replayed request

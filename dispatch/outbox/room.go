@@ -5,6 +5,8 @@ import (
 	"maps"
 	"math"
 	"slices"
+
+	"example.com/belfry/dispatch/internal/flow"
 )
 
 // Load is an amount of dead letters, or a limit on it.
@@ -31,8 +33,8 @@ func (l Load) Part(limit Load) float64 {
 func (st *state) countDead(a *accountState, l *deadLane, n Load) {
 	was, d := a.load, &st.dead
 	a.load, d.load, l.bytes = was.Plus(n), d.load.Plus(n), l.bytes+n.Bytes
-	d.counts.move(int(was.Count), int(a.load.Count))
-	d.sizes.move(int(was.Bytes), int(a.load.Bytes))
+	d.counts.Move(int(was.Count), int(a.load.Count))
+	d.sizes.Move(int(was.Bytes), int(a.load.Bytes))
 }
 
 // DeadLoad returns the dead letters of all accounts. It takes no lock.
@@ -52,22 +54,22 @@ type DeadRoom struct {
 
 // DeadRoom returns the room of an account under a limit on the dead letters of all.
 func (set *Set) DeadRoom(account string, limit Load) (r DeadRoom) {
-	var counts, sizes spread
+	var counts, sizes flow.Spread
 	for _, s := range set.list() {
 		s.mu.Lock()
-		counts.add(&s.st.dead.counts)
-		sizes.add(&s.st.dead.sizes)
+		counts.Add(&s.st.dead.counts)
+		sizes.Add(&s.st.dead.sizes)
 		r.All = r.All.Plus(s.st.dead.load)
 		if a := s.st.accounts[account]; a != nil {
 			r.Own = r.Own.Plus(a.load)
-			counts.move(int(a.load.Count), 0)
-			sizes.move(int(a.load.Bytes), 0)
+			counts.Move(int(a.load.Count), 0)
+			sizes.Move(int(a.load.Bytes), 0)
 		}
 		s.mu.Unlock()
 	}
-	counts.move(0, math.MaxInt) // as if the account needed everything
-	sizes.move(0, math.MaxInt)
-	r.Share = Load{int64(max(1, counts.share(int(limit.Count)))), int64(max(1, sizes.share(int(limit.Bytes))))}
+	counts.Move(0, math.MaxInt) // as if the account needed everything
+	sizes.Move(0, math.MaxInt)
+	r.Share = Load{int64(max(1, counts.Share(int(limit.Count)))), int64(max(1, sizes.Share(int(limit.Bytes))))}
 	return r
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/flow"
 	"example.com/belfry/fsm/model"
 )
 
@@ -58,13 +59,13 @@ func (set *Set) Backlog(account string) (own, all int) {
 // equal part, and more where others need less than theirs. An account counts once for each group in which
 // it has pending deliveries.
 func (set *Set) Share(total int) int {
-	var all spread
+	var all flow.Spread
 	for _, s := range set.list() {
 		s.mu.Lock()
-		all.add(&s.st.spread)
+		all.Add(&s.st.spread)
 		s.mu.Unlock()
 	}
-	return all.share(total)
+	return all.Share(total)
 }
 
 // Crowded reports whether all accounts together have reached a limit on pending deliveries, and an account its share of

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/flow"
 	"example.com/belfry/dispatch/internal/outage"
 	"example.com/belfry/fsm/model"
 )
@@ -175,7 +176,7 @@ type state struct {
 	outages *outage.Tracker
 
 	pending  int
-	spread   spread
+	spread   flow.Spread
 	hotBytes int
 
 	// What the next flush looks at.

@@ -1,4 +1,4 @@
-package outbox
+package flow
 
 import (
 	"math/rand/v2"
@@ -23,25 +23,25 @@ func TestSpread_share(t *testing.T) {
 		{"less than all have", []int{1000, 1, 1, 1, 1}, 504, 500},
 		{"more accounts than there is", []int{1, 1, 1, 1}, 3, 0},
 	} {
-		var s spread
+		var s Spread
 		for _, n := range tc.pending {
-			s.move(0, n)
+			s.Move(0, n)
 		}
-		if got := s.share(tc.total); got != tc.want {
+		if got := s.Share(tc.total); got != tc.want {
 			t.Errorf("%s: %d, want %d", tc.name, got, tc.want)
 		}
 	}
 
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 1000 {
-		var s spread
+		var s Spread
 		pending := make([]int, 1+r.IntN(30))
 		sum := 0
 		for i := range pending {
 			before := r.IntN(1 << r.IntN(20))
 			pending[i] = 1 + r.IntN(1<<r.IntN(20))
-			s.move(0, before)
-			s.move(before, pending[i])
+			s.Move(0, before)
+			s.Move(before, pending[i])
 			sum += pending[i]
 		}
 		total := 1 + r.IntN(sum)
@@ -51,7 +51,7 @@ func TestSpread_share(t *testing.T) {
 			}
 			return all
 		}
-		got := s.share(total)
+		got := s.Share(total)
 		if got < total/len(pending) || level(got) > total || level(2*got+2) < total {
 			t.Fatalf("of %d among %v: %d", total, pending, got)
 		}
