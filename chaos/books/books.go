@@ -88,7 +88,7 @@ type Checker struct {
 	o         Options
 	world     *world
 	customers []*customer
-	actors    map[string]actor // all customers, editors and watchers, by name
+	actors    map[string]actor // by name
 	platform  *tenant          // nil without editors
 	mux       *http.ServeMux
 }
@@ -108,24 +108,29 @@ func New(o Options) *Checker {
 		c.customers, c.actors[cu.name] = append(c.customers, cu), cu
 		c.mux.Handle("POST /"+cu.name+"/{profile}", cu.webhooks)
 	}
-	if o.Editors > 0 && !o.Limited {
-		c.addEditors()
+	if o.Editors > 0 || o.Limited {
+		c.addTenants()
 	}
 	return c
 }
 
-func (c *Checker) addEditors() {
+// addTenants adds the actors whose webhooks are in the inbox.
+func (c *Checker) addTenants() {
 	webhooks, stream := newInbox(c.o.Log), uint64(3*customers) // the streams before it are the customers'
 	c.mux.Handle("POST "+inboxPath+"{path...}", webhooks)
 	next := func() *tenant {
 		stream++
 		return &tenant{client: client{o: &c.o, rng: rand.New(rand.NewPCG(c.o.Seed, stream))}, world: c.world, inbox: webhooks} //nolint:gosec // must be repeatable
 	}
-	c.platform = next()
-	for i := range c.o.Editors {
-		e, w := &editor{tenant: *next(), name: fmt.Sprintf("edits-%c", 'a'+i)}, &watcher{tenant: *next(), account: fmt.Sprintf("watches-%c", 'a'+i)}
-		c.actors[e.name], c.actors[w.account] = e, w
+	if !c.o.Limited {
+		c.platform = next()
+		for i := range c.o.Editors {
+			e, w := &editor{tenant: *next(), name: fmt.Sprintf("edits-%c", 'a'+i)}, &watcher{tenant: *next(), account: fmt.Sprintf("watches-%c", 'a'+i)}
+			c.actors[e.name], c.actors[w.account] = e, w
+		}
 	}
+	f := &forwarder{tenant: *next(), account: "forwards"}
+	c.actors[f.account] = f
 }
 
 // ServeHTTP is the webhooks.

@@ -115,7 +115,7 @@ func (c *customer) drain(ctx context.Context) error {
 // finishWork removes what holds deliveries back. That is done every time, because a 410 or a pause
 // with an unknown outcome can take effect late.
 func (c *customer) finishWork(ctx context.Context) (w work, err error) {
-	for _, step := range []func(context.Context) error{c.enable, func(ctx context.Context) error { return c.setPaused(ctx, false) }, c.poll} {
+	for _, step := range []func(context.Context) error{c.enable, func(ctx context.Context) error { return c.setPaused(ctx, false) }, c.poll, c.hurryOwnURLs} {
 		if err := step(ctx); err != nil {
 			return w, err
 		}
@@ -132,6 +132,19 @@ func (c *customer) finishWork(ctx context.Context) (w work, err error) {
 	w.deliveries = a.backlog
 	w.erasures, err = runningErasures(ctx, &c.client)
 	return w, err
+}
+
+// hurryOwnURLs asks for their retries, which by the default policy take minutes.
+func (c *customer) hurryOwnURLs(ctx context.Context) error {
+	l, _, err := c.list(ctx, "", eventsPath, "&channel=SMS&status="+retrying)
+	for _, r := range l.Events {
+		for _, d := range r.Deliveries {
+			if err == nil && d.ProfileID == ownURL && d.Status == retrying {
+				err = c.resendOne(ctx, resendee{d, r.EventID})
+			}
+		}
+	}
+	return err
 }
 
 // readWork reads the jobs, and then the backlog.

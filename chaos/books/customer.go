@@ -155,7 +155,7 @@ func (c *customer) subscribe(ctx context.Context, name string) error {
 func (c *customer) postNew(ctx context.Context) error {
 	var apps []string
 	for range 1 + c.rng.IntN(3) {
-		apps = append(apps, pick(c.rng, plain, plain, flaky, flaky, gone, gone, paused, pull, doomed, nobody, everybody))
+		apps = append(apps, pick(c.rng, plain, plain, flaky, flaky, gone, gone, paused, pull, doomed, nobody, everybody, direct, direct))
 	}
 	return c.postFor(ctx, apps...)
 }
@@ -167,6 +167,9 @@ func (c *customer) postFor(ctx context.Context, apps ...string) error {
 		c.posted++
 		e := newEvent(fmt.Sprintf("%s-%d", c.name, c.posted), app, c.rng.IntN(people))
 		e.Resource = pick(c.rng, "", "", vip)
+		if app == direct {
+			e.ApplicationID, e.Webhook = everybody, object{"url": c.o.Webhooks + "/" + c.name + "/" + ownPath + "?id=" + e.EventID}
+		}
 		events = append(events, e)
 	}
 	receipts, err := c.post(ctx, events)
@@ -332,8 +335,11 @@ func (c *customer) resend(ctx context.Context) error {
 	if len(c.seen) == 0 {
 		return nil
 	}
-	d := recent(c.rng, c.seen)
-	a := c.try(ctx, post("/events/1/deliveries/"+url.PathEscape(d.DeliveryID)+"/resend?eventId="+d.eventID, nil))
+	return c.resendOne(ctx, recent(c.rng, c.seen))
+}
+
+func (c *customer) resendOne(ctx context.Context, d resendee) error {
+	a := c.try(ctx, resendOf(d.DeliveryID, d.eventID))
 	var got struct{ PreviousStatus string }
 	if a.ok() {
 		if err := a.into(&got); err != nil {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"net/url"
 	"slices"
 	"time"
 
@@ -147,7 +146,7 @@ func (s *shop) resend(ctx context.Context) error {
 		want = http.StatusAccepted
 		s.queue(d)
 	}
-	a, _ := s.write(ctx, post("/events/1/deliveries/"+url.PathEscape(d.id)+"/resend?eventId="+d.of.id, nil))
+	a, _ := s.write(ctx, resendOf(d.id, d.of.id))
 	if a.status != want && s.disturbed(began) {
 		return errAstray
 	}

@@ -14,7 +14,7 @@ import (
 // inboxPath is before the path of each webhook of the inbox.
 const inboxPath = "/inbox/"
 
-// inbox is the webhooks of editors, of the watcher and of the platform. It records, and judges nothing.
+// inbox is the webhooks of all but the four customers. It records, and judges nothing.
 type inbox struct {
 	log func(line string) // may be nil
 
@@ -71,6 +71,9 @@ func (h *inbox) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	path := r.PathValue("path")
+	if id := r.URL.Query().Get("id"); id != "" { // each is a webhook of its own
+		path += "?id=" + id
+	}
 	refusal := h.refusals[path]
 	if h.log != nil {
 		h.log(fmt.Sprintf("webhook %s %s %s: refuses with %d", path, r.Header.Get("Belfry-Event"), text, refusal))

@@ -72,11 +72,12 @@ type arrival struct {
 	after    time.Duration // which takes so long
 	payloads []payload
 	notice   string   // the id of a system event
+	ownOf    string   // the event whose own URL it has
 	quotes   []string // the events whose texts are anywhere in it
 }
 
 func newModel(w *world, account string) *model {
-	return &model{world: w, account: account, subscriptions: map[string]bool{}, events: map[string]*known{}, catchUps: map[string]time.Time{}, recoveries: map[string]recovery{}}
+	return &model{world: w, account: account, subscriptions: map[string]bool{ownURL: true}, events: map[string]*known{}, catchUps: map[string]time.Time{}, recoveries: map[string]recovery{}}
 }
 
 func (m *model) eventIDs() []string {
@@ -181,7 +182,7 @@ func (m *model) system(id string, at time.Time) *known {
 func (m *model) arrived(in arrival) {
 	defer m.lock()()
 	m.judged++
-	m.got410 = m.got410 || in.status == http.StatusGone
+	m.got410 = m.got410 || in.status == http.StatusGone && in.profile == gone
 	for _, id := range in.quotes {
 		if k := m.events[id]; k != nil && m.isErased(k, "", in.at.Add(-m.transit)) {
 			m.find(Erased, id, "a request to %s had it at %v; its erasure was accepted at %v", in.profile, m.when(in.at), m.when(k.erasure.accepted))
@@ -202,6 +203,8 @@ func (m *model) arrived(in arrival) {
 			m.find(Whole, m.account, "%s got %+v, which was not posted", in.profile, p)
 		case k.owed[in.profile] == nil:
 			m.find(OneEnd, k.EventID, "it went to %s, which it does not match", in.profile)
+		case in.profile == ownURL && in.ownOf != k.EventID:
+			m.find(Routed, k.EventID, "it went to the URL of %q", in.ownOf)
 		default:
 			k.owed[in.profile].answered(in)
 			if in.profile != pull { // a confirmation can take any time

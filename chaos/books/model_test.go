@@ -116,6 +116,16 @@ func resendJob(change func(*scene, *replayJob)) func(*scene) {
 	}
 }
 
+// sentToURLOf has e-2, which has a URL of its own, arrive at that of an event.
+func sentToURLOf(id string) func(*scene) {
+	return func(s *scene) {
+		e := newEvent("e-2", everybody, 0)
+		e.Webhook = object{}
+		s.accept(e, 1, 0)
+		s.arrived(arrival{at: s.tick(), profile: ownURL, ownOf: id, status: http.StatusOK, payloads: []payload{e.Payload}})
+	}
+}
+
 func TestModel(t *testing.T) {
 	t.Parallel()
 	const right Rule = ""
@@ -152,6 +162,8 @@ func TestModel(t *testing.T) {
 		{"dropped without a reason", OneEnd, func(s *scene) { s.show("n2", s.with(dropped)) }},
 		{"dropped with its subscription", right, func(s *scene) { s.subscribed(plain, false); s.show("n2", s.with(dropped)) }},
 		{"sent to the loser of its group", OneEnd, func(s *scene) { s.send(vip, http.StatusOK) }},
+		{"sent to its own URL", right, sentToURLOf("e-2")},
+		{"sent to the URL of another event", Routed, sentToURLOf("e-3")},
 
 		{"erased", right, func(s *scene) { s.erase(); s.show("n2", s.withoutPayload(dropped)) }},
 		{"shown after its erasure", Erased, func(s *scene) { s.erase(); s.show("n2", s.with(pending)) }},

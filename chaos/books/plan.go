@@ -19,12 +19,16 @@ const (
 	notices = "notices" // takes the system events
 )
 
+// ownURL stands for the profile of a delivery to an event's own URL, which has none. Those URLs have the path ownPath.
+const ownURL, ownPath = "", "report"
+
 var profiles = []string{plain, vip, flaky, gone, paused, pull, doomed, late, notices}
 
 // The applications of events, besides those that are named after a profile.
 const (
 	everybody = "everybody"
 	nobody    = "nobody" // until late is subscribed
+	direct    = "direct" // is posted as everybody, with a URL of its own
 )
 
 // applications are those that each subscription asks for.
@@ -41,6 +45,7 @@ type event struct {
 	ApplicationID string  `json:"applicationId"`
 	Resource      string  `json:"resource,omitempty"`
 	Payload       payload `json:"payload"`
+	Webhook       object  `json:"webhook,omitempty"`
 }
 
 // payload names a person twice, and has a text that no other event has.
@@ -76,6 +81,9 @@ func quoted(b []byte) (ids []string) {
 
 // matches reports whether the subscription of a profile gets the event, if it exists.
 func (e event) matches(profile string) bool {
+	if e.Webhook != nil {
+		return profile == ownURL
+	}
 	if (profile == plain || profile == vip) && (profile == vip) != (e.Resource == vip) {
 		return false
 	}

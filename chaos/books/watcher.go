@@ -64,8 +64,7 @@ func (w *watcher) setUp(ctx context.Context) error {
 // post posts an event, with a URL of its own unless that is empty.
 func (w *watcher) post(ctx context.Context, url string) error {
 	w.posted++
-	id := fmt.Sprintf("%s-%d", w.name, w.posted)
-	e := object{"eventId": id, "channel": "SMS", "event": report, "payload": object{"mark": id}}
+	e := markedEvent(fmt.Sprintf("%s-%d", w.name, w.posted))
 	if url != "" {
 		e["webhook"], e["user"] = object{"url": url}, customerID(0)
 	}

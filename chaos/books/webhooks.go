@@ -33,6 +33,9 @@ func (h *webhooks) set(flag *bool, on bool) {
 // ServeHTTP tells the model of a request before it answers.
 func (h *webhooks) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	in := arrival{at: time.Now(), profile: r.PathValue("profile")}
+	if in.profile == ownPath {
+		in.profile, in.ownOf = ownURL, r.URL.Query().Get("id")
+	}
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
 		return // its node has died
@@ -47,7 +50,7 @@ func (h *webhooks) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	in.status, in.after = h.decide(in)
 	h.model.arrived(in)
 	if h.log != nil {
-		h.log(fmt.Sprintf("webhook %s %s: %d after %v", r.URL.Path, body, in.status, in.after))
+		h.log(fmt.Sprintf("webhook %s %s: %d after %v", r.URL, body, in.status, in.after))
 	}
 	job.Sleep(r.Context(), in.after)
 	w.WriteHeader(in.status)
@@ -66,8 +69,10 @@ func (h *webhooks) decide(in arrival) (status int, after time.Duration) {
 	case in.profile == doomed:
 		return http.StatusServiceUnavailable, after
 	case h.mended:
-	case in.profile == gone && h.removed:
+	case in.profile == gone && h.removed, in.profile == ownURL && strings.HasSuffix(in.ownOf, "3"):
 		return http.StatusGone, after
+	case in.profile == ownURL && strings.HasSuffix(in.ownOf, "7"):
+		return http.StatusNotFound, after
 	case in.profile == flaky && (h.rng.IntN(8) == 0 || len(in.quotes) > 0 && strings.HasSuffix(in.quotes[0], "3")):
 		return http.StatusBadRequest, after
 	}
