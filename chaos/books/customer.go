@@ -109,6 +109,7 @@ func draw(rng *rand.Rand, ops []operation) operation {
 func (c *customer) operations() []operation {
 	ops := []operation{
 		{30, c.postNew},
+		{6, c.postUnmatched},
 		{5, c.postAgain},
 		{14, c.lookUp},
 		{3, c.browse},
@@ -158,6 +159,10 @@ func (c *customer) postNew(ctx context.Context) error {
 		apps = append(apps, pick(c.rng, plain, plain, flaky, flaky, gone, gone, paused, pull, doomed, nobody, everybody, direct, direct))
 	}
 	return c.postFor(ctx, apps...)
+}
+
+func (c *customer) postUnmatched(ctx context.Context) error {
+	return c.postFor(ctx, pick(c.rng, nobody, nowhere))
 }
 
 // postFor posts an event for each application, in one request.

@@ -27,8 +27,9 @@ var profiles = []string{plain, vip, flaky, gone, paused, pull, doomed, late, not
 // The applications of events, besides those that are named after a profile.
 const (
 	everybody = "everybody"
-	nobody    = "nobody" // until late is subscribed
-	direct    = "direct" // is posted as everybody, with a URL of its own
+	nobody    = "nobody"  // until late is subscribed
+	nowhere   = "nowhere" // for good
+	direct    = "direct"  // is posted as everybody, with a URL of its own
 )
 
 // applications are those that each subscription asks for.

@@ -1,9 +1,12 @@
 package node
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"slices"
@@ -45,6 +48,7 @@ type booksPlan struct {
 	editors         int
 	idWindow        time.Duration // short enough for event ids to be reused, or 0
 	losesAnswers    bool          // before the other faults
+	kills           bool          // nodes that have just accepted an unmatched event, before the other faults
 	noUnmatched     bool          // are kept
 	// story takes the place of the seed's faults; it may be nil.
 	story func(booksStory)
@@ -53,7 +57,7 @@ type booksPlan struct {
 // Of every eight seeds one has neither faults nor limits, and one has only limits.
 func newBooksPlan(seed uint64) booksPlan {
 	p := booksPlan{nodes: 3, faults: seed%4 != 1, limited: seed%8 == 5 || seed%8 == 2, groups: 1, waits: seed%7 == 5}
-	p.losesAnswers = seed%4 == 3
+	p.losesAnswers, p.kills = seed%4 == 3, seed%4 == 2
 	if !testing.Short() && !p.limited {
 		p.editors = booksEditors
 	}
@@ -123,7 +127,8 @@ func checkBooks(t *testing.T, seed uint64, plan booksPlan) {
 	}
 	client := s.whole.client()
 	loser := &answerLoser{RoundTripper: client.Transport, s: s}
-	client.Timeout, client.Transport = 5*time.Second, loser
+	killer := &unmatchedKiller{RoundTripper: loser, s: s, hosts: make(chan string)}
+	client.Timeout, client.Transport = 5*time.Second, killer
 	checker := books.New(books.Options{
 		Seed: seed, Nodes: func() []string { return urls }, Client: client, AdminKey: testKey, Webhooks: "http://" + simWebhookAddr,
 		Pace: 400 * time.Millisecond, Transit: simUserLatency, Durable: time.Second, Limited: plan.limited, Log: trafficLog(t, s.log),
@@ -158,6 +163,9 @@ func checkBooks(t *testing.T, seed uint64, plan booksPlan) {
 	}
 	if plan.losesAnswers {
 		loser.inflict(checker)
+	}
+	if plan.kills {
+		killer.inflict(checker)
 	}
 	for i, r := range rounds {
 		time.Sleep(r.Before)
@@ -247,6 +255,63 @@ func (l *answerLoser) RoundTrip(r *http.Request) (*http.Response, error) {
 		}
 	}
 	return l.RoundTripper.RoundTrip(r)
+}
+
+// unmatchedKiller kills a node as its 202 for an unmatched event arrives. Random faults rarely come so soon.
+type unmatchedKiller struct {
+	http.RoundTripper
+	s     *sim
+	hosts chan string // that have given such a response while inflict waited for one
+}
+
+// inflict kills one such node, and then all nodes.
+func (k *unmatchedKiller) inflict(checker *books.Checker) {
+	const patience = 20 * time.Second
+	s := k.s
+	for _, all := range []bool{false, true} {
+		var victims []string
+		select {
+		case host := <-k.hosts:
+			victims = slices.DeleteFunc(slices.Clone(s.ids), func(id string) bool { return !all && simAddr(id, "8600") != host })
+		case <-time.After(patience):
+			s.t.Errorf("no unmatched event was accepted for %v", patience)
+			return
+		}
+		over := checker.Fault(false)
+		s.did = append(s.did, fmt.Sprintf("%v crash just after an unmatched event", victims))
+		s.crashAll(victims)
+		s.heal()
+		s.Wait("all nodes serve", func() bool { return s.Voters(len(s.ids)) && s.whole.serving() })
+		over()
+		time.Sleep(copiesDelay)
+	}
+}
+
+func (k *unmatchedKiller) RoundTrip(r *http.Request) (*http.Response, error) {
+	resp, err := k.RoundTripper.RoundTrip(r)
+	if err != nil || resp.StatusCode != http.StatusAccepted || r.URL.Path != "/events/1/events" {
+		return resp, err
+	}
+	defer resp.Body.Close()
+	text, err := io.ReadAll(resp.Body)
+	if err != nil {
+		return nil, err
+	}
+	var got struct {
+		Events []struct {
+			Status     string
+			Deliveries int
+		}
+	}
+	if json.Unmarshal(text, &got) == nil && len(got.Events) == 1 && got.Events[0].Status == "ACCEPTED" && got.Events[0].Deliveries == 0 {
+		select {
+		case k.hosts <- r.URL.Host:
+		default:
+		}
+	}
+	read := *resp
+	read.Body = io.NopCloser(bytes.NewReader(text))
+	return &read, nil
 }
 
 // copiesDelay lets a replaced node get its copies before the next fault.
