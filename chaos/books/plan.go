@@ -111,7 +111,7 @@ func profileOf(name, url string) object {
 func subscriptionOf(name string) request {
 	s := object{"subscriptionId": name, "profile": object{"profileId": name}}
 	if name == notices {
-		s["events"] = []string{"delivery.dead", "profile.disabled", "destination.failing", "destination.recovered"}
+		s["events"] = []string{} // all: the usage counts an unmatched one too, which the history does not keep
 		return post(subscriptionsPath+systemChannel, s)
 	}
 	var criteria []object
