@@ -104,6 +104,12 @@ func (p plan) dropped() (n int) {
 	return n
 }
 
+// profileState is what belfry says of a profile that it may have disabled.
+type profileState struct {
+	Enabled   *bool
+	KeptUntil time.Time
+}
+
 // figures are the statistics of a profile.
 type figures struct {
 	ProfileID                    string

@@ -74,7 +74,7 @@ func (m *model) archivedEvent(a *audit, k *known, lines []line) {
 		}
 		want := bounds{1 + max(0, o.resent.least-furtherEnds(lines, d)), 1 + o.resent.most}
 		for _, j := range a.jobs {
-			if j.Filter.ProfileID == d.ProfileID && j.Filter.SubscriptionID == "" && j.Replayed > 0 {
+			if (j.Filter.ProfileID == d.ProfileID || j.Filter.ProfileID == "") && j.Filter.SubscriptionID == "" && j.Replayed > 0 {
 				want.most++
 			}
 		}
@@ -87,7 +87,7 @@ func (m *model) archivedEvent(a *audit, k *known, lines []line) {
 }
 
 // furtherEnds counts the ends after the first of the event's other deliveries to the profile of d. Resends are
-// counted by profile, and a recovery can give that a second delivery.
+// counted by profile, and a recovery that may repeat events can give that a second delivery.
 func furtherEnds(lines []line, d delivery) (n int) {
 	seen := map[string]bool{}
 	for _, l := range lines {

@@ -40,10 +40,13 @@ func (a *audit) incomplete() bool {
 	return slices.ContainsFunc(a.lists, func(l listing) bool { return l.Incomplete })
 }
 
-// removed reports whether a delivery is dead, and its dead letter gone.
-func (a *audit) removed(d delivery) bool {
-	return d.Status == dead && !slices.ContainsFunc(a.deadLetters, func(l delivery) bool { return l.DeliveryID == d.DeliveryID })
+// hasLetter reports whether a delivery is among the dead letters.
+func (a *audit) hasLetter(d delivery) bool {
+	return slices.ContainsFunc(a.deadLetters, func(l delivery) bool { return l.DeliveryID == d.DeliveryID })
 }
+
+// removed reports whether a delivery is dead, and an erasure has taken its dead letter.
+func (a *audit) removed(d delivery) bool { return d.Status == dead && !a.hasLetter(d) }
 
 // count counts the deliveries with a status.
 func (a *audit) count(status string) (n int) {
@@ -65,15 +68,16 @@ func (m *model) audited(a *audit) {
 		if j.lacksHistory() { // what it has skipped is judged below
 			m.covered(j.coverage, "job "+j.ReplayID)
 		}
-		if s := j.Skipped; s.Retention > 0 && !m.retained || s.Erased > 0 && len(m.erasures) == 0 || s.NotKept > 0 && !m.limited && m.calm() {
+		if s := j.Skipped; s.Retention > 0 && !m.retained || s.Erased > 0 && len(m.erasures) == 0 || s.NotKept > 0 && m.calm() {
 			m.find(Resent, m.account, "nothing explains what was skipped by %+v", j)
 		}
-		if j.MayRepeat && m.calm() && !m.limited {
-			m.find(Incomplete, m.account, "job %s may repeat events without a fault or a limit", j.ReplayID)
+		if j.MayRepeat && m.calm() {
+			m.find(Incomplete, m.account, "job %s may repeat events without a fault", j.ReplayID)
 		}
 	}
 	if !a.deleted {
 		for id := range a.records {
+			m.kept(a, m.events[id])
 			m.ended(a, m.events[id])
 			m.agree(a, id)
 			m.survived(a, m.events[id])
@@ -95,24 +99,17 @@ func (m *model) audited(a *audit) {
 // ended: only a pause holds a delivery back, and each profile has one.
 func (m *model) ended(a *audit, k *known) {
 	r, profiles := a.record(k.EventID), map[string]bool{}
-	var removed []string
 	for _, d := range r.Deliveries {
-		anew, mayRepeat := a.makesAnew(d.ProfileID)
+		mayRepeat := a.mayRepeat(d.ProfileID)
 		switch o := k.owed[d.ProfileID]; {
-		case anew && a.removed(d) && m.limited: // a catch-up or a recovery makes up for it
-			removed = append(removed, d.ProfileID)
-			continue
-		case profiles[d.ProfileID] && !mayRepeat && (d.ProfileID != late || !k.inDoubt()) && !m.askedTwice(anew, o):
+		case profiles[d.ProfileID] && !mayRepeat && (d.ProfileID != late || !k.inDoubt()):
 			m.find(OneEnd, k.EventID, "it has two deliveries to %s: %s", d.ProfileID, r.summary())
 		case !isEnd(d.Status) && (d.ProfileID != paused || a.backlog == 0):
 			m.find(OneEnd, k.EventID, "nothing holds back its delivery to %s: %s", d.ProfileID, r.summary())
-		case o != nil && m.calm() && len(o.taken) > 0 && !o.failed && o.resent.most == 0 && d.Status != delivered && !m.limited && !m.mayBeErased(k):
+		case o != nil && m.calm() && len(o.taken) > 0 && !o.failed && o.resent.most == 0 && d.Status != delivered && !m.mayBeErased(k):
 			m.find(OneEnd, k.EventID, "%s took it, and its delivery is %s", d.ProfileID, d.Status)
 		}
 		profiles[d.ProfileID] = true
-	}
-	for _, profile := range removed {
-		profiles[profile] = true
 	}
 	for profile, o := range k.owed {
 		if len(o.taken) > 0 && !profiles[profile] && !r.Incomplete {
@@ -166,7 +163,7 @@ func (m *model) agree(a *audit, id string) {
 	}
 }
 
-// deadLetters: they are the dead deliveries, but for those that were erased or removed at the limit.
+// deadLetters: they are the dead deliveries, but for those that were erased.
 func (m *model) deadLetters(a *audit) {
 	letters := map[string]bool{}
 	for _, d := range a.deadLetters {
@@ -178,7 +175,7 @@ func (m *model) deadLetters(a *audit) {
 			switch kept := letters[d.DeliveryID]; {
 			case kept && k.erasure != nil:
 				m.find(Erased, id, "its dead letter %s is kept", d.DeliveryID)
-			case kept && d.Status != dead, !kept && d.Status == dead && !m.limited && !m.mayBeErased(k) && !a.record(id).Incomplete:
+			case kept && d.Status != dead, !kept && d.Status == dead && !m.mayBeErased(k) && !a.record(id).Incomplete:
 				m.find(Agree, id, "its delivery to %s is %s; among the dead letters: %t", d.ProfileID, d.Status, kept)
 			}
 			delete(letters, d.DeliveryID)
@@ -220,7 +217,7 @@ func (m *model) totals(a *audit) (t totals) {
 			case a.deleted || r.Incomplete:
 				t.ends.add(0, 1)
 			}
-			if _, repeats := a.makesAnew(profile); repeats && r.Incomplete && profile != late { // beside the one that the history has lost
+			if a.mayRepeat(profile) && r.Incomplete && profile != late { // beside the one that the history has lost
 				t.ends.add(0, 1)
 			}
 			t.ends.add(o.resent.least, o.resent.most)
@@ -253,7 +250,7 @@ func (m *model) counted(a *audit, u usage) {
 		m.find(Counted, m.account+" accepted", "the usage has %d besides %d system events, want %v", u.Accepted-u.SystemEvents, u.SystemEvents, t.posted)
 	}
 	// A system event that nobody saw has a delivery all the same.
-	if unseen := u.SystemEvents - t.system.least; !a.deleted && unseen > 0 && (a.incomplete() || m.limited) {
+	if unseen := u.SystemEvents - t.system.least; !a.deleted && unseen > 0 && a.incomplete() {
 		t.ends.add(unseen, unseen)
 	} else if !a.deleted && unseen != 0 {
 		m.find(Counted, m.account+" system events", "the usage has %d, the history %d", u.SystemEvents, t.system.least)
@@ -316,9 +313,9 @@ func (m *model) jobEnded(before *audit, j replayJob, began time.Time) {
 	slices.Sort(left)
 	s := j.Skipped
 	switch skipped := s.Retention + s.Erased + s.NotKept; {
-	case arrived != j.Replayed && (arrived > j.Replayed || !m.limited):
+	case arrived != j.Replayed:
 		m.find(Resent, subject, "%d events arrived from %+v", arrived, j)
-	case skipped+j.Replayed-arrived < len(left) && !j.lacksHistory():
+	case skipped < len(left) && !j.lacksHistory():
 		m.find(Resent, subject, "%v were left out by %+v", left, j)
 	// What is erased no longer says whether a subscription would match it.
 	case skipped > len(left) && profile != late && !j.Filter.Recover && !before.incomplete(), s.Erased > erased:

@@ -32,6 +32,8 @@ type Options struct {
 	Durable time.Duration
 	// Limited says that the limits of the backlog and of dead letters are within reach.
 	Limited bool
+	// MaxDeadLetters is the nodes' --max-dead-letters, if Limited is set.
+	MaxDeadLetters int
 	// Editors is how many customers keep changing their configuration, and how many more watch
 	// their notices. Their models know no limits, so there are none if Limited is set.
 	Editors int
@@ -63,13 +65,15 @@ type Rule string
 
 // The rules that a Finding can break.
 const (
+	Kept       Rule = "kept"       // a delivery that got 202 arrives, or waits to be recovered
+	Refused    Rule = "refused"    // limits refuse the account that exceeds its share, and say why
 	Found      Rule = "found"      // an event and its deliveries are found, or the answer says that it is incomplete
 	OneEnd     Rule = "one-end"    // a delivery is pending or has one end, which what happened explains
 	Agree      Rule = "agree"      // nodes, look-ups, lists and dead letters say the same
 	Counted    Rule = "counted"    // usage counts each event and each end once
 	Archived   Rule = "archived"   // the archive has each end once
 	Resent     Rule = "resent"     // a resend or catch-up sends what it selects, or says what it skipped
-	Incomplete Rule = "incomplete" // no answer is incomplete without a fault or a limit
+	Incomplete Rule = "incomplete" // no answer is incomplete without a fault
 	Erased     Rule = "erased"     // an erased event is neither shown nor sent
 	Whole      Rule = "whole"      // every other event has its payload
 	Served     Rule = "served"     // valid requests are served, and jobs end
@@ -131,6 +135,10 @@ func (c *Checker) addTenants() {
 	}
 	f := &forwarder{tenant: *next(), account: "forwards"}
 	c.actors[f.account] = f
+	if c.o.Limited {
+		h := &hoarder{tenant: *next(), account: "hoards"}
+		c.actors[h.account] = h
+	}
 }
 
 // ServeHTTP is the webhooks.

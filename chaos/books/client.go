@@ -60,7 +60,8 @@ type answer struct {
 	asked, answered time.Time
 	status          int    // 0: none came
 	code            string // of an error
-	unsent          bool   // no connection was made
+	retryAfter      string
+	unsent          bool // no connection was made
 	text            []byte
 }
 
@@ -138,7 +139,7 @@ func (c *client) exchange(ctx context.Context, a *answer) (err error) {
 		return err
 	}
 	defer resp.Body.Close()
-	a.status, a.code = resp.StatusCode, resp.Header.Get("Belfry-Error-Code")
+	a.status, a.code, a.retryAfter = resp.StatusCode, resp.Header.Get("Belfry-Error-Code"), resp.Header.Get("Retry-After")
 	a.text, err = io.ReadAll(resp.Body)
 	return err
 }

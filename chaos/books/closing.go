@@ -16,7 +16,7 @@ const (
 )
 
 // close audits the account twice: with some deliveries pending, and after jobs whose results follow
-// from the first audit.
+// from the first audit and a replay of the dead letters that are left.
 func (c *customer) close(ctx context.Context) error {
 	c.webhooks.set(&c.webhooks.mended, true)
 	if c.leaves {
@@ -50,11 +50,27 @@ func (c *customer) close(ctx context.Context) error {
 	if err := c.drain(ctx); err != nil {
 		return err
 	}
-	after, err := c.audit(ctx, true)
+	jobs := &audit{}
+	if err := c.readWork(ctx, jobs); err != nil {
+		return err
+	}
+	for _, id := range ids {
+		c.model.jobEnded(before, jobs.job(id), began)
+	}
+	return c.replayAll(ctx)
+}
+
+// replayAll has every webhook get what it still lacks.
+func (c *customer) replayAll(ctx context.Context) error {
+	if err := c.do(ctx, post(replaysPath, object{"filter": object{"status": dead}}), nil); err != nil {
+		return err
+	}
+	if err := c.drain(ctx); err != nil {
+		return err
+	}
+	_, err := c.audit(ctx, true)
 	if err == nil {
-		for _, id := range ids {
-			c.model.jobEnded(before, after.job(id), began)
-		}
+		c.model.allReplayed()
 	}
 	return err
 }

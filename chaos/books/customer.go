@@ -46,6 +46,8 @@ type customer struct {
 	posted   int
 	isPaused bool
 	left     bool
+	// enablesLate: a request to enable gone had an unknown outcome, and may take effect at any time.
+	enablesLate bool
 }
 
 type resendee struct {
@@ -209,11 +211,18 @@ func (c *customer) post(ctx context.Context, events []event) ([]receipt, error) 
 	a, unknown := c.insist(ctx, r)
 	var got struct{ Events []receipt }
 	var err error
-	if a.status != http.StatusTooManyRequests || !c.o.Limited {
+	if a.status == http.StatusTooManyRequests && c.o.Limited {
+		c.model.refused(a, events)
+	} else {
 		err = a.into(&got)
 	}
 	got.Events = c.model.withoutRejected(a, got.Events, bad)
-	c.model.posted(a, events, got.Events, unknown)
+	if c.model.posted(a, events, got.Events, unknown) && !c.enablesLate {
+		var p profileState
+		if err = c.do(ctx, get(profilesPath+"/"+gone), &p); err == nil {
+			c.model.skippedGone(p)
+		}
+	}
 	return got.Events, err
 }
 
@@ -325,7 +334,9 @@ func (c *customer) answer410(context.Context) error {
 
 func (c *customer) enable(ctx context.Context) error {
 	c.webhooks.set(&c.webhooks.removed, false)
-	return c.do(ctx, put(profilesPath+"/"+gone, object{"enabled": true}), nil)
+	a, unknown := c.insist(ctx, put(profilesPath+"/"+gone, object{"enabled": true}))
+	c.enablesLate = c.enablesLate || unknown > 0
+	return a.into(nil)
 }
 
 func (c *customer) enableAndReplay(ctx context.Context) error {

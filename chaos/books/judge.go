@@ -22,8 +22,8 @@ func (m *model) read(a answer) {
 
 // covered judges what an answer says about itself.
 func (m *model) covered(c coverage, what any) {
-	if c.Incomplete && m.calm() && !m.limited {
-		m.find(Incomplete, m.account, "gaps %v without a fault or a limit in %v", c.Gaps, what)
+	if c.Incomplete && m.calm() {
+		m.find(Incomplete, m.account, "gaps %v without a fault in %v", c.Gaps, what)
 	}
 }
 

@@ -45,8 +45,6 @@ type owed struct {
 	failed bool        // it was answered otherwise
 	// resent counts how often it was made pending again after an end, but for replay jobs.
 	resent bounds
-	// revived: one of its dead letters may have been resent by its id, which works after a limit has removed it.
-	revived bool
 }
 
 // bounds is a number that is known to lie between two others.
@@ -95,6 +93,11 @@ func (m *model) retaining() {
 	m.retained = true
 }
 
+// matching returns the profiles whose subscriptions match an event now. It needs the lock.
+func (m *model) matching(e event) []string {
+	return only(slices.Collect(maps.Keys(m.subscriptions)), func(profile string) bool { return m.subscriptions[profile] && e.matches(profile) })
+}
+
 // posting comes before a post, because its deliveries may arrive before its receipt.
 func (m *model) posting(events []event) {
 	defer m.lock()()
@@ -103,17 +106,16 @@ func (m *model) posting(events []event) {
 			continue
 		}
 		k := &known{event: e, posting: true, owed: map[string]*owed{}}
-		for profile, on := range m.subscriptions {
-			if on && e.matches(profile) {
-				k.owed[profile] = &owed{}
-			}
+		for _, profile := range m.matching(e) {
+			k.owed[profile] = &owed{}
 		}
 		m.events[e.EventID] = k
 	}
 }
 
 // posted takes the receipts of a post, or none if it was refused, after tries with an unknown outcome.
-func (m *model) posted(a answer, events []event, receipts []receipt, unknown int) {
+// It reports whether an event got no delivery for gone, which no longer collects any.
+func (m *model) posted(a answer, events []event, receipts []receipt, unknown int) (skipped bool) {
 	defer m.lock()()
 	m.judged++
 	for i, e := range events {
@@ -126,7 +128,10 @@ func (m *model) posted(a answer, events []event, receipts []receipt, unknown int
 			for _, o := range k.owed {
 				o.sure = true
 			}
-			if n := receipts[i].Deliveries; n != len(k.owed) { //nolint:gosec // the case has checked i
+			switch n := receipts[i].Deliveries; { //nolint:gosec // the case has checked i
+			case n == len(k.owed)-1 && k.owed[gone] != nil && m.got410 && m.limited:
+				k.owed[gone].sure, skipped = false, true // a recovery may make it
+			case n != len(k.owed):
 				m.find(Found, e.EventID, "its receipt has %d deliveries, want %v", n, slices.Sorted(maps.Keys(k.owed)))
 			}
 		case unknown > 0:
@@ -142,6 +147,7 @@ func (m *model) posted(a answer, events []event, receipts []receipt, unknown int
 			o.resent.add(0, k.unknown)
 		}
 	}
+	return skipped
 }
 
 // postedAgain: a duplicate does nothing, but for an event that was kept after a 410, which is sent.
@@ -163,8 +169,12 @@ func (m *model) postedAgain(k *known, receipts []receipt, unknown int) {
 
 // unmatched reports whether the event had no deliveries when it was accepted.
 func (k *known) unmatched() bool {
-	o := k.owed[late]
-	return !k.system && (len(k.owed) == 0 || len(k.owed) == 1 && o != nil && !o.sure)
+	for _, o := range k.owed {
+		if o.sure {
+			return false
+		}
+	}
+	return true
 }
 
 // inDoubt reports whether a post of the event may yet be accepted as a new event: the id of an
@@ -229,10 +239,8 @@ func (m *model) resent(id, profile, previous string, unknown bool) {
 	case o == nil: // reported by the look-up
 	case previous != "" && isEnd(previous):
 		o.resent.add(1, 1)
-		o.revived = o.revived || previous == dead
 	case unknown:
 		o.resent.add(0, 1)
-		o.revived = true
 	}
 }
 

@@ -91,7 +91,7 @@ func (m *model) recovered(a *audit) {
 		if j.State != "DONE" {
 			continue
 		}
-		if got := j.Recovered; got.Failed+got.Waiting+got.NeverSent != j.Replayed || x.count != nil && *x.count != got && !m.limited {
+		if got := j.Recovered; got.Failed+got.Waiting+got.NeverSent != j.Replayed || x.count != nil && *x.count != got {
 			m.find(Resent, m.account+" "+x.profile, "%+v were counted for %+v", x.count, j)
 		}
 		for _, was := range x.letters {
@@ -120,28 +120,18 @@ func (a *audit) madeUp(r record, profile string) bool {
 	})
 }
 
-// makesAnew reports whether a job may have made new deliveries to a profile, and whether one has warned
-// that it may repeat events.
-func (a *audit) makesAnew(profile string) (may, repeats bool) {
-	for _, j := range a.jobs {
-		if profile == late || j.Filter.Recover && j.Filter.ProfileID == profile {
-			may, repeats = true, repeats || j.MayRepeat
-		}
-	}
-	return may || profile == late, repeats
+// mayRepeat reports whether a job that makes new deliveries to a profile has warned that it may repeat events.
+func (a *audit) mayRepeat(profile string) bool {
+	return slices.ContainsFunc(a.jobs, func(j replayJob) bool {
+		return j.MayRepeat && (profile == late || j.Filter.Recover && j.Filter.ProfileID == profile)
+	})
 }
 
-// askedTwice reports whether a job may have made up for a dead letter that a limit had removed, and the
-// customer then resent that dead letter too.
-func (m *model) askedTwice(anew bool, o *owed) bool {
-	return anew && m.limited && o != nil && o.revived
-}
-
-// revived is how many dead letters a recovery has made pending again. It also counts as failed those that are
-// gone. A fault can lose the count of a step that replays those of an earlier event group.
+// revived is how many dead letters a recovery has made pending again.
+// A fault can lose the count of a step that replays those of an earlier event group.
 func (m *model) revived(j replayJob) (n bounds) {
 	n.most = j.Recovered.Failed
-	if !m.limited && !j.MayRepeat {
+	if !j.MayRepeat {
 		n.least = n.most
 	}
 	if m.disturbed(j.CreatedAt, j.FinishedAt) {

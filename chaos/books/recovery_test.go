@@ -41,7 +41,7 @@ func TestModel_recovery(t *testing.T) {
 	}
 }
 
-// A limit has removed the dead letter d1, and a recovery has delivered its event as d2.
+// After a fault, a recovery that may repeat events has delivered the event of d1 as d2.
 func TestModel_resendBesideRecovery(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
@@ -51,17 +51,17 @@ func TestModel_resendBesideRecovery(t *testing.T) {
 	}{
 		"d1 is resent":               {dead, delivered, []string{"d1"}, nil},
 		"d2 is resent":               {delivered, dead, []string{"d2"}, nil},
-		"d1 is sent again unasked":   {delivered, delivered, []string{"d1"}, []Rule{OneEnd}},
 		"the resend is not archived": {delivered, dead, nil, []Rule{Archived}},
 	} {
 		s := newScene()
-		s.limited = true
+		s.fault(crash)
 		s.send(plain, http.StatusOK)
 		s.resent(s.e.EventID, plain, tt.resent, false)
-		r, j := s.with(tt.d1), replayJob{ReplayID: "j", State: "DONE", Replayed: 1}
+		r, j := s.with(tt.d1), replayJob{ReplayID: "j", State: "DONE", Replayed: 1, MayRepeat: true}
 		r.Deliveries = append(r.Deliveries, delivery{DeliveryID: "d2", ProfileID: plain, Status: delivered})
 		j.Filter.ProfileID, j.Filter.Recover = plain, true
-		s.audited(&audit{records: map[string][]record{"e-1": {r}}, jobs: []replayJob{j}})
+		letters := only(r.Deliveries, func(d delivery) bool { return d.Status == dead })
+		s.audited(&audit{records: map[string][]record{"e-1": {r}}, deadLetters: letters, jobs: []replayJob{j}})
 		var lines []line
 		for i, id := range append([]string{"d1", "d2"}, tt.lines...) {
 			l := line{RecordID: fmt.Sprint(i), EventID: s.e.EventID, delivery: delivery{DeliveryID: id, ProfileID: plain, Status: delivered}}

@@ -29,6 +29,8 @@ const (
 
 	booksRounds  = 3
 	booksEditors = 2
+	// The limits of the seeds that have any.
+	booksBacklog, booksDeadLetters = 12, 12
 	// longestHold of a fault is enough to be away from the log.
 	longestHold = 12 * time.Second
 	// booksPatience bounds a whole run, in virtual time.
@@ -108,7 +110,7 @@ func checkBooks(t *testing.T, seed uint64, plan booksPlan) {
 	t.Helper()
 	s := newWholeSim(t, plan.nodes, seed, func(c *config.Config) {
 		if plan.limited {
-			c.MaxAccountBacklog, c.MaxDeadLetters = 12, 8
+			c.MaxAccountBacklog, c.MaxDeadLetters = booksBacklog, booksDeadLetters
 		}
 		if plan.noUnmatched {
 			c.UnmatchedBytes = 0
@@ -132,7 +134,7 @@ func checkBooks(t *testing.T, seed uint64, plan booksPlan) {
 	checker := books.New(books.Options{
 		Seed: seed, Nodes: func() []string { return urls }, Client: client, AdminKey: testKey, Webhooks: "http://" + simWebhookAddr,
 		Pace: 400 * time.Millisecond, Transit: simUserLatency, Durable: time.Second, Limited: plan.limited, Log: trafficLog(t, s.log),
-		Editors: plan.editors, IDWindow: plan.idWindow, NoUnmatched: plan.noUnmatched,
+		Editors: plan.editors, IDWindow: plan.idWindow, NoUnmatched: plan.noUnmatched, MaxDeadLetters: booksDeadLetters,
 	})
 	began := time.Now()
 	s.whole.serve(checker)
