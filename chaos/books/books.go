@@ -32,8 +32,8 @@ type Options struct {
 	Durable time.Duration
 	// Limited says that the limits of the backlog and of dead letters are within reach.
 	Limited bool
-	// MaxDeadLetters is the nodes' --max-dead-letters, if Limited is set.
-	MaxDeadLetters int
+	// MaxBacklog and MaxDeadLetters are the nodes' --max-account-backlog and --max-dead-letters, if Limited is set.
+	MaxBacklog, MaxDeadLetters int
 	// Editors is how many customers keep changing their configuration, and how many more watch
 	// their notices. Their models know no limits, so there are none if Limited is set.
 	Editors int

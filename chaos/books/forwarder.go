@@ -38,14 +38,8 @@ func (f *forwarder) run(ctx context.Context, stop <-chan struct{}) error {
 	return unlessAstray(err)
 }
 
-// forward posts events, and returns when each URL has had a request.
-func (f *forwarder) forward(ctx context.Context) error {
-	n, refusals := forwardBatch, []int{0, http.StatusNotFound, http.StatusNotFound, http.StatusGone}
-	if f.o.Limited {
-		n, refusals = 1, []int{0}
-	}
-	var ids []string
-	var events []object
+// newEvents makes the next events, whose URLs each return one of these statuses. 0 stands for success.
+func (f *forwarder) newEvents(n int, refusals ...int) (ids []string, events []object) {
 	for i := range n {
 		id := fmt.Sprintf("%s-%d", f.name, len(f.ids)+i+1)
 		f.inbox.refuse(f.path(id), pick(f.rng, refusals...))
@@ -53,6 +47,16 @@ func (f *forwarder) forward(ctx context.Context) error {
 		e["webhook"] = object{"url": f.url(f.path(id))}
 		ids, events = append(ids, id), append(events, e)
 	}
+	return ids, events
+}
+
+// forward posts events, and returns when each URL has had a request.
+func (f *forwarder) forward(ctx context.Context) error {
+	n, refusals := forwardBatch, []int{0, http.StatusNotFound, http.StatusNotFound, http.StatusGone}
+	if f.o.Limited {
+		n, refusals = 1, []int{0}
+	}
+	ids, events := f.newEvents(n, refusals...)
 	began := time.Now()
 	if err := f.do(ctx, post(eventsPath, events), nil); err != nil {
 		return err
@@ -95,9 +99,30 @@ func (f *forwarder) hurry(ctx context.Context, ids []string) {
 	}
 }
 
+// fillBacklog posts while the host is down. Its URLs are one destination, which gets full.
+func (f *forwarder) fillBacklog(ctx context.Context) error {
+	const batch = 4
+	for n := 0; n <= 2*f.o.MaxBacklog; n += batch {
+		ids, events := f.newEvents(batch, http.StatusInternalServerError)
+		a, _ := f.write(ctx, post(eventsPath, events))
+		if !a.ok() {
+			full := a.status == http.StatusTooManyRequests && a.retryAfter != "" && n+batch > f.o.MaxBacklog
+			return f.hold(full, Refused, "with %d pending deliveries and the limit %d: %v", n, f.o.MaxBacklog, a)
+		}
+		f.ids = append(f.ids, ids...)
+	}
+	return f.hold(false, Refused, "the own URLs of one host have twice the limit of %d pending deliveries, and get no 429", f.o.MaxBacklog)
+}
+
 // close repairs all URLs, and has belfry send what they have refused.
 func (f *forwarder) close(ctx context.Context) error {
 	began := time.Now()
+	if f.o.Limited {
+		job.Sleep(ctx, settleFor) // until the outcomes of its last events are recorded
+		if err := f.fillBacklog(ctx); unlessAstray(err) != nil {
+			return err
+		}
+	}
 	for _, id := range f.ids {
 		f.inbox.refuse(f.path(id), 0)
 	}

@@ -26,8 +26,8 @@ const (
 	booksPace    = 100 * time.Millisecond
 	booksEditors = 1
 	booksTimeout = 5 * time.Second
-	// booksDeadLetters is the limit of the runs that have limits.
-	booksDeadLetters = 20
+	// The limits of the runs that have any.
+	booksBacklog, booksDeadLetters = 30, 20
 )
 
 // bookkeeper is chaos/books as a workload. Unlike the others it judges while it runs, and
@@ -54,7 +54,7 @@ func (o *once) booksFlags() (flags []string) {
 		flags = append(flags, "--history-archive", o.archive())
 	}
 	if o.limited() {
-		flags = append(flags, "--max-account-backlog", "30", "--max-dead-letters", strconv.Itoa(booksDeadLetters))
+		flags = append(flags, "--max-account-backlog", strconv.Itoa(booksBacklog), "--max-dead-letters", strconv.Itoa(booksDeadLetters))
 	}
 	return flags
 }
@@ -75,7 +75,7 @@ func (b *bookkeeper) SetUp(ctx context.Context) error {
 	b.Checker = books.New(books.Options{
 		Seed: b.o.Seed, Client: b.client, AdminKey: adminKey, Webhooks: "http://" + l.Addr().String(),
 		Pace: booksPace, Transit: booksTransit, Durable: booksDurable, Limited: b.o.limited(), Editors: booksEditors,
-		MaxDeadLetters: booksDeadLetters,
+		MaxBacklog: booksBacklog, MaxDeadLetters: booksDeadLetters,
 		Nodes: func() (urls []string) {
 			for _, n := range b.o.cluster.Nodes() {
 				urls = append(urls, n.URL())

@@ -134,7 +134,7 @@ func checkBooks(t *testing.T, seed uint64, plan booksPlan) {
 	checker := books.New(books.Options{
 		Seed: seed, Nodes: func() []string { return urls }, Client: client, AdminKey: testKey, Webhooks: "http://" + simWebhookAddr,
 		Pace: 400 * time.Millisecond, Transit: simUserLatency, Durable: time.Second, Limited: plan.limited, Log: trafficLog(t, s.log),
-		Editors: plan.editors, IDWindow: plan.idWindow, NoUnmatched: plan.noUnmatched, MaxDeadLetters: booksDeadLetters,
+		Editors: plan.editors, IDWindow: plan.idWindow, NoUnmatched: plan.noUnmatched, MaxBacklog: booksBacklog, MaxDeadLetters: booksDeadLetters,
 	})
 	began := time.Now()
 	s.whole.serve(checker)
