@@ -56,7 +56,9 @@ type record struct {
 type delivery struct {
 	DeliveryID, ProfileID, Status string
 	OutcomeUnknown                bool
-	DeadAt                        time.Time // of a dead letter
+	// Of a dead letter.
+	DeadAt  time.Time
+	Failure struct{ Outcome string }
 }
 
 // summary is equal for records that agree.

@@ -168,6 +168,10 @@ func (m *model) deadLetters(a *audit) {
 	letters := map[string]bool{}
 	for _, d := range a.deadLetters {
 		letters[d.DeliveryID] = true
+		// Only doomed loses its subscription, and it never runs out of attempts.
+		if is := d.Failure.Outcome == "unsubscribed"; is != (d.ProfileID == doomed) && (is || m.calm() && !m.limited) {
+			m.find(OneEnd, d.DeliveryID, "this dead letter of %q has the outcome %q", d.ProfileID, d.Failure.Outcome)
+		}
 	}
 	for id := range a.records {
 		k := m.events[id]

@@ -23,7 +23,7 @@ func (c *customer) close(ctx context.Context) error {
 		return c.closeDeleted(ctx)
 	}
 	for _, step := range []func(context.Context) error{
-		c.deleteDoomed, c.drain, c.togglePause, func(ctx context.Context) error { return c.postFor(ctx, paused, paused) },
+		c.unsubscribeDoomed, c.drain, c.togglePause, func(ctx context.Context) error { return c.postFor(ctx, paused, paused) },
 	} {
 		if err := step(ctx); err != nil {
 			return err

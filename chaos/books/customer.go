@@ -123,6 +123,7 @@ func (c *customer) operations() []operation {
 		{2, c.replay},
 		{2, c.catchUp},
 		{4, c.recoverEvents},
+		{1, c.unsubscribeDoomed},
 		{1, c.deleteDoomed},
 	}
 	if c.erases {
@@ -413,11 +414,18 @@ func (c *customer) startCatchUp(ctx context.Context) (string, error) {
 
 func (c *customer) deleteDoomed(ctx context.Context) error { return c.deleteProfile(ctx, doomed) }
 
-func (c *customer) deleteProfile(ctx context.Context, name string) error {
+func (c *customer) unsubscribeDoomed(ctx context.Context) error { return c.unsubscribe(ctx, doomed) }
+
+func (c *customer) unsubscribe(ctx context.Context, name string) error {
 	c.model.subscribed(name, false)
-	if err := c.do(ctx, remove(subscriptionsPath+"SMS/"+name), nil, http.StatusNotFound); err != nil {
+	return c.do(ctx, remove(subscriptionsPath+"SMS/"+name), nil, http.StatusNotFound)
+}
+
+func (c *customer) deleteProfile(ctx context.Context, name string) error {
+	if err := c.unsubscribe(ctx, name); err != nil {
 		return err
 	}
+	c.model.deleting(name)
 	return c.do(ctx, remove(profilesPath+"/"+name), nil, http.StatusNotFound)
 }
 

@@ -197,6 +197,7 @@ func (s *shop) editSubscription(ctx context.Context) error {
 		x.conditions = s.newConditions()
 	}
 	x.edited = time.Now()
+	s.noteLapses()
 	return s.change(ctx, put(subscriptionsPath+"SMS/"+x.id, x.body()))
 }
 
@@ -223,15 +224,23 @@ func (s *shop) replaceSubscription(ctx context.Context) error {
 }
 
 // forget deletes subscriptions in the model.
-func (r *routing) forget(which func(*subscription) bool) {
-	for _, x := range only(r.subscriptions, which) {
+func (s *shop) forget(which func(*subscription) bool) {
+	for _, x := range only(s.subscriptions, which) {
 		x.deleted = true
 	}
-	r.subscriptions = slices.DeleteFunc(r.subscriptions, which)
+	s.subscriptions = slices.DeleteFunc(s.subscriptions, which)
+	s.noteLapses()
+}
+
+// noteLapses follows a change of subscriptions. The next change may come before belfry has looked at the deliveries.
+func (s *shop) noteLapses() {
+	for _, d := range s.parcels((*parcel).doomed) {
+		d.lapsed = d.lapsed || !d.to.deleted
+	}
 }
 
 // deleteAsPlanned makes a request as a dry run and then for real; apply does it to the model. Both
-// must count the pending deliveries that it drops.
+// must count the pending deliveries that it ends.
 func (s *shop) deleteAsPlanned(ctx context.Context, r request, apply func()) error {
 	began := time.Now()
 	if err := s.settle(ctx); err != nil {
@@ -243,7 +252,7 @@ func (s *shop) deleteAsPlanned(ctx context.Context, r request, apply func()) err
 	if err := s.do(ctx, dry, &planned); err != nil {
 		return err
 	}
-	waiting, want := s.parcels((*parcel).waits), bounds{0, len(s.parcels((*parcel).doomed))}
+	waiting, want := s.parcels((*parcel).waits), bounds{}
 	apply()
 	for _, d := range only(waiting, (*parcel).doomed) {
 		want.most++
@@ -259,5 +268,5 @@ func (s *shop) deleteAsPlanned(ctx context.Context, r request, apply func()) err
 		return err
 	}
 	return s.hold(want.has(planned.dropped()) && want.has(done.dropped()) && len(planned.Changes) == len(done.Changes),
-		Foretold, "%v deliveries are dropped, the dry run has %+v, and then %v", want, planned, a)
+		Foretold, "%v deliveries end, the dry run has %+v, and then %v", want, planned, a)
 }

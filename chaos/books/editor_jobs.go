@@ -115,8 +115,6 @@ func (s *shop) replay(ctx context.Context) error {
 		switch {
 		case d.wanted():
 			x.must = append(x.must, d)
-		case d.doomed():
-			x.deleted.add(0, 1)
 		default:
 			x.deleted.add(1, 1)
 			if d.status == dead {
@@ -182,7 +180,7 @@ func (s *shop) runJob(ctx context.Context, x *errand) error {
 func (s *shop) judgeJob(x *errand, c count, j replayJob, repeated bool) error {
 	calm := !s.disturbed(x.began)
 	sent := func(d *parcel) bool { // under a fault, an attempt can fail that no webhook sees
-		return s.visits(d).taken > 0 || !calm && (d.to.brittle || d.to.ages) && slices.Contains(d.of.parcels, d)
+		return s.visits(d).taken > 0 || !calm && d.mortal() && slices.Contains(d.of.parcels, d)
 	}
 	arrived, left := only(slices.Concat(x.must, x.may), sent), only(x.must, func(d *parcel) bool { return !sent(d) })
 	asSaid := len(arrived) == j.Replayed && x.deleted.has(j.Skipped.Deleted)

@@ -20,6 +20,7 @@ func (s *shop) parcels(fits func(*parcel) bool) (ds []*parcel) {
 
 // queue notes that a delivery is about to become pending.
 func (s *shop) queue(d *parcel) {
+	d.lapsed = d.lapsed && !isEnd(d.status)
 	d.status, d.since, d.stamp, d.before = pending, time.Now(), d.to.stamp, s.inbox.visitsOf(d.of.mark)[d.to.path]
 }
 
@@ -41,7 +42,7 @@ func (s *shop) settle(ctx context.Context) error {
 			return amiss, err
 		}
 		moving := s.parcels(func(d *parcel) bool {
-			return d.waits() && !d.to.down && !d.to.halted() || !isEnd(d.status) && s.visits(d).taken > 0 && !s.disturbed(d.since)
+			return d.doomed() || d.waits() && !d.to.down && !d.to.halted() || !isEnd(d.status) && s.visits(d).taken > 0 && !s.disturbed(d.since)
 		})
 		if len(moving) == 0 {
 			return "", nil
@@ -130,16 +131,16 @@ func (s *shop) look(ctx context.Context) (amiss string, _ error) {
 func (s *shop) unexplained(d *parcel) string {
 	v, calm := s.visits(d), !s.disturbed(d.since)
 	switch {
-	case d.status == dropped && d.wanted():
-		return "a subscription of its endpoint that matched it is still there"
+	case d.status == dropped && !d.to.deleted:
+		return "its endpoint is still there"
 	case d.status == delivered && v.taken == 0 && (calm || d.before.taken == 0):
 		return "its webhook has not taken it"
 	case d.status == delivered && v.taken > 1 && calm:
 		return "it was to be sent once"
 	case v.taken > 0 && v.stamp < d.stamp && calm:
 		return fmt.Sprintf("the transform already had the stamp %d", d.stamp)
-	case d.status == dead && calm && !d.to.brittle && (!d.to.ages || v.refused == 0 && time.Since(d.since) < maxAge):
-		return "it has attempts and time left"
+	case d.status == dead && calm && !d.lapsed && !d.to.brittle && (!d.to.ages || v.refused == 0 && time.Since(d.since) < maxAge):
+		return "it has attempts, time and a subscription left"
 	}
 	return ""
 }
@@ -245,15 +246,6 @@ func (s *shop) checkUsage(ctx context.Context) error {
 // missNothing posts events while all endpoints work, and removes their payloads. None of them is then
 // beyond recovery. The model knows nothing of removed payloads, so this comes last.
 func (s *shop) missNothing(ctx context.Context) error {
-	err := s.await(ctx, OneEnd, func() (string, error) {
-		if left := s.parcels((*parcel).doomed); len(left) > 0 {
-			return fmt.Sprintf("%v are not dropped", left), s.settle(ctx)
-		}
-		return "", nil
-	})
-	if err != nil {
-		return err
-	}
 	job.Sleep(ctx, retryPause+s.o.Transit)
 	from := time.Now()
 	job.Sleep(ctx, retryPause)

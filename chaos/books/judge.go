@@ -116,9 +116,9 @@ func (m *model) explains(k *known, d delivery) bool {
 	case d.Status == delivered:
 		return len(o.taken) > 0
 	case d.Status == dead: // under a fault, requests fail that no webhook sees
-		return o.failed || d.ProfileID == gone && m.got410 || m.limited || !m.calm() && d.ProfileID != pull
+		return o.failed || !m.subscriptions[d.ProfileID] || d.ProfileID == gone && m.got410 || m.limited || !m.calm() && d.ProfileID != pull
 	case d.Status == dropped:
-		return m.mayBeErased(k) || !m.subscriptions[d.ProfileID]
+		return m.mayBeErased(k) || m.deleted[d.ProfileID]
 	}
 	return !isEnd(d.Status)
 }

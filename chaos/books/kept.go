@@ -11,7 +11,7 @@ import (
 // outstanding returns the profiles that must still get an event.
 func (m *model) outstanding(k *known) (profiles []string) {
 	for profile, o := range k.owed {
-		if o.sure && len(o.taken) == 0 && m.subscriptions[profile] && !m.mayBeErased(k) {
+		if o.sure && len(o.taken) == 0 && !m.deleted[profile] && !m.mayBeErased(k) {
 			profiles = append(profiles, profile)
 		}
 	}
@@ -34,7 +34,9 @@ func (m *model) allReplayed() {
 	defer m.lock()()
 	for id, k := range m.events {
 		for _, profile := range m.outstanding(k) {
-			m.find(Kept, id, "it has not reached %q, although all dead letters were replayed", profile)
+			if m.subscriptions[profile] {
+				m.find(Kept, id, "it has not reached %q, although all dead letters were replayed", profile)
+			}
 		}
 	}
 }

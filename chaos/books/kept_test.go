@@ -40,10 +40,17 @@ func TestModel_kept(t *testing.T) {
 			s.limited = true
 			s.audited(auditOf(s.with(dead)))
 		}},
-		"an erased dead letter": {nil, func(s *scene) { s.erase(); s.audited(auditOf(s.withoutPayload(dead))) }},
-		"lost in a gap":         {[]Rule{Kept}, func(s *scene) { s.fault(crash); s.audited(auditOf(record{coverage: coverage{Incomplete: true}})) }},
-		"replayed":              {nil, func(s *scene) { s.send(plain, http.StatusOK); s.allReplayed() }},
-		"left by the replay":    {[]Rule{Kept}, func(s *scene) { s.send(plain, http.StatusBadRequest); s.allReplayed() }},
+		"an erased dead letter":         {nil, func(s *scene) { s.erase(); s.audited(auditOf(s.withoutPayload(dead))) }},
+		"lost in a gap":                 {[]Rule{Kept}, func(s *scene) { s.fault(crash); s.audited(auditOf(record{coverage: coverage{Incomplete: true}})) }},
+		"dropped with its subscription": {[]Rule{Kept}, func(s *scene) { s.subscribed(plain, false); s.audited(auditOf(s.with(dropped))) }},
+		"dropped with its profile":      {nil, func(s *scene) { s.deleting(plain); s.audited(auditOf(s.with(dropped))) }},
+		"unsubscribed by nobody": {[]Rule{OneEnd}, func(s *scene) {
+			letter := s.with(dead).Deliveries[0]
+			letter.Failure.Outcome = "unsubscribed"
+			s.audited(auditOf(s.with(dead), letter))
+		}},
+		"replayed":           {nil, func(s *scene) { s.send(plain, http.StatusOK); s.allReplayed() }},
+		"left by the replay": {[]Rule{Kept}, func(s *scene) { s.send(plain, http.StatusBadRequest); s.allReplayed() }},
 
 		"refused":                     {nil, refusal(plain, "1", named)},
 		"refused without Retry-After": {[]Rule{Refused}, refusal(plain, "", named)},

@@ -14,6 +14,7 @@ type model struct {
 
 	account       string
 	subscriptions map[string]bool
+	deleted       map[string]bool // profiles
 	events        map[string]*known
 	erasures      []*erasure
 	catchUps      map[string]time.Time // when each job was asked for
@@ -75,7 +76,10 @@ type arrival struct {
 }
 
 func newModel(w *world, account string) *model {
-	return &model{world: w, account: account, subscriptions: map[string]bool{ownURL: true}, events: map[string]*known{}, catchUps: map[string]time.Time{}, recoveries: map[string]recovery{}}
+	return &model{
+		world: w, account: account, subscriptions: map[string]bool{ownURL: true}, deleted: map[string]bool{},
+		events: map[string]*known{}, catchUps: map[string]time.Time{}, recoveries: map[string]recovery{},
+	}
 }
 
 func (m *model) eventIDs() []string {
@@ -86,6 +90,12 @@ func (m *model) eventIDs() []string {
 func (m *model) subscribed(profile string, on bool) {
 	defer m.lock()()
 	m.subscriptions[profile] = on
+}
+
+// deleting comes before a profile is deleted.
+func (m *model) deleting(profile string) {
+	defer m.lock()()
+	m.deleted[profile] = true
 }
 
 func (m *model) retaining() {

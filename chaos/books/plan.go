@@ -14,7 +14,7 @@ const (
 	gone    = "gone"    // answers 410 at times
 	paused  = "paused"  // is paused at times
 	pull    = "pull"    // is polled
-	doomed  = "doomed"  // fails until it is deleted
+	doomed  = "doomed"  // fails until it is unsubscribed, and may be deleted
 	late    = "late"    // is subscribed later, and catches up
 	notices = "notices" // takes the system events
 )

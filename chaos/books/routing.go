@@ -89,9 +89,12 @@ func (s *subscription) body() object {
 	return o
 }
 
-func (s *subscription) matches(m *message) bool {
+func (s *subscription) matches(m *message) bool { return !s.to.disabled && s.asksFor(m) }
+
+// asksFor is matches, whatever the state of the endpoint.
+func (s *subscription) asksFor(m *message) bool {
 	fits := func(want, got string) bool { return want == "" || want == got }
-	return !m.ownURL && !s.to.disabled && m.amount > s.above &&
+	return !m.ownURL && m.amount > s.above &&
 		fits(s.name, m.name) && fits(s.application, m.application) && fits(s.resource, m.resource) &&
 		(m.name != inbound || fits(s.keyword, strings.ToUpper(strings.Trim(m.word, "!,"))))
 }
@@ -140,7 +143,7 @@ func (r *routing) winners(m *message) []*subscription {
 // route returns the delivery that an endpoint would get of an event now, or nil.
 func (r *routing) route(m *message, to *endpoint) *parcel {
 	own := func(s *subscription) bool { return s.to == to }
-	d := &parcel{of: m, to: to, keepers: only(r.matching(m), own), won: map[*subscription]string{}, status: pending}
+	d := &parcel{of: m, to: to, in: r, won: map[*subscription]string{}, status: pending}
 	for _, s := range only(r.winners(m), own) {
 		if d.won[s] = r.groupOf(s); d.won[s] != "" {
 			d.rivals = append(d.rivals, only(r.matching(m), func(x *subscription) bool { return r.groupOf(x) == d.won[s] })...)
@@ -156,11 +159,12 @@ func (r *routing) route(m *message, to *endpoint) *parcel {
 type parcel struct {
 	of       *message
 	to       *endpoint
+	in       *routing
 	won      map[*subscription]string // its subscriptions, with the groups that they had then
 	doubtful []*subscription          // of those, the ones that a recovery may have left out
-	keepers  []*subscription          // all of its endpoint that matched
 	rivals   []*subscription          // all in its groups that matched
 	original bool                     // no job has made it
+	lapsed   bool                     // it was unwanted at some time since it last became pending, and so may die
 	// id and status are as last listed.
 	id, status string
 	// Of when it last became pending: the time, the endpoint's stamp, and the requests that had come before.
@@ -171,19 +175,32 @@ type parcel struct {
 
 func (d *parcel) String() string { return d.of.mark + " to " + d.to.path }
 
-// wanted reports whether it can still be sent.
+// wanted reports whether it can be sent: one of its subscriptions is left, or any of its endpoint asks for its event now.
 func (d *parcel) wanted() bool {
-	return d.of.ownURL || !d.to.deleted && slices.ContainsFunc(d.keepers, func(s *subscription) bool { return !s.deleted })
+	asks := func(s *subscription) bool { return s.to == d.to && s.asksFor(d.of) }
+	return d.of.ownURL || !d.to.deleted && (d.subscribed() || slices.ContainsFunc(d.in.subscriptions, asks))
 }
+
+func (d *parcel) subscribed() bool {
+	for s := range d.won {
+		if !s.deleted {
+			return true
+		}
+	}
+	return false
+}
+
+// mortal reports whether it can die while it waits.
+func (d *parcel) mortal() bool { return d.to.brittle || d.to.ages || d.lapsed }
 
 func (d *parcel) waits() bool { return !isEnd(d.status) && d.wanted() }
 
 // arrives reports whether it is delivered, or waits and cannot die.
 func (d *parcel) arrives() bool {
-	return d.status == delivered || d.waits() && !d.to.brittle && !d.to.ages
+	return d.status == delivered || d.waits() && !d.mortal()
 }
 
-// doomed reports whether it is about to be dropped.
+// doomed reports whether it is about to become a dead letter, or to be dropped with its endpoint.
 func (d *parcel) doomed() bool { return !isEnd(d.status) && !d.wanted() }
 
 // standing returns the delivery that has brought an event to an endpoint or still can, or nil.

@@ -38,19 +38,34 @@ func TestRouting_winners(t *testing.T) {
 	}
 }
 
-func TestRouting_deletedWinner(t *testing.T) {
+// The subscription of a pending delivery is deleted, and another one is there.
+func TestParcel_wanted(t *testing.T) {
 	t.Parallel()
-	p := &endpoint{}
-	winner, loser := &subscription{to: p}, &subscription{to: p}
-	r := routing{best: true, subscriptions: []*subscription{winner, loser, {to: &endpoint{}}}}
-	d := r.route(helpMessage(), p)
-	winner.deleted = true
-	if !d.waits() {
-		t.Error("the loser of the same endpoint does not keep the delivery")
-	}
-	loser.deleted = true
-	if !d.doomed() {
-		t.Error("the loser of another endpoint keeps the delivery")
+	for name, c := range map[string]struct {
+		other                        conditions
+		elsewhere, disabled, deleted bool // its endpoint
+		want                         bool
+	}{
+		"it matches":              {want: true},
+		"it loses in its group":   {other: conditions{group: "g"}, want: true},
+		"its endpoint is off":     {disabled: true, want: true},
+		"it does not match":       {other: conditions{resource: "South"}},
+		"it has another endpoint": {elsewhere: true},
+		"the endpoint is deleted": {deleted: true},
+	} {
+		p := &endpoint{}
+		first := &subscription{to: p}
+		r := routing{subscriptions: []*subscription{first}}
+		d := r.route(helpMessage(), p)
+		other := &subscription{conditions: c.other, to: p}
+		if c.elsewhere {
+			other.to = &endpoint{}
+		}
+		first.deleted, p.disabled, p.deleted = true, c.disabled, c.deleted
+		r.subscriptions = []*subscription{{conditions: conditions{group: "g"}, to: &endpoint{}}, other}
+		if d.waits() != c.want || d.doomed() == c.want {
+			t.Errorf("%s: it waits: %t", name, d.waits())
+		}
 	}
 }
 
@@ -77,7 +92,7 @@ func TestRouting_servedElsewhere(t *testing.T) {
 		d := r.route(m, rival.to)
 		m.parcels, d.status, d.original, rival.deleted = []*parcel{d}, c.status, true, c.deleted
 		if c.another {
-			m.parcels = append(m.parcels, &parcel{of: m, to: &endpoint{}, won: map[*subscription]string{{deleted: true}: "h"}, original: true, status: dropped})
+			m.parcels = append(m.parcels, &parcel{of: m, to: &endpoint{deleted: true}, won: map[*subscription]string{{deleted: true}: "h"}, original: true, status: dropped})
 		}
 		r.subscriptions = []*subscription{ours}
 		if c.edited {
@@ -137,7 +152,7 @@ func TestShop_judgeJob_rivalDies(t *testing.T) {
 	} {
 		s, m := &shop{tenant: tenant{client: client{o: &Options{}}, world: &world{}, inbox: newInbox(nil)}}, helpMessage()
 		d := &parcel{of: m, to: &endpoint{path: "p"}}
-		m.parcels = []*parcel{d, {of: m, to: &endpoint{ages: true}, keepers: []*subscription{{}}, id: "rival", status: c.before}}
+		m.parcels = []*parcel{d, {of: m, to: &endpoint{ages: true}, won: map[*subscription]string{{}: ""}, id: "rival", status: c.before}}
 		s.queue(d)
 		s.inbox.polled("p", marked{Mark: m.mark})
 		after := record{EventID: m.id, Deliveries: []delivery{{DeliveryID: "rival", Status: c.after}}}

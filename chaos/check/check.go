@@ -113,7 +113,7 @@ func (c Check) timed() Check {
 // All gives the checkers in the order of the invariants.
 func All() []Check {
 	return []Check{
-		check("lost", "I1", "Every acknowledged event reached each destination it matched, is a dead letter there, or went with what was deleted.", lost),
+		check("lost", "I1", "Every acknowledged event reached each destination it matched, is a dead letter there, or went with its profile or account.", lost),
 		check("invented", "I2", "What arrives was posted, byte for byte, and was subscribed to.", invented),
 		check("crossed", "I2", "Nothing of one account arrives at a webhook of another.", crossed),
 		check("repeated-id", "I3", "Events posted again under their id are one event.", repeatedID).timed(),

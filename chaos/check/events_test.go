@@ -10,8 +10,9 @@ import (
 func TestI1_lost(t *testing.T) {
 	t.Parallel()
 	base := subscribed(history.Profile{})
-	deleteSub := func(with ...func(*history.Op)) history.Op {
-		return op(history.SubscriptionDelete, "s", 30, 31, history.Config{Account: "a", Channel: "SMS"}, history.Refs{}, with...)
+	deleteSub := op(history.SubscriptionDelete, "s", 30, 31, history.Config{Account: "a", Channel: "SMS"}, history.Refs{})
+	deleteProfile := func(with ...func(*history.Op)) history.Op {
+		return op(history.ProfileDelete, "p", 32, 33, history.Config{Account: "a"}, history.Refs{}, with...)
 	}
 	empty := op(history.Drain, "", 50, 51, nil, history.Backlog{})
 	judge(t, "lost", map[string]verdictCase{
@@ -53,9 +54,11 @@ func TestI1_lost(t *testing.T) {
 				post(0, 1, 10, 11), deadAtEnd(), op(history.Drain, "", 50, 51, nil, history.Backlog{Pending: 4, Held: 4}))),
 			want: []string{"q.0"},
 		},
-		"its subscription was deleted":                 {ops: with(base, ops(post(0, 1, 10, 11), deadAtEnd(), deleteSub()))},
-		"its subscription may have been deleted":       {ops: with(base, ops(post(0, 1, 10, 11), deadAtEnd(), deleteSub(unknown)))},
-		"the delete of its subscription was refused":   {ops: with(base, ops(post(0, 1, 10, 11), deadAtEnd(), deleteSub(refused(503, "unavailable: no leader")))), want: []string{"q.0"}},
+		"it went with its subscription":                {ops: with(base, ops(post(0, 1, 10, 11), deadAtEnd(), deleteSub)), want: []string{"q.0"}},
+		"it outlived its subscription":                 {ops: with(base, ops(post(0, 1, 10, 11), unsubscribedAtEnd("q.0"), deleteSub))},
+		"its profile was deleted":                      {ops: with(base, ops(post(0, 1, 10, 11), deadAtEnd(), deleteSub, deleteProfile()))},
+		"its profile may have been deleted":            {ops: with(base, ops(post(0, 1, 10, 11), deadAtEnd(), deleteSub, deleteProfile(unknown)))},
+		"the delete of its profile was refused":        {ops: with(base, ops(post(0, 1, 10, 11), deadAtEnd(), deleteProfile(refused(503, "unavailable: no leader")))), want: []string{"q.0"}},
 		"accepted by an unknown try, at another node":  {ops: with(base, ops(post(0, 1, 10, 11, unknown), postTry(0, 1, 2, 12, 13, history.Posted{Duplicates: 1, Deliveries: 1}, on("n2")), deadAtEnd())), want: []string{"q.0"}},
 		"the receiver answered 410: its profile waits": {ops: with(base, ops(post(0, 2, 10, 11), arrive("a", 0, 1, 12, 13, 410), deadAtEnd("q.0")))},
 		"posted after 410":                             {ops: with(base, ops(post(0, 1, 10, 11), arrive("a", 0, 1, 12, 13, 410), deadAtEnd("q.0"), postTry(1, 1, 1, 20, 21, history.Posted{})))},

@@ -104,6 +104,12 @@ func deadAtEnd(ids ...string) history.Op {
 	return op(history.FinalDead, "", 90_000, 90_001, history.DeadQuery{Account: "a"}, d)
 }
 
+// unsubscribedAtEnd is deadAtEnd for an event whose subscription was deleted.
+func unsubscribedAtEnd(id string) history.Op {
+	d := history.Dead{Letters: []history.Letter{{EventID: id, Profile: "p", Outcome: "unsubscribed"}}}
+	return op(history.FinalDead, "", 90_000, 90_001, history.DeadQuery{Account: "a"}, d)
+}
+
 // faultOps is a fault from call to healed that converged at once.
 func faultOps(key string, from, healed int64, f history.Fault) []history.Op {
 	if f.Name == "" {

@@ -20,9 +20,11 @@ type History struct {
 	dests     []dest
 	faults    []fault // in order of begin
 	finals    []history.Op
-	letters   map[letter]bool // dead letters that were ever listed
-	deadKnown map[string]bool // accounts whose dead letters were listed whole at the end
-	replayed  map[string]bool // accounts with replays
+	letters   map[letter]bool // dead letters that were ever listed, but for the unsubscribed ones
+	// unsubscribed are the dead letters of deleted subscriptions. Nobody replays them, so they excuse no attempt.
+	unsubscribed map[letter]bool
+	deadKnown    map[string]bool // accounts whose dead letters were listed whole at the end
+	replayed     map[string]bool // accounts with replays
 
 	unknown         []*configOp // changes whose outcome is
 	deletedAccounts map[string]bool
@@ -162,6 +164,7 @@ type (
 func newHistory() *History {
 	return &History{
 		begin: math.MaxInt64, letters: map[letter]bool{}, deadKnown: map[string]bool{}, replayed: map[string]bool{},
+		unsubscribed:    map[letter]bool{},
 		deletedAccounts: map[string]bool{}, subs: map[subKey]*timeline{}, reads: map[string][]readSpan{},
 		strings: map[string]string{}, producerOf: map[string]int32{}, destOf: map[destKey]int32{}, faultAt: map[string]int{},
 	}

@@ -225,7 +225,11 @@ func (h *History) addDead(op *history.Op) error {
 	}
 	for _, l := range out.Letters {
 		if p, n, ok := history.ParseEventID(l.EventID); ok {
-			h.letters[letter{h.dest(in.Account, l.Profile), h.producer(p), n}] = true
+			among := h.letters
+			if l.Outcome == "unsubscribed" {
+				among = h.unsubscribed
+			}
+			among[letter{h.dest(in.Account, l.Profile), h.producer(p), n}] = true
 		}
 	}
 	return nil

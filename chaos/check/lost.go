@@ -10,10 +10,9 @@ import (
 
 // owed is one acknowledged batch and a destination that it surely matched.
 type owed struct {
-	p     int32
-	b     *batch
-	dest  int32
-	lines []*timeline // subscriptions that make it so
+	p    int32
+	b    *batch
+	dest int32
 }
 
 // obligations calls f for every acknowledged batch and destination that it
@@ -36,10 +35,8 @@ func (h *History) obligations(m *matcher, f func(owed)) {
 				if !ok || h.dests[d].gone < b.done && int(b.deliveries) < m.most(b.topic) {
 					continue // a profile that nobody made, or that was disabled
 				}
-				if k := slices.IndexFunc(os, func(o owed) bool { return o.dest == d }); k >= 0 {
-					os[k].lines = append(os[k].lines, tl)
-				} else {
-					os = append(os, owed{int32(p), b, d, []*timeline{tl}})
+				if !slices.ContainsFunc(os, func(o owed) bool { return o.dest == d }) {
+					os = append(os, owed{int32(p), b, d})
 				}
 			}
 			for _, o := range os {
@@ -75,7 +72,7 @@ func (h *History) drained() (yes bool) {
 
 // halves looks for requests whose outcome was never known and of which a part
 // was taken: all of their events match the same.
-func (h *History) halves(m *matcher, v *Verdict) {
+func (h *History) halves(v *Verdict) {
 	for p := range h.producers {
 		for i := range h.producers[p].batches {
 			b := &h.producers[p].batches[i]
@@ -88,12 +85,11 @@ func (h *History) halves(m *matcher, v *Verdict) {
 				d := &h.dests[di]
 				here := int32(0)
 				for n := b.from; n < b.from+int64(b.n); n++ {
-					if d.cell(int32(p), n) != (cell{}) || h.letters[letter{int32(di), int32(p), n}] {
+					if d.cell(int32(p), n) != (cell{}) || h.isDead(letter{int32(di), int32(p), n}) {
 						here++
 					}
 				}
-				gone := slices.ContainsFunc(m.timelines(b.topic), func(tl *timeline) bool { return h.cancelled(tl, d, from) })
-				if here > 0 && here < b.n && !gone {
+				if here > 0 && here < b.n && !h.cancelled(d, from) {
 					v.violate(Violation{
 						What: fmt.Sprintf("%d of %d events of a request were taken, from %s.%d", here, b.n, h.producers[p].name, b.from),
 						At:   from, Key: d.account + "/" + d.name,
@@ -118,11 +114,11 @@ func lost(h *History, opts Options, v *Verdict) {
 	h.obligations(m, func(o owed) {
 		d := &h.dests[o.dest]
 		v.Checked += int(o.b.n)
-		gone := slices.ContainsFunc(o.lines, func(tl *timeline) bool { return h.cancelled(tl, d, o.b.start) })
+		gone := h.cancelled(d, o.b.start)
 		for n := o.b.from; n < o.b.from+int64(o.b.n); n++ {
 			switch {
 			case d.cell(o.p, n).ok > 0:
-			case h.letters[letter{o.dest, o.p, n}]:
+			case h.isDead(letter{o.dest, o.p, n}):
 				dead++
 			case gone:
 				cancelled++
@@ -145,7 +141,7 @@ func lost(h *History, opts Options, v *Verdict) {
 	h.reportLost(v, gaps, held)
 	h.receipts(m, v)
 	if drained {
-		h.halves(m, v)
+		h.halves(v)
 	}
 }
 

@@ -97,8 +97,11 @@ func (m *matcher) at(tl *timeline, from, to int64, nodes []string) *history.Subs
 }
 
 // cancelled reports whether a delivery that was owed at t may have gone with
-// its subscription, its profile or its account.
-func (h *History) cancelled(tl *timeline, d *dest, t int64) bool {
+// its profile or its account.
+func (h *History) cancelled(d *dest, t int64) bool {
 	gone := func(op *configOp) bool { return op.verb == "delete" && (op.Return > t || op.Outcome != history.OK) }
-	return slices.ContainsFunc(tl.ops, gone) || slices.ContainsFunc(d.profile, gone) || h.deletedAccounts[d.account]
+	return slices.ContainsFunc(d.profile, gone) || h.deletedAccounts[d.account]
 }
+
+// isDead reports whether a delivery was ever listed as a dead letter.
+func (h *History) isDead(l letter) bool { return h.letters[l] || h.unsubscribed[l] }

@@ -80,7 +80,7 @@ func (h *History) judgeOrder(v *Verdict, s sequence, ps []place) {
 	var arrived, open []place
 	for _, x := range ps {
 		switch {
-		case h.letters[letter{s.dest, x.p, x.n}]: // a dead letter holds up nothing, and comes late
+		case h.isDead(letter{s.dest, x.p, x.n}): // a dead letter holds up nothing, and comes late
 		case x.first > 0:
 			x.at = h.position(x)
 			arrived = append(arrived, x)

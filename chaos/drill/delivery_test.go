@@ -56,10 +56,8 @@ func (s *Site) subscribe(c *client.Client, name, url string, retry *client.Retry
 // unsubscribe deletes a subscription with its profile.
 func (s *Site) unsubscribe(c *client.Client, name string) {
 	s.tb.Helper()
-	if err := c.DeleteSubscription(s.tb.Context(), "SMS", name); err != nil {
-		s.tb.Fatal(err)
-	}
-	if err := c.DeleteProfile(s.tb.Context(), name); err != nil {
+	// One change: between two, what is pending could become dead letters.
+	if _, err := c.DeleteEndpoint(s.tb.Context(), name); err != nil {
 		s.tb.Fatal(err)
 	}
 }
