@@ -25,6 +25,7 @@ type hoarder struct {
 
 	account string
 	posted  int
+	deaths  int  // how many of its events have become dead letters of broken
 	astray  bool // an outage has not ended as it should
 }
 
@@ -58,6 +59,9 @@ func (h *hoarder) close(ctx context.Context) error {
 
 func (h *hoarder) setUp(ctx context.Context) error {
 	err := h.open(ctx, h.account)
+	if err == nil {
+		err = h.change(ctx, post(subscriptionsPath+systemChannel, object{"subscriptionId": dead, "events": []string{died}, "profile": object{"profileId": notices}}))
+	}
 	for _, id := range []string{broken, gone} {
 		retry := patientRetry()
 		retry["maxAttempts"] = 1
@@ -111,10 +115,14 @@ func (h *hoarder) fillUp(ctx context.Context) error {
 		if err := h.awaitDead(ctx, x); err != nil {
 			return err
 		}
+		if err := h.awaitNotices(ctx, h.deaths+len(x.owed)); err != nil {
+			return err
+		}
 		if !a.ok() {
 			if err := h.checkRefusal(ctx, x, a); err != nil {
 				return err
 			}
+			h.deaths += len(x.owed)
 			return h.recoverAll(ctx, x)
 		}
 		job.Sleep(ctx, h.o.Pace/2)
@@ -145,6 +153,17 @@ func (h *hoarder) awaitDead(ctx context.Context, x *hoard) error {
 		}
 		h.try(ctx, post("/events/1/profiles/"+x.profile+"/retry", nil))
 		return fmt.Sprintf("%v got 202, and are not among the %d dead letters of their endpoint", left, len(ids)), err
+	})
+}
+
+// awaitNotices returns when the account has heard of so many dead letters, at the limit too. Under a fault, more
+// may have died: in a recovery, or from a post with an unknown outcome.
+func (h *hoarder) awaitNotices(ctx context.Context, want int) error {
+	return h.await(ctx, Told, func() (string, error) {
+		if n := h.inbox.deaths(h.name, broken); n < want || n > want && !h.disturbed(h.opened) {
+			return fmt.Sprintf("its notices stand for %d dead letters, want %d", n, want), nil
+		}
+		return "", nil
 	})
 }
 

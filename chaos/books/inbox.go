@@ -39,6 +39,7 @@ type marked struct {
 // notice is a system event.
 type notice struct {
 	AccountID, ProfileID, At string
+	Count                    int // of the dead letters that it stands for, if it says so
 
 	id, name string
 	arrived  time.Time
@@ -140,6 +141,16 @@ func (h *inbox) noticesOf(path, account, profile string) []notice {
 	return only(h.notices[path], func(n notice) bool {
 		return n.ProfileID == profile && (n.AccountID == "" || n.AccountID == account)
 	})
+}
+
+// deaths returns how many dead letters of a profile the notices at a webhook stand for.
+func (h *inbox) deaths(path, profile string) (n int) {
+	for _, x := range h.noticesOf(path, "", profile) {
+		if x.name == died {
+			n += max(x.Count, 1)
+		}
+	}
+	return n
 }
 
 // told returns the names of those notices.

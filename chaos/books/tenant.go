@@ -22,6 +22,7 @@ const (
 	platform  = "books-platform" // an account, and the path of its webhook
 	failing   = "destination.failing"
 	recovered = "destination.recovered"
+	died      = "delivery.dead"
 )
 
 // errAstray ends the use of an account that the model no longer describes: after a finding, or
