@@ -102,7 +102,7 @@ func (m *model) ended(a *audit, k *known) {
 	for _, d := range r.Deliveries {
 		mayRepeat := a.mayRepeat(d.ProfileID)
 		switch o := k.owed[d.ProfileID]; {
-		case profiles[d.ProfileID] && !mayRepeat && (d.ProfileID != late || !k.inDoubt()):
+		case profiles[d.ProfileID] && !mayRepeat:
 			m.find(OneEnd, k.EventID, "it has two deliveries to %s: %s", d.ProfileID, r.summary())
 		case !isEnd(d.Status) && (d.ProfileID != paused || a.backlog == 0):
 			m.find(OneEnd, k.EventID, "nothing holds back its delivery to %s: %s", d.ProfileID, r.summary())
@@ -126,13 +126,15 @@ func (m *model) ended(a *audit, k *known) {
 	}
 }
 
-// survived: a gap is no excuse for an event whose records had time to be copied before each fault.
+// survived: a gap is no excuse for an unmatched event, nor for one whose records had time to be copied before each fault.
 func (m *model) survived(a *audit, k *known) {
-	if k.accepted.IsZero() || k.inDoubt() || !k.unmatched() && k.answered.IsZero() {
+	if k.accepted.IsZero() || !slices.ContainsFunc(a.records[k.EventID], func(r record) bool { return r.EventID == "" }) {
 		return
 	}
-	lost := slices.ContainsFunc(a.records[k.EventID], func(r record) bool { return r.EventID == "" })
-	if lost && !m.disturbed(k.accepted, latest(k.accepted, k.answered).Add(m.durable)) {
+	switch {
+	case k.unmatched():
+		m.find(Kept, k.EventID, "it got 202 without deliveries at %v, and is lost", m.when(k.accepted))
+	case !k.answered.IsZero() && !m.disturbed(k.accepted, latest(k.accepted, k.answered).Add(m.durable)):
 		m.find(Found, k.EventID, "it is lost, although no fault came within %v of its last record", m.durable)
 	}
 }
@@ -200,9 +202,7 @@ func (m *model) totals(a *audit) (t totals) {
 		case k.system:
 			t.system.add(1, 1)
 		case k.accepted.IsZero() && r.EventID == "":
-			t.posted.add(0, k.unknown)
-		case k.inDoubt():
-			t.posted.add(1, 1+k.unknown)
+			t.posted.add(0, 1)
 		default:
 			t.posted.add(1, 1)
 		}

@@ -40,12 +40,12 @@ type customer struct {
 	erases, retains, leaves bool
 	recovers                bool // at the end, where the others replay and catch up
 
-	events   []event    // that were accepted
-	matched  []event    // those of them with deliveries
-	seen     []resendee // deliveries that look-ups have shown
-	posted   int
-	isPaused bool
-	left     bool
+	events    []event    // that were accepted
+	unmatched []event    // those of them without deliveries
+	seen      []resendee // deliveries that look-ups have shown
+	posted    int
+	isPaused  bool
+	left      bool
 	// enablesLate: a request to enable gone had an unknown outcome, and may take effect at any time.
 	enablesLate bool
 }
@@ -112,7 +112,7 @@ func (c *customer) operations() []operation {
 	ops := []operation{
 		{30, c.postNew},
 		{6, c.postUnmatched},
-		{5, c.postAgain},
+		{8, c.postAgain},
 		{14, c.lookUp},
 		{3, c.browse},
 		{5, c.poll},
@@ -183,17 +183,24 @@ func (c *customer) postFor(ctx context.Context, apps ...string) error {
 	receipts, err := c.post(ctx, events)
 	for i, r := range receipts {
 		c.events = append(c.events, events[i])
-		if r.Deliveries > 0 {
-			c.matched = append(c.matched, events[i])
+		if r.Deliveries == 0 {
+			c.unmatched = append(c.unmatched, events[i])
 		}
 	}
 	return err
 }
 
-// postAgain repeats an event with deliveries. One without would be a new event, and so would one whose id is forgotten.
-func (c *customer) postAgain(ctx context.Context) (err error) {
-	if len(c.matched) > 0 && (c.o.IDWindow == 0 || time.Since(c.model.began) < c.o.IDWindow/2) {
-		_, err = c.post(ctx, []event{recent(c.rng, c.matched)})
+func (c *customer) postAgain(ctx context.Context) error {
+	if events := pick(c.rng, c.events, c.events, c.unmatched); len(events) > 0 {
+		return c.repeat(ctx, recent(c.rng, events))
+	}
+	return nil
+}
+
+// repeat posts an event again, unless its id may be forgotten.
+func (c *customer) repeat(ctx context.Context, e event) (err error) {
+	if c.o.IDWindow == 0 || time.Since(c.model.began) < c.o.IDWindow/2 {
+		_, err = c.post(ctx, []event{e})
 	}
 	return err
 }
@@ -449,6 +456,11 @@ func (c *customer) erase(ctx context.Context) error {
 	c.model.erased(x, a, unknown)
 	if !a.ok() {
 		return nil // the model has reported it
+	}
+	if c.rng.IntN(2) == 0 {
+		if err := c.repeat(ctx, e); err != nil {
+			return err
+		}
 	}
 	_, err := c.lookUpAt(ctx, "", e.EventID)
 	return err

@@ -33,7 +33,7 @@ type shop struct {
 	made     int       // endpoints
 	messages []*message
 	unkept   []*message // unmatched, where the nodes keep none of these
-	accepted bounds
+	accepted int
 
 	deletions []deletion // of endpoints
 }
@@ -126,7 +126,7 @@ func (s *shop) operations() []operation {
 }
 
 func (s *shop) newMessage() *message {
-	mark := fmt.Sprintf("%s-%d", s.name, s.accepted.least+1)
+	mark := fmt.Sprintf("%s-%d", s.name, s.accepted+1)
 	return &message{
 		id: mark, mark: "mark-" + mark, name: pick(s.rng, report, inbound), application: pick(s.rng, "shop", "shop", "bank"),
 		resource: pick(s.rng, "North", "North", "South"), word: pick(s.rng, "Help!", "stop,", "Hello"), amount: 1 + s.rng.IntN(9),
@@ -162,7 +162,7 @@ func (s *shop) post(ctx context.Context, m *message) error {
 	}
 	var got struct{ Events []receipt }
 	began := time.Now()
-	a, unknown := s.write(ctx, post(eventsPath, []object{body}))
+	a, _ := s.write(ctx, post(eventsPath, []object{body}))
 	if err := a.into(&got); err != nil {
 		return err
 	}
@@ -172,10 +172,7 @@ func (s *shop) post(ctx context.Context, m *message) error {
 	} else {
 		s.messages = append(s.messages, m)
 	}
-	s.accepted.add(1, 1)
-	if len(m.parcels) == 0 { // its id stays free, so each try may count
-		s.accepted.add(0, unknown)
-	}
+	s.accepted++
 	ok := len(got.Events) == 1 && got.Events[0].Deliveries == len(m.parcels) && (got.Events[0].Status == "ACCEPTED" || s.disturbed(began))
 	return s.hold(ok, Routed, "want the deliveries %v: %v", m.parcels, a)
 }

@@ -99,9 +99,13 @@ func (s *shop) look(ctx context.Context) (amiss string, _ error) {
 		return s.hold(false, Found, "the list lacks %v, and has the gaps %v", what, l.Gaps)
 	}
 	for _, m := range s.messages {
-		if _, listed := unclaimed[m.id]; !listed {
-			return "", lost(m.id)
+		if _, listed := unclaimed[m.id]; listed {
+			continue
 		}
+		if len(m.parcels) == 0 {
+			return "", s.hold(false, Kept, "%s got 202 without deliveries, and is lost; the gaps are %v", m.id, l.Gaps)
+		}
+		return "", lost(m.id)
 	}
 	// Those with ids first: what is left over then is new.
 	for _, d := range slices.Concat(s.parcels(func(d *parcel) bool { return d.id != "" }), s.parcels(func(d *parcel) bool { return d.id == "" })) {
@@ -236,7 +240,7 @@ func (s *shop) checkUsage(ctx context.Context) error {
 			return "", err
 		}
 		u, err := sumUsage(a.text, s.name)
-		if n := u.Accepted - u.SystemEvents; !u.incomplete && !s.accepted.has(n) {
+		if n := u.Accepted - u.SystemEvents; !u.incomplete && n != s.accepted {
 			return fmt.Sprintf("the usage has %d accepted events, want %v", n, s.accepted), err
 		}
 		return "", err

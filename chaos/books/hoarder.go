@@ -214,11 +214,7 @@ func (h *hoarder) recoverAll(ctx context.Context, x *hoard) error {
 	taken := func(id string) bool { return h.inbox.visitsOf(id)[h.path(x.profile)].taken > 0 }
 	started := false
 	err := h.await(ctx, Kept, func() (string, error) {
-		due := x.owed
-		if !h.disturbed(x.began) { // else the history may have lost them
-			due = slices.Concat(due, x.skipped)
-		}
-		left := only(due, func(id string) bool { return !taken(id) })
+		left := only(slices.Concat(x.owed, x.skipped), func(id string) bool { return !taken(id) })
 		letters, err := h.deadEvents(ctx, x.profile)
 		if err != nil || started && len(left)+len(letters) == 0 {
 			return "", err

@@ -52,7 +52,7 @@ func (m *model) lookedUp(a answer, id string, r record) {
 		}
 	case !k.system && r.Payload != k.Payload:
 		m.find(Whole, id, "its payload is %+v at %s, want %+v", r.Payload, a.node, k.Payload)
-	case !k.hidden.IsZero() && !m.cutOff(k.hidden, a.asked) && !k.inDoubt() && !k.postedAnew():
+	case !k.hidden.IsZero() && !m.cutOff(k.hidden, a.asked) && !k.postedAnew():
 		m.find(Erased, id, "it was shown as erased at %v, and is back in %v", m.when(k.hidden), a)
 	}
 }
@@ -74,7 +74,7 @@ func (m *model) listed(a answer, number string, l listing) {
 		case k == nil:
 			m.find(Found, r.EventID, "it was never accepted, and is in %s%s", a.node, a.path)
 			continue
-		case listed[r.EventID] && !k.inDoubt():
+		case listed[r.EventID]:
 			m.find(Agree, r.EventID, "it is twice in %s%s", a.node, a.path)
 		case number != "" && m.isErased(k, a.node, a.asked):
 			m.find(Erased, r.EventID, "its erasure was accepted at %v, and its number finds it at %s", m.when(k.erasure.accepted), a.node)

@@ -29,7 +29,8 @@ func (m *model) kept(a *audit, k *known) {
 	}
 }
 
-// allReplayed says that the dead letters were replayed to working webhooks, and that nothing is pending.
+// allReplayed says that late has caught up, that the dead letters were replayed to working webhooks, and that
+// nothing is pending.
 func (m *model) allReplayed() {
 	defer m.lock()()
 	for id, k := range m.events {
@@ -37,6 +38,10 @@ func (m *model) allReplayed() {
 			if m.subscriptions[profile] {
 				m.find(Kept, id, "it has not reached %q, although all dead letters were replayed", profile)
 			}
+		}
+		waited := !k.accepted.IsZero() && k.unmatched() && k.matches(late) && !m.retained && !m.mayBeErased(k)
+		if o := k.owed[late]; waited && (o == nil || len(o.taken) == 0) {
+			m.find(Kept, id, "it was unmatched, and no catch-up has sent it to the subscription that came later")
 		}
 	}
 }

@@ -51,6 +51,16 @@ func TestModel_kept(t *testing.T) {
 		}},
 		"replayed":           {nil, func(s *scene) { s.send(plain, http.StatusOK); s.allReplayed() }},
 		"left by the replay": {[]Rule{Kept}, func(s *scene) { s.send(plain, http.StatusBadRequest); s.allReplayed() }},
+		"unmatched, and lost in a gap": {[]Rule{Kept}, func(s *scene) {
+			s.fault(crash)
+			s.accept(newEvent("e-2", nowhere, 0), 0, 0)
+			s.audited(&audit{records: map[string][]record{"e-2": {{coverage: coverage{Incomplete: true}}}}})
+		}},
+		"unmatched, and not caught up": {[]Rule{Kept}, func(s *scene) {
+			s.send(plain, http.StatusOK)
+			s.accept(newEvent("e-2", nobody, 0), 0, 0)
+			s.allReplayed()
+		}},
 
 		"refused":                     {nil, refusal(plain, "1", named)},
 		"refused without Retry-After": {[]Rule{Refused}, refusal(plain, "", named)},

@@ -187,9 +187,8 @@ func (k *known) unmatched() bool {
 	return true
 }
 
-// inDoubt reports whether a post of the event may yet be accepted as a new event: the id of an
-// unmatched event stays free.
-func (k *known) inDoubt() bool { return k.unknown > 0 && (k.accepted.IsZero() || k.unmatched()) }
+// inDoubt reports whether the event has no receipt, and a post of it may yet be accepted.
+func (k *known) inDoubt() bool { return k.unknown > 0 && k.accepted.IsZero() }
 
 // system returns the system event with an id. It exists from at on.
 func (m *model) system(id string, at time.Time) *known {

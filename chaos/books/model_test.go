@@ -155,6 +155,7 @@ func TestModel(t *testing.T) {
 		}},
 		{"receipt lacks a delivery", Found, func(s *scene) { s.accept(newEvent("e-2", plain, 0), 0, 0) }},
 		{"accepted again", Counted, func(s *scene) { s.accept(s.e, 1, 0) }},
+		{"unmatched, and accepted again", Counted, func(s *scene) { s.accept(newEvent("e-2", nobody, 0), 0, 0); s.accept(newEvent("e-2", nobody, 0), 0, 0) }},
 
 		{"delivered to nobody", OneEnd, func(s *scene) { s.show("n2", s.with(delivered)) }},
 		{"dead without a failure", OneEnd, func(s *scene) { s.show("n2", s.with(dead)) }},
@@ -202,6 +203,10 @@ func TestModel(t *testing.T) {
 		{"accepted twice", Counted, audited(func(_ *scene, a *audit) { a.usage[0].Accepted++ })},
 		{"repeated post not counted", Counted, audited(func(s *scene, _ *audit) { s.accept(newEvent("e-2", nobody, 0), 0, 1) })},
 		{"system event that nobody has", Counted, audited(func(_ *scene, a *audit) { a.usage[0].Accepted, a.usage[0].SystemEvents = 2, 1 })},
+		{"repeated unmatched post counted twice", Counted, audited(func(s *scene, a *audit) {
+			s.accept(newEvent("e-2", nobody, 0), 0, 1)
+			a.usage[0].Accepted += 2
+		})},
 		{"two ends", Counted, audited(func(_ *scene, a *audit) { a.usage[0].Dead++ })},
 		{"repeated request counts once", right, audited(func(s *scene, _ *audit) { s.fault(crash); s.send(plain, http.StatusOK) })},
 		{"repeated request counts twice", Counted, audited(func(s *scene, a *audit) { s.fault(crash); s.send(plain, http.StatusOK); a.usage[0].Delivered++ })},

@@ -236,9 +236,6 @@ func erasure(t *testing.T, kind, logPath string) {
 	s.Equal(ns...)
 	nowhere()
 	for id, e := range m.about {
-		if strings.HasPrefix(id, "unmatched") {
-			continue
-		}
 		if rs, err := c.Publish(t.Context(), e); err != nil || rs[0].Status != "DUPLICATE" {
 			t.Errorf("%s once more: %+v, %v", id, rs, err)
 		}
