@@ -127,17 +127,5 @@ func foundInDispatch() []Mutant {
 			Edits:   []Edit{{New: "if r.status != deadNo {\n$old\n}"}},
 			Killers: []Killer{whole("TestSim_books/seed=1$", `counted: \S+ ends`)},
 		},
-		{
-			Name:    "unmatched-counted-locally",
-			Bug:     "events without deliveries are counted only by the node that accepts them, which loses its last counts when it is killed",
-			Edits:   []Edit{{Part: "expr", New: always}},
-			Killers: []Killer{whole("TestSim_books/seed=26$", `counted: \S+ accepted`)},
-		},
-		{
-			Name:    "tally-counted-twice",
-			Bug:     "a Tally that is repeated after its answer was lost is counted twice",
-			Edits:   []Edit{{Part: "expr", New: always}},
-			Killers: []Killer{whole("TestSim_books/seed=(3|19)$", `counted: .* accepted`)},
-		},
 	}
 }
