@@ -5,7 +5,7 @@ import "slices"
 // All gives every mutant: those that others have made, and those that belfry
 // had.
 func All() []Mutant {
-	all := slices.Concat(consensus(), delivery(), foundInCluster(), foundInDispatch(), foundInFiles())
+	all := slices.Concat(consensus(), delivery(), kept(), foundInCluster(), foundInDispatch(), foundInFiles())
 	for _, m := range all {
 		for i := range m.Edits {
 			if m.Edits[i].At == "" {

@@ -122,7 +122,7 @@ func foundInFiles() []Mutant {
 			Name:    "history-not-copied",
 			Bug:     "the history stays on the node that recorded it, and is lost with its disk",
 			Edits:   []Edit{{Part: "expr", New: always}},
-			Killers: []Killer{whole("TestSim_books/seed=32$", `it is lost, although no fault came`)},
+			Killers: []Killer{whole("TestSim_books/seed=32$", `it is lost, although no fault came|without deliveries.* is lost`)},
 		},
 		{
 			Name:    "erased-only-when-dropped",
