@@ -42,7 +42,7 @@ func remoteLines(t *testing.T, other string) map[*cobra.Command][]string {
 		"catch-up": "x --from 1h --yes", "recover-events": "x --from 1h --yes", "erase": "--event-id x --yes", "replay start": "--all", "resend": "x",
 		"evaluate": "--filter true", "match": "--event x", "search": "x", "portal revoke": "x x", "test certificate": "x --profile x",
 		"create certificate": certificate, "renew certificate": "old " + certificate, "create subscription": "x --channel SMS", "create channel": "X --event x",
-		"update": "x --file " + object, "update defaults": "--user-agent x", "delete": "x --yes",
+		"update": "x --file " + object, "update defaults": "--user-agent x", "delete": "x --yes", "discard": "--all --yes",
 	}
 	lines := map[*cobra.Command][]string{}
 	for _, cmd := range allCommands(cli.Root()) {
