@@ -24,7 +24,7 @@ type DeadLetter struct {
 	// SubscriptionIDs lists the subscriptions that matched the event.
 	SubscriptionIDs []string `json:"subscriptionIds"`
 	// Outranked lists the subscriptions of the profile that matched, and lost in their groups.
-	// If the winners are deleted, a resend names one of them in SubscriptionIDs too.
+	// Only deliveries of release 0.5 have any.
 	Outranked []string `json:"outrankedSubscriptionIds,omitempty"`
 	// URL is the webhook URL that was given with the event, if any.
 	URL string `json:"url"`

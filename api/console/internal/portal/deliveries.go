@@ -215,8 +215,7 @@ func onlyOf(subs []client.ChannelSubscription, dead *client.DeadLetter) bool {
 			ids = append(ids, s.SubscriptionID)
 		}
 	}
-	matched := slices.Concat(dead.SubscriptionIDs, dead.Outranked)
-	return ids != nil && !slices.ContainsFunc(matched, func(id string) bool { return !slices.Contains(ids, id) })
+	return ids != nil && !slices.ContainsFunc(dead.SubscriptionIDs, func(id string) bool { return !slices.Contains(ids, id) })
 }
 
 // figuresNow returns what an endpoint has pending and holds as dead letters, or nil if that cannot be read.
