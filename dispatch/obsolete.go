@@ -82,6 +82,7 @@ func (d *Dispatcher) lapsed(o *outbox.Delivery) bool {
 // INV dispatch-unsubscribed-kept: a delivery whose subscriptions are deleted is sent only if a subscription of its
 // profile matches it, and otherwise becomes a dead letter.
 func (d *Dispatcher) unwanted(o *outbox.Delivery, f *index.Filters) string {
+	//mutant:other-subscriptions-ignored
 	if d.opts.Subscriptions.Wants(o.Target.ProfileID, &o.Event, f) {
 		return ""
 	}
@@ -175,6 +176,7 @@ func (q *request) meantFor(dest *webhook.Destination) int {
 
 // retracted ends obsolete deliveries: as dead letters if only their subscriptions are gone, and otherwise by dropping them.
 func (d *Dispatcher) retracted(ds []outbox.Delivery, epoch uint64, why string) outcomeSet {
+	//mutant:unsubscribed-dropped
 	if why == event.ReasonUnsubscribed {
 		return d.giveUp(ds, epoch, event.OutcomeUnsubscribed, why)
 	}

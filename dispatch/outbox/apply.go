@@ -176,6 +176,7 @@ func (st *state) acceptRequest(now int64, c *Accept, events []AcceptedEvent, res
 				st.lastAt++ // newAccepted does it for the others
 			}
 		}
+		//mutant:unmatched-id-forgotten
 		st.acceptEvent(now, c, e, keys[i])
 	}
 }

@@ -76,7 +76,6 @@ func (st *state) tally(c *Tally) any {
 		return model.Errorf(model.CodeConflict, "events are counted in the log once all servers run this version")
 	}
 	st.clock(c.At)
-	//mutant:tally-counted-twice
 	if st.senders.Advance(c.Sender, c.Number) {
 		st.dirtySenders = true
 		for _, e := range c.Entries {

@@ -18,6 +18,7 @@ func (p *Publisher) makeRoom(s *proposal, request *parts) error {
 		return nil
 	}
 	must := s.events[0].Event.Channel == event.ChannelOperator || request != nil && request.stored
+	//mutant:dead-letters-unlimited
 	if !must && p.opts.Groups.DeadLoad().Reaches(p.admission.DeadLetters) {
 		for _, of := range partsOf(len(s.events), func(i int) string { return s.events[i].Event.Account }) {
 			delivers := func(e outbox.AcceptedEvent) bool { return len(e.Targets) > 0 && e.Event.Account == of.account }

@@ -206,6 +206,7 @@ func (t *Tracker) Apply(c *Change, now time.Time, applied func(settlement int) b
 	}
 	for i := range c.Deaths {
 		if d := &c.Deaths[i]; t.Level >= model.LevelSix && applied(d.Settlement) {
+			//mutant:dead-not-told
 			t.Died(&d.Death)
 		}
 	}
