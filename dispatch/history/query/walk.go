@@ -215,6 +215,9 @@ func (w *walk) selected(ctx context.Context, rec *event.Record) (m match, err er
 		if !w.selects(rec, d) {
 			continue
 		}
+		if err := w.readIfUnsubscribed(ctx, rec, d); err != nil {
+			return m, err
+		}
 		withheld := ""
 		if d.Undecided() && (d.Held || !lacksPayload(rec)) { // runner.add checks every delivery
 			if withheld, err = w.s.withheld(ctx, rec, d); err != nil {
@@ -240,6 +243,20 @@ func (w *walk) selected(ctx context.Context, rec *event.Record) (m match, err er
 		}
 	}
 	return m, nil
+}
+
+// readIfUnsubscribed gives a listed event its payload if the subscriptions of its delivery d are deleted, and the
+// payload may decide whether another one matches.
+func (w *walk) readIfUnsubscribed(ctx context.Context, rec *event.Record, d *event.Delivery) error {
+	if d.Held || rec.Erased || !lacksPayload(rec) || len(d.SubscriptionIDs) == 0 {
+		return nil
+	}
+	if t := w.s.o.Index.Snapshot(); t.AliveAt(rec.Account, rec.Channel, d.SubscriptionIDs, d.ConfigIndex) || !t.Wants(d.ProfileID, &rec.Event, nil) {
+		return nil
+	}
+	whole, err := w.event(ctx, refOf(rec))
+	rec.Payload = whole.Payload
+	return err
 }
 
 // selects reports whether the filter of a job that resends deliveries selects d.

@@ -397,3 +397,18 @@ func TestReplays_deletedSubscription(t *testing.T) {
 		})
 	}
 }
+
+// A list has no payloads, but the count needs them if another subscription's filter decides.
+func TestReplays_deletedSubscriptionBesideFilter(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newRecoverer(t, "a")
+		c.setSubs(model.Subscription{Account: "a", Channel: "SMS", ID: "s", ProfileID: "p", Filter: "payload.n > 1"})
+		c.keep("filtered out", forgotten(event.StatusDelivered, c.since, "deleted"))
+		c.keep("passed", forgotten(event.StatusDelivered, c.since, "deleted"), func(r *event.Record) { r.Payload = []byte(`{"n":2}`) })
+		c.job.Filter = event.DeadFilter{ProfileID: "p", Status: event.StatusDelivered}
+		if n := c.count(); n.Count != 1 || n.Skipped != (event.Skipped{Deleted: 1}) {
+			t.Errorf("count %+v", n)
+		}
+	})
+}
