@@ -12,7 +12,7 @@ import (
 )
 
 // makeRoom applies the limits on dead letters and pending deliveries to a matched request. Neither refuses a notice,
-// nor the rest of a request of which a part is stored.
+// nor the rest of a request of which a part is stored. The former does not refuse repeated events either.
 func (p *Publisher) makeRoom(s *proposal, request *parts) error {
 	if len(s.events) == 0 {
 		return nil
@@ -21,11 +21,10 @@ func (p *Publisher) makeRoom(s *proposal, request *parts) error {
 	//mutant:dead-letters-unlimited
 	if !must && p.opts.Groups.DeadLoad().Reaches(p.admission.DeadLetters) {
 		for _, of := range partsOf(len(s.events), func(i int) string { return s.events[i].Event.Account }) {
-			delivers := func(e outbox.AcceptedEvent) bool { return len(e.Targets) > 0 && e.Event.Account == of.account }
-			if !slices.ContainsFunc(s.events[of.first:], delivers) {
-				continue
+			delivers := func(e outbox.AcceptedEvent) bool {
+				return len(e.Targets) > 0 && e.Event.Account == of.account && (!e.Event.GivenID || !p.Repeats(&e.Event))
 			}
-			if err := p.refuseDead(of.account); err != nil {
+			if err := p.refuseDead(of.account); err != nil && slices.ContainsFunc(s.events[of.first:], delivers) {
 				if of.n < len(s.events) {
 					err.Field = "/" + strconv.Itoa(s.at[of.first]) + "/accountId"
 				}

@@ -58,7 +58,8 @@ func TestPublish_deadLettersRefuse(t *testing.T) {
 				}
 				d.subscribe("s", "shop")
 			}, func(d *desk) {
-				all := 0
+				all, first := 0, sms("DELIVERY", "first", `{}`)
+				d.must(first)
 				for name, n := range c.dead {
 					all += n
 					if strings.HasPrefix(name, "https:") {
@@ -71,7 +72,7 @@ func TestPublish_deadLettersRefuse(t *testing.T) {
 				}
 				if c.want == "" {
 					d.wantReceipts("ACCEPTED/1", sms("DELIVERY", "1", `{}`))
-					d.wantOutbox(1, all)
+					d.wantOutbox(2, all)
 					return
 				}
 				_, err := d.publish(sms("DELIVERY", "1", `{}`))
@@ -79,7 +80,8 @@ func TestPublish_deadLettersRefuse(t *testing.T) {
 				if !strings.Contains(fmt.Sprint(err), c.want) {
 					d.t.Errorf("the refusal is %q, want %q in it", err, c.want)
 				}
-				d.wantOutbox(0, all)
+				d.wantReceipts("DUPLICATE/1", first)
+				d.wantOutbox(1, all)
 				d.wantReceipts("ACCEPTED/0", sms("SEEN", "unmatched", `{}`))
 				notice := sms("delivery.dead", "notice", `{}`)
 				notice.Channel, notice.Webhook = event.ChannelOperator, &event.Webhook{URL: "https://example.org/"}
