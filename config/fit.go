@@ -10,14 +10,15 @@ const Auto = math.MinInt
 
 const autoText = "auto"
 
-// Fit replaces each limit that is Auto by its value in sized, and lists it in Fitted.
-func (c *Config) Fit(sized Config) {
+// Fit returns c with each limit that is Auto replaced by its value in sized, and listed in Fitted.
+func (c Config) Fit(sized Config) Config {
 	for _, f := range table {
-		if f.auto(c) {
-			f.value(c).Set(f.value(&sized))
+		if f.auto(&c) {
+			f.value(&c).Set(f.value(&sized))
 			c.Fitted = append(slices.Clip(c.Fitted), f.flag)
 		}
 	}
+	return c
 }
 
 // auto reports whether the field is a limit that is still to be chosen.

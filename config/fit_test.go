@@ -17,7 +17,7 @@ func fitted(t *testing.T, flags string, n int, environ ...string) Config {
 	if err := c.Validate(); err != nil {
 		t.Fatal(err)
 	}
-	c.Fit(Config{MaxBacklog: n, MaxAccountBacklog: n, MaxDeadLetters: n, DeadLetterBytes: b, AttemptLogBytes: b, UnmatchedBytes: b})
+	c = c.Fit(Config{MaxBacklog: n, MaxAccountBacklog: n, MaxDeadLetters: n, DeadLetterBytes: b, AttemptLogBytes: b, UnmatchedBytes: b})
 	return c
 }
 
@@ -32,7 +32,7 @@ func TestConfig_Fit(t *testing.T) {
 		t.Errorf("fitted %q, want %q", c.Fitted, want)
 	}
 	fixed := Default()
-	fixed.Fit(Config{})
+	fixed = fixed.Fit(Config{})
 	if fixed.Fitted != nil {
 		t.Errorf("Default leaves %q to the machine", fixed.Fitted)
 	}

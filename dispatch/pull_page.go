@@ -117,7 +117,7 @@ func (pg *paging) read(ctx context.Context) (more bool, _ error) {
 func (pg *paging) add(work *expr.Work, o *outbox.Delivery, dest *webhook.Destination) (unwanted string, err error) {
 	if pg.d.lapsed(o) {
 		if why := pg.d.unwanted(o, &index.Filters{Work: work}); why != "" || work.Err() != nil {
-			return why, nil
+			return why, nil //nolint:nilerr // the caller looks at work itself
 		}
 	}
 	in := work.Input(&o.Event)

@@ -14,7 +14,7 @@ import (
 // during an upgrade.
 func TestPublish_unmatched(t *testing.T) {
 	t.Parallel()
-	for level := uint64(model.MinLevel); level <= model.FeatureLevel; level++ {
+	for level := model.MinLevel; level <= model.FeatureLevel; level++ {
 		t.Run(fmt.Sprint("level ", level), func(t *testing.T) {
 			l := &recorder{}
 			var kept []string

@@ -107,6 +107,7 @@ func eachNarrow(t *testing.T, seats int, test func(*testing.T, *narrow, *Sender)
 func TestMakeWay_idle(t *testing.T) {
 	t.Parallel()
 	eachNarrow(t, 3, func(t *testing.T, n *narrow, s *Sender) {
+		t.Helper()
 		for i := range 15 {
 			wantClass(t, send(t, s, n.apart(i%5)), ClassOK)
 			time.Sleep(time.Second)
@@ -121,6 +122,7 @@ func TestMakeWay_idle(t *testing.T) {
 func TestMakeWay_busy(t *testing.T) {
 	t.Parallel()
 	eachNarrow(t, 1, func(t *testing.T, n *narrow, s *Sender) {
+		t.Helper()
 		n.Always(dispatchtest.Answer{Delay: 7 * time.Millisecond})
 		var busy sync.WaitGroup
 		busy.Go(func() {
@@ -139,6 +141,7 @@ func TestMakeWay_busy(t *testing.T) {
 func TestMakeWay_steadyLoad(t *testing.T) {
 	t.Parallel()
 	eachNarrow(t, 3, func(t *testing.T, n *narrow, s *Sender) {
+		t.Helper()
 		n.Always(dispatchtest.Answer{Delay: 5 * time.Millisecond})
 		const accounts, each = 5, 20
 		var failed atomic.Int32
@@ -186,6 +189,7 @@ func TestMakeWay_longestWait(t *testing.T) {
 func TestMakeWay_down(t *testing.T) {
 	t.Parallel()
 	eachNarrow(t, 3, func(t *testing.T, n *narrow, s *Sender) {
+		t.Helper()
 		n.down.Store(true)
 		wantClass(t, send(t, s, n.apart(0)), ClassTemporary)
 		const accounts = 10

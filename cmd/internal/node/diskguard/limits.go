@@ -16,7 +16,7 @@ func (d Dir) FitLimits(ctx context.Context, c *config.Config, memory int64) {
 	if c.MaxBacklog != config.Auto {
 		s.Backlog = c.MaxBacklog
 	}
-	c.Fit(config.Config{
+	*c = c.Fit(config.Config{
 		AttemptLogBytes: config.Bytes(s.HistoryBytes), UnmatchedBytes: config.Bytes(s.UnmatchedBytes),
 		DeadLetterBytes: config.Bytes(s.DeadLetterBytes), MaxDeadLetters: s.DeadLetters,
 		// One account may fill the backlog: the reserve above it is for the others.
