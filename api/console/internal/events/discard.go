@@ -35,6 +35,9 @@ func discarding(v *web.Visit) (req client.DiscardRequest, k web.Confirmation, er
 		Verb: "Discard dead letters", Cancel: web.At("/dead-letters"),
 		Effects: []string{"They are deleted without being sent. This cannot be undone.", "Their events can be recovered only while the history has them."},
 	}
+	if !v.Can(model.ScopeEventsRead) {
+		k.Cancel = web.At("/erasures")
+	}
 	k.Question = "Discard the dead letters of " + cmp.Or(req.ProfileID, req.Origin) + "?"
 	if req.ProfileID == "" && req.Origin == "" {
 		k.Question, k.Name = "Discard the dead letters of all destinations?", v.Caller.AccountID
@@ -52,6 +55,9 @@ func askDiscard(v *web.Visit) (*web.Answer, error) {
 	_, k, err := discarding(v)
 	if err != nil {
 		return nil, err
+	}
+	if !v.Can(model.ScopeEventsRead) {
+		return v.Confirm(k), nil
 	}
 	return v.Confirm(k).Under("Dead letters", k.Cancel), nil
 }
