@@ -15,11 +15,25 @@ type recovery struct {
 	profile string
 	from    time.Time
 	letters []delivery // the dead letters just before
-	count   *kinds     // what it was counted to send, if nothing else was under way
+	count   *counted   // what it was counted to send, if nothing else was under way
 }
 
 // kinds divides the events of a recovery.
 type kinds struct{ Failed, Waiting, NeverSent int }
+
+// counted is the count of a recovery.
+type counted struct {
+	kinds
+	Skipped skips
+}
+
+// foretells reports whether job j did what was counted. An event that is kept until it is delivered loses its payload
+// when another endpoint gets it meanwhile, and is then skipped.
+func (c *counted) foretells(j replayJob) bool {
+	want := c.kinds
+	want.NeverSent -= min(want.NeverSent, max(0, j.Skipped.Retention-c.Skipped.Retention))
+	return j.Recovered == c.kinds || j.Recovered == want
+}
 
 // recoverEvents recovers a profile since long ago, or since one of its deliveries died, and at times twice.
 func (c *customer) recoverEvents(ctx context.Context) error {
@@ -42,7 +56,7 @@ func (c *customer) recoverEvents(ctx context.Context) error {
 
 // recoverCounted recovers all of a profile while nothing else is under way for it.
 func (c *customer) recoverCounted(ctx context.Context, profile string) (string, error) {
-	x := recovery{profile: profile, from: c.model.began.Add(-time.Hour), count: &kinds{}}
+	x := recovery{profile: profile, from: c.model.began.Add(-time.Hour), count: &counted{}}
 	if err := c.subscribe(ctx, profile); err != nil {
 		return "", err
 	}
@@ -91,7 +105,7 @@ func (m *model) recovered(a *audit) {
 		if j.State != "DONE" {
 			continue
 		}
-		if got := j.Recovered; got.Failed+got.Waiting+got.NeverSent != j.Replayed || x.count != nil && *x.count != got {
+		if got := j.Recovered; got.Failed+got.Waiting+got.NeverSent != j.Replayed || x.count != nil && !x.count.foretells(j) {
 			m.find(Resent, m.account+" "+x.profile, "%+v were counted for %+v", x.count, j)
 		}
 		for _, was := range x.letters {

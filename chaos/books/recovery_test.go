@@ -15,11 +15,16 @@ func TestModel_recovery(t *testing.T) {
 		want   Rule
 		change func(*audit, *recovery)
 	}{
-		"it died again":           {right, func(a *audit, _ *recovery) { a.deadLetters[0].DeadAt = a.deadLetters[0].DeadAt.Add(time.Second) }},
-		"it died before from":     {right, func(_ *audit, x *recovery) { x.from = x.from.Add(1) }},
-		"the job was cancelled":   {right, func(a *audit, _ *recovery) { a.jobs[0].State = "CANCELLED" }},
-		"it was left out":         {Resent, func(*audit, *recovery) {}},
-		"the count said more":     {Resent, func(_ *audit, x *recovery) { x.letters, x.count = nil, &kinds{Failed: 1} }},
+		"it died again":         {right, func(a *audit, _ *recovery) { a.deadLetters[0].DeadAt = a.deadLetters[0].DeadAt.Add(time.Second) }},
+		"it died before from":   {right, func(_ *audit, x *recovery) { x.from = x.from.Add(1) }},
+		"the job was cancelled": {right, func(a *audit, _ *recovery) { a.jobs[0].State = "CANCELLED" }},
+		"it was left out":       {Resent, func(*audit, *recovery) {}},
+		"the count said more":   {Resent, func(_ *audit, x *recovery) { x.letters, x.count = nil, &counted{kinds: kinds{Failed: 1}} }},
+		"an event was not sent": {Resent, func(_ *audit, x *recovery) { x.letters, x.count = nil, &counted{kinds: kinds{NeverSent: 1}} }},
+		"it has lost its payload": {right, func(a *audit, x *recovery) {
+			x.letters, x.count, a.jobs[0].Skipped.Retention = nil, &counted{kinds: kinds{NeverSent: 1}}, 1
+			a.jobs[0].Incomplete, a.jobs[0].Gaps = true, []gap{{Reason: "RETENTION"}}
+		}},
 		"the kinds do not add up": {Resent, func(a *audit, x *recovery) { x.letters, a.jobs[0].Replayed = nil, 1 }},
 		"it has a second delivery": {OneEnd, func(a *audit, _ *recovery) {
 			r := &a.records["e-1"][0]
@@ -27,6 +32,7 @@ func TestModel_recovery(t *testing.T) {
 		}},
 	} {
 		s := newScene()
+		s.retaining()
 		s.send(plain, http.StatusBadRequest)
 		letter, j := s.with(dead).Deliveries[0], replayJob{ReplayID: "j", State: "DONE"}
 		letter.DeadAt, j.Filter.ProfileID, j.Filter.Recover = s.tick(), plain, true
