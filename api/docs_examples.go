@@ -70,7 +70,7 @@ func curl(r *docRoute, params []docParam, form string, body *yaml.Node) string {
 		switch {
 		case p.In == "path" && value != "":
 			path = strings.ReplaceAll(path, "{"+p.Name+"}", value)
-		case p.In == "query" && p.Required:
+		case p.In == "query" && value != "": // one at most has an example
 			path += "?" + p.Name + "=" + value
 		}
 	}

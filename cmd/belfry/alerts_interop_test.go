@@ -37,7 +37,7 @@ func TestInterop_alerts(t *testing.T) {
 	dir := t.TempDir()
 	trio, err := process.Open(t.Context(), process.Options{
 		Binary: binary, Dir: dir, Nodes: 3, AdminKey: alertsKey, Direct: true,
-		Flags: []string{"--max-dead-letters=1", "--history-archive=" + os.DevNull + "/archive", "--backup-to=" + t.TempDir(), "--master-key-file=" + masterKeys(t)},
+		Flags: []string{"--max-dead-letters=2", "--history-archive=" + os.DevNull + "/archive", "--backup-to=" + t.TempDir(), "--master-key-file=" + masterKeys(t)},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -49,18 +49,20 @@ func TestInterop_alerts(t *testing.T) {
 	hook := dispatchtest.New(t, dispatchtest.Options{Forget: true})
 	hook.On("/fails", dispatchtest.Answer{Status: http.StatusInternalServerError})
 	hook.On("/gone", dispatchtest.Answer{Status: http.StatusGone})
+	hook.On("/missing", dispatchtest.Answer{Status: http.StatusNotFound})
 	node := trio.Nodes()[0]
 	post := func(path string) {
 		postEvent(t, &http.Client{}, node.URL(), fmt.Sprintf(`{"channel":"SMS","event":"DELIVERY","payload":{},"webhook":{"url":%q}}`, hook.URL+path), http.StatusAccepted)
 	}
 	post("/fails")
+	post("/gone") // its dead letter takes half of the room
 	want := map[string]bool{}
 	for _, name := range []string{"WebhooksFailing", "DeliveriesLate", "DeadLettersFillingUp", "CertificateExpires", "DiskNearlyFull", "EventsRefused", "EgressProxyDown", "ArchiveBehind", "BackupTooOld"} {
 		want["Belfry"+name] = true
 	}
 	p.waitForAlerts(t, want, func() {
 		full.refuse(t)
-		post("/gone")
+		post("/missing")
 	})
 	p.checkDashboard(t)
 
