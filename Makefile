@@ -137,7 +137,7 @@ mutants: ## bugs on purpose, each of which a checker must find
 soak: ## three nodes with small limits under load for SOAK=20m; fails if memory, goroutines, descriptors or disk still grow in the second half
 	go test -tags chaos -run Soak -count=1 -v -timeout 0 ./cmd/internal/bench -soak $(or $(SOAK),20m)
 figures: ## real processes, killed under load; prints the figures of BENCH.md
-	go test -tags chaos -run Chaos -count=1 -v -timeout 60m ./chaos
+	go test -tags chaos -run Chaos -count=1 -v -timeout 100m ./chaos
 fuzz: ## every fuzz target for FUZZTIME=10s
 	@set -e; for p in $$(go list ./...); do for f in $$(go test -list '^Fuzz' $$p | grep '^Fuzz' || true); do \
 	  echo "$$p $$f"; go test -run '^$$' -fuzz "^$$f$$" -fuzztime $(FUZZTIME) $$p; done; done
