@@ -274,9 +274,13 @@ func (d *Dispatcher) ConfigChanged() {
 }
 
 // Committed is ConfigChanged for known changes. Pending deliveries are read only if a
-// subscription or profile of their account, or the account, is deleted.
+// subscription or profile of their account, or the account, is deleted, or a subscription changes that some depend on.
 func (d *Dispatcher) Committed(ch model.ChangeSet) {
 	for _, c := range ch.Changes {
+		if c.Entity == model.EntitySubscription {
+			_, lapsed := d.deletions.lapsed.LoadAndDelete(c.Account)
+			c.Deleted = c.Deleted || lapsed
+		}
 		if c.Deleted && (c.Entity == model.EntitySubscription || c.Entity == model.EntityProfile || c.Entity == model.EntityAccount) {
 			d.deletions.add(c.Account)
 		}

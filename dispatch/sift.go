@@ -38,6 +38,9 @@ type deletions struct {
 	mu  sync.Mutex
 	ids map[string]struct{}
 	all bool
+	// lapsed has the ids of accounts with deliveries that depend on other subscriptions than their own. The next change
+	// of a subscription counts as a deletion there.
+	lapsed sync.Map
 }
 
 // add notes the id of an account; "": any may be concerned.
@@ -339,6 +342,7 @@ func (s *scheduler) endUntaken(l *lane, group int, ds []outbox.Delivery) {
 // wait for a processor, so they run on a goroutine, and the lane is read on afterwards.
 func (s *scheduler) judge(l *lane, group int, ds []outbox.Delivery) {
 	d, f := s.d, l.sifted
+	d.deletions.lapsed.Store(model.AccountOf(l.key.Account), nil)
 	f.judging = true
 	s.sifter.judging++
 	d.hooks.Go(func() {

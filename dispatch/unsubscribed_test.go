@@ -24,7 +24,8 @@ func (w *world) wantUnsubscribed(deliveryIDs ...string) {
 	}
 }
 
-// INV dispatch-unsubscribed-kept, for deliveries that wait: over several pages, and at a second deletion.
+// INV dispatch-unsubscribed-kept, for deliveries that wait: over several pages, at a second deletion, and when
+// the subscription that has kept them is edited.
 func TestDispatcher_unsubscribedWhileWaiting(t *testing.T) {
 	t.Parallel()
 	for name, waits := range map[string]func(*model.Profile){
@@ -38,7 +39,11 @@ func TestDispatcher_unsubscribedWhileWaiting(t *testing.T) {
 				}
 				w.start()
 				pass(time.Second)
-				w.renames("0", "1", fmt.Sprint(siftPage))
+				w.renames("0", "1", "2", fmt.Sprint(siftPage))
+				pass(time.Second)
+				w.wantPending(4)
+				w.config.edit(func() { w.config.wants["p"] = []string{"0", "1", fmt.Sprint(siftPage)} })
+				w.d.Committed(model.ChangeSet{Changes: []model.Change{{Entity: model.EntitySubscription, Account: "acme"}}})
 				pass(time.Second)
 				w.wantPending(3)
 				w.renames("1", fmt.Sprint(siftPage))
