@@ -134,6 +134,7 @@ func newPicturedPlatform(t *testing.T) *picturedPlatform {
 		}
 	}
 	p.Cluster = nodetest.NewCluster(t, 1, func(cfg *config.Config) {
+		cfg.MaxBacklog, cfg.MaxAccountBacklog, cfg.MaxDeadLetters, cfg.DeadLetterBytes = config.Auto, config.Auto, config.Auto, config.Auto
 		cfg.EgressProxy, cfg.EgressProxyResolves, cfg.WebhookCA = proxy.URL, true, trust
 		cfg.PortalName, cfg.PortalColor, cfg.PortalLogo = "Northwind", "#0a4fd6", logo
 	})
