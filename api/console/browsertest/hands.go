@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chromedp/cdproto/cdp"
+	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 )
@@ -186,7 +188,25 @@ func (h *Hands) reach(selector string) {
 
 func (h *Hands) keys(keys string) {
 	h.tb.Helper()
-	h.do(chromedp.KeyEvent(keys), "press keys")
+	h.do(Keys(keys), "press keys")
+}
+
+// Keys types as a keyboard does: a key goes down together with its character. chromedp.KeyEvent sends the character in
+// a later call, so it can reach what the key has focused meanwhile, such as the Close button of a dialog.
+func Keys(keys string) chromedp.Action[chromedp.Void] {
+	return chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {
+		for _, r := range keys {
+			events := kb.Encode(r)
+			down, up := events[0], events[len(events)-1]
+			down.Text, down.UnmodifiedText = events[1].Text, events[1].UnmodifiedText // empty for a key without a character
+			for _, e := range []*input.DispatchKeyEventParams{down, up} {
+				if _, err := cdp.Call(ctx, t, input.DispatchKeyEvent, *e); err != nil {
+					return err
+				}
+			}
+		}
+		return nil
+	})
 }
 
 func (h *Hands) do(a chromedp.Action[chromedp.Void], what string) {

@@ -32,7 +32,7 @@ func TestBrowser_keyShownOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	err := chromedp.Do(ctx,
-		chromedp.WaitVisible(`#f-name`), chromedp.Focus(`#f-name`), chromedp.KeyEvent("billing\t "), chromedp.KeyEvent("\r"),
+		chromedp.WaitVisible(`#f-name`), chromedp.Focus(`#f-name`), browsertest.Keys("billing\t "), browsertest.Keys("\r"),
 		chromedp.WaitVisible(`.shown-once blf-copy button`))
 	if err != nil {
 		t.Fatal(err)
@@ -44,9 +44,9 @@ func TestBrowser_keyShownOnce(t *testing.T) {
 		t.Errorf("address and cookies: %s, %v", where, err)
 	}
 	err = chromedp.Do(ctx,
-		chromedp.Focus(`.shown-once .button.primary`), chromedp.KeyEvent("\r"),
-		chromedp.WaitVisible(`a[data-dialog]`), chromedp.Focus(`a[data-dialog]`), chromedp.KeyEvent("\r"),
-		chromedp.WaitVisible(`dialog #f-confirm`), chromedp.KeyEvent("billing\r"),
+		chromedp.Focus(`.shown-once .button.primary`), browsertest.Keys("\r"),
+		chromedp.WaitVisible(`a[data-dialog]`), chromedp.Focus(`a[data-dialog]`), browsertest.Keys("\r"),
+		chromedp.WaitVisible(`dialog #f-confirm`), browsertest.Keys("billing\r"),
 		chromedp.WaitVisible(`#list`))
 	if err != nil {
 		t.Fatal(err)

@@ -30,7 +30,7 @@ func TestBrowser_signingSecretRevealed(t *testing.T) {
 		t.Fatal(err)
 	}
 	const reveal = `form[action$="/secret"] button`
-	if err := chromedp.Do(ctx, chromedp.WaitVisible(reveal), chromedp.Focus(reveal), chromedp.KeyEvent("\r"), chromedp.WaitVisible(`#secret > .code blf-copy button`)); err != nil {
+	if err := chromedp.Do(ctx, chromedp.WaitVisible(reveal), chromedp.Focus(reveal), browsertest.Keys("\r"), chromedp.WaitVisible(`#secret > .code blf-copy button`)); err != nil {
 		t.Fatal(err)
 	}
 	b.Sound(ctx, t)
