@@ -278,10 +278,13 @@ func (d *Dispatcher) ConfigChanged() {
 func (d *Dispatcher) Committed(ch model.ChangeSet) {
 	for _, c := range ch.Changes {
 		if c.Entity == model.EntitySubscription {
-			_, lapsed := d.deletions.lapsed.LoadAndDelete(c.Account)
-			c.Deleted = c.Deleted || lapsed
-		}
-		if c.Deleted && (c.Entity == model.EntitySubscription || c.Entity == model.EntityProfile || c.Entity == model.EntityAccount) {
+			if _, lapsed := d.deletions.lapsed.LoadAndDelete(c.Account); lapsed || c.Deleted {
+				time.AfterFunc(unsubscribeGrace, func() {
+					d.deletions.add(c.Account)
+					d.wakeUp()
+				})
+			}
+		} else if c.Deleted && (c.Entity == model.EntityProfile || c.Entity == model.EntityAccount) {
 			d.deletions.add(c.Account)
 		}
 	}

@@ -22,6 +22,9 @@ const (
 	// could do nothing, and between two searches for the lanes that deletions concern.
 	siftPause   = time.Millisecond
 	siftRecheck = 50 * time.Millisecond
+	// unsubscribeGrace is how long the scan waits after a subscription is deleted. Its profile is often deleted next, or
+	// a successor is created, and then no dead letters are wanted.
+	unsubscribeGrace = 2 * time.Second
 	// maxKinds is how many kinds of deliveries a lane remembers. With more, every deletion in its
 	// account has it read again.
 	maxKinds = 256

@@ -53,9 +53,10 @@ func TestDispatcher_deletedWhereverItWaits(t *testing.T) {
 		profile func(*model.Profile)
 		answer  func(context.Context, int, *webhook.Request) webhook.Result
 		account model.Account
+		sends   int // deliveries within unsubscribeGrace
 	}{
 		{name: "for retries, or an open breaker", answer: fails},
-		{name: "behind a rate limit", profile: func(p *model.Profile) { p.RateLimit = 1 }},
+		{name: "behind a rate limit", profile: func(p *model.Profile) { p.RateLimit = 1 }, sends: 2},
 		{name: "behind a full window", answer: func(ctx context.Context, _ int, _ *webhook.Request) webhook.Result { return hangs(ctx, time.Minute) }},
 		{name: "behind a Retry-After", answer: rests},
 		{name: "behind the head of its key", profile: func(p *model.Profile) { p.Ordering = model.OrderingKey }, answer: fails},
@@ -82,8 +83,8 @@ func TestDispatcher_deletedWhereverItWaits(t *testing.T) {
 				pass(1500 * time.Millisecond)
 				before := w.pending()
 				w.deletesSubscription("goes")
-				pass(100 * time.Millisecond)
-				w.wantPending(before - 5)
+				pass(unsubscribeGrace + 100*time.Millisecond)
+				w.wantPending(before - 5 - tc.sends)
 				w.wantEnd("e0035", event.StatusDead, event.ReasonUnsubscribed)
 
 				sent := len(w.sender.requests())
@@ -170,7 +171,7 @@ func TestDispatcher_siftsOnlyWhatMayBeConcerned(t *testing.T) {
 				judged := func(what string, want int, change func()) {
 					w.t.Helper()
 					change()
-					pass(time.Second)
+					pass(unsubscribeGrace + time.Second)
 					if n := c.n.Swap(0); n != int64(want) {
 						w.t.Errorf("%s: %d comparisons, want %d", what, n, want)
 					}
@@ -183,7 +184,7 @@ func TestDispatcher_siftsOnlyWhatMayBeConcerned(t *testing.T) {
 				judged("the first one", 2*kinds, func() { w.deletesSubscription("x") })
 				judged("the second one", map[int]int{maxKinds: kinds, maxKinds + 1: 2 * kinds}[kinds], func() { w.deletesSubscription("y") })
 				w.deletesSubscription(strconv.Itoa(kinds - 1))
-				pass(time.Second)
+				pass(unsubscribeGrace + time.Second)
 				w.wantPending(2*kinds - 2)
 			})
 		})

@@ -40,14 +40,14 @@ func TestDispatcher_unsubscribedWhileWaiting(t *testing.T) {
 				w.start()
 				pass(time.Second)
 				w.renames("0", "1", "2", fmt.Sprint(siftPage))
-				pass(time.Second)
+				pass(unsubscribeGrace + time.Second)
 				w.wantPending(4)
 				w.config.edit(func() { w.config.wants["p"] = []string{"0", "1", fmt.Sprint(siftPage)} })
 				w.d.Committed(model.ChangeSet{Changes: []model.Change{{Entity: model.EntitySubscription, Account: "acme"}}})
-				pass(time.Second)
+				pass(unsubscribeGrace + time.Second)
 				w.wantPending(3)
 				w.renames("1", fmt.Sprint(siftPage))
-				pass(time.Second)
+				pass(unsubscribeGrace + time.Second)
 				w.wantPending(2)
 				w.wantUnsubscribed("d0001", "d0003", fmt.Sprintf("d%04d", siftPage+2))
 				w.profile("p", nil)
@@ -55,6 +55,34 @@ func TestDispatcher_unsubscribedWhileWaiting(t *testing.T) {
 				w.wantEnd("e0002", event.StatusDelivered, "")
 				if n := w.store.Stats(); len(w.sender.requests()) != 2 || n.Pending != 0 || n.DeadLetters != siftPage {
 					w.t.Errorf("%d requests left %+v", len(w.sender.requests()), n)
+				}
+			})
+		})
+	}
+}
+
+// A profile can only be deleted after its subscriptions, and a subscription is often replaced in two steps.
+func TestDispatcher_unsubscribedForAMoment(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		next    func(*world)
+		pending int
+	}{
+		"the profile follows": {func(w *world) { w.deletes("acme", model.EntityProfile, func() { delete(w.config.profiles, "acme/p") }) }, 0},
+		"a successor follows": {func(w *world) { w.config.edit(func() { w.config.wants["p"] = []string{"1"} }) }, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(w *world) {
+				w.profile("p", func(p *model.Profile) { p.Paused = true })
+				w.accept("p", flatEvent(`1`))
+				w.start()
+				pass(time.Second)
+				w.renames()
+				pass(unsubscribeGrace - time.Millisecond)
+				tc.next(w)
+				pass(time.Minute)
+				if n := w.store.Stats(); n.Pending != tc.pending || n.DeadLetters != 0 {
+					w.t.Errorf("%+v are left, want %d pending and no dead letter", n, tc.pending)
 				}
 			})
 		})
