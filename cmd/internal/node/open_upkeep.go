@@ -6,6 +6,7 @@ import (
 	"example.com/belfry/cmd/internal/node/diskguard"
 	"example.com/belfry/cmd/internal/node/upkeep"
 	"example.com/belfry/dispatch/history/query"
+	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
 
@@ -46,6 +47,24 @@ func (n *Node) addUpkeep() {
 	n.cluster.AddDuty(groupConfig, n.levelRaiser())
 	n.cluster.AddDuty(groupConfig, n.temporaries)
 	n.cluster.AddDuty(groupConfig, erasureDuty{n})
+	n.cluster.AddDuty(groupConfig, abandonedDuty{n})
+}
+
+// abandonedDuty is upkeep.AbandonedProbe, whose collaborators are made after the duties are added.
+type abandonedDuty struct{ n *Node }
+
+// Name implements cluster.Duty.
+func (abandonedDuty) Name() string { return "probe of abandoned webhooks" }
+
+// Run implements cluster.Duty. It begins once the history may be read.
+func (d abandonedDuty) Run(ctx context.Context, _ uint64) error {
+	if n := d.n; job.Retry(ctx, leaderPause, n.servesHistory) == nil {
+		upkeep.AbandonedProbe{
+			Outboxes: n.outboxes, Letters: n.questions, Accounts: n.resolver, Defaults: n.resolver.Defaults,
+			DeadLimit: n.deadLimit(), Now: n.cluster.Now, Logger: n.log,
+		}.Run(ctx)
+	}
+	return nil
 }
 
 func (n *Node) levelRaiser() upkeep.LevelRaiser {
