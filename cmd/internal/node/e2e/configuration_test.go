@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"testing"
+	"time"
 
 	"example.com/belfry/cmd/internal/node/nodetest"
 )
@@ -17,6 +18,7 @@ import (
 func TestConfiguration_byAnyNode(t *testing.T) {
 	t.Parallel()
 	c := nodetest.NewCluster(t, 3)
+	c.Client = &http.Client{Timeout: time.Minute} // a node takes up to 25 s to apply a configuration or answer 503
 	leader := c.LeaderIndex()
 	a, b := c.Nodes[(leader+1)%3], c.Nodes[(leader+2)%3]
 	const path = "/accounts/1/configuration"

@@ -24,10 +24,11 @@ const AdminKey = "test-admin-key-0123456789abcdef"
 
 // Cluster is some nodes in this process, on real sockets and real disks.
 type Cluster struct {
-	TB    testing.TB
-	Root  string
-	Log   *SyncBuffer
-	Nodes []*Node
+	Client *http.Client // makes the requests of Do; nil: HTTPClient
+	TB     testing.TB
+	Root   string
+	Log    *SyncBuffer
+	Nodes  []*Node
 }
 
 // Node is a member of a [Cluster].

@@ -1,6 +1,7 @@
 package nodetest
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -65,7 +66,7 @@ func (c *Cluster) Do(tn *Node, method, path string, body any, headers ...string)
 	for i := 0; i+1 < len(headers); i += 2 {
 		req.Header.Set(headers[i], headers[i+1])
 	}
-	resp, err := HTTPClient.Do(req)
+	resp, err := cmp.Or(c.Client, HTTPClient).Do(req)
 	if err != nil {
 		return Response{Body: []byte(err.Error())}
 	}
