@@ -34,7 +34,7 @@ const (
 	memoryTolerance = 0.06
 	keptFile        = "testdata/figures.json"
 	// baseline is release 0.4, with which the check compares the cases of one fast host. Their ratio to
-	// the reference would follow the machine's speed and disk, whatever the build.
+	// the reference and their allocations per event would follow the machine's speed and disk, whatever the build.
 	baseline = "e97434b5"
 	// fleetRuns is how often the check measures a fleet, each time with new processes. One slow second
 	// in one step can lower a search's result by a fifth, and a process's memory depends on its start.
@@ -142,8 +142,8 @@ var cases = []struct {
 	{"5 nodes, 64 connections", 5, Load{}},
 }
 
-// figures are kept in keptFile. All but Allocations, Bytes and Wait (see addedWait) are ratios: to the
-// reference for a fleet, and otherwise to the baseline. 0: not kept.
+// figures are kept in keptFile. Those of one fast host are ratios to the baseline. Those of a fleet are ratios to
+// the reference, except Allocations, Bytes and Wait (see addedWait). 0: not kept.
 type figures struct {
 	Ratio, Allocations, Bytes     float64 `json:",omitempty"`
 	CPU, Memory, Handshakes, Wait float64 `json:",omitempty"`
@@ -178,9 +178,6 @@ func TestFigures_check(t *testing.T) {
 		t.Fatal("the kept figures are ratios to release 0.4 and to the reference: omit -rival")
 	}
 	hundredths := func(ratio float64) float64 { return math.Round(100*ratio) / 100 }
-	figuresOf := func(r comparison) figures {
-		return figures{Ratio: hundredths(r.Ratio), Allocations: math.Round(r.Belfry.AllocationsPerEvent), Bytes: math.Round(r.Belfry.AllocatedBytesPerEvent)}
-	}
 	t.Run("one fast host", func(t *testing.T) {
 		released := drill.Release(t, baseline) // skips these cases where the repository has no history
 		for _, c := range cases {
@@ -188,7 +185,12 @@ func TestFigures_check(t *testing.T) {
 				_, o := open(t, c.nodes, c.load)
 				_, second := openBinary(t, released, c.nodes, o.Load)
 				o.Rival = &second.Options
-				check(t, c.name, figuresOf(measure(t, o)), tolerance)
+				r := measure(t, o)
+				check(t, c.name, figures{
+					Ratio:       hundredths(r.Ratio),
+					Allocations: hundredths(r.Belfry.AllocationsPerEvent / r.Reference.AllocationsPerEvent),
+					Bytes:       hundredths(r.Belfry.AllocatedBytesPerEvent / r.Reference.AllocatedBytesPerEvent),
+				}, tolerance)
 			})
 		}
 	})
@@ -197,7 +199,8 @@ func TestFigures_check(t *testing.T) {
 		check(t, steady, medianOfRuns(t, func(t *testing.T) figures {
 			t.Helper()
 			r := measure(t, openFleet(t, 1, mixedFleet(1), true))
-			got, b, ref := figuresOf(r), r.Belfry, r.Reference
+			b, ref := r.Belfry, r.Reference
+			got := figures{Ratio: hundredths(r.Ratio), Allocations: math.Round(b.AllocationsPerEvent), Bytes: math.Round(b.AllocatedBytesPerEvent)}
 			got.CPU, got.Memory = hundredths(b.CPUSecondsPer1000/ref.CPUSecondsPer1000), hundredths(settledMiB(b)/max(1, settledMiB(ref)))
 			got.Handshakes, got.Wait = hundredths(b.HandshakesPer100/ref.HandshakesPer100), hundredths(addedWait(r))
 			return got
