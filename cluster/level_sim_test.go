@@ -66,8 +66,9 @@ func TestKnowsBuilds(t *testing.T) {
 			t.Errorf("the older member is %q, want n3; a follower knows all builds: %t", older, s.Node("n2").KnowsBuilds())
 		}
 		s.Crash("n3")
-		s.leads("n2", "config")
 		leader := s.Node("n2")
+		s.Wait("n2, which may have led before, has no report of n3", func() bool { return leader.OlderMember(2) == "" })
+		s.leads("n2", "config")
 		time.Sleep(cluster.MemberSilence - time.Second)
 		if leader.KnowsBuilds() {
 			t.Error("a new leader has not waited for the report of n3")
