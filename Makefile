@@ -143,8 +143,8 @@ fuzz: ## every fuzz target for FUZZTIME=10s
 	  echo "$$p $$f"; go test -run '^$$' -fuzz "^$$f$$" -fuzztime $(FUZZTIME) $$p; done; done
 bench: ## the benchmarks (BENCH=. selects)
 	go test -run '^$$' -bench '$(BENCH)' -benchmem -timeout 60m ./...
-bench-check: ## one fast host against release 0.4, and a fleet of slow ones against the reference: fails when 6 to 25 % worse than kept (20 minutes; CHECK=-update keeps new ones)
-	go test -tags chaos -run Figures_check -count=1 -v -timeout 30m ./cmd/internal/bench $(CHECK)
+bench-check: ## one fast host and a fleet of slow ones, against release 0.4 and the reference: fails when 6 to 25 % worse than kept (25 minutes; CHECK=-update keeps new ones)
+	go test -tags chaos -run Figures_check -count=1 -v -timeout 40m ./cmd/internal/bench $(CHECK)
 cover: ## coverage of the tests, in cover/index.html
 	mkdir -p cover && go test -coverpkg=./... -coverprofile=cover/all ./... && go tool cover -html=cover/all -o cover/index.html && go tool cover -func=cover/all | tail -1
 generate: ## write the generated files again

@@ -93,6 +93,33 @@ func TestReport(t *testing.T) {
 	}
 }
 
+func TestComparison_latencyRatios(t *testing.T) {
+	t.Parallel()
+	usual, delayed, stalled := Latency{P50: 5, P99: 40}, Latency{P50: 20, P99: 60}, Latency{P50: 5, P99: 200}
+	for _, c := range []struct {
+		name      string
+		own, base []Latency
+		p50, p99  float64
+	}{
+		{"both stall at times", []Latency{stalled, usual, stalled, usual}, []Latency{usual, stalled, usual, usual}, 1, 1},
+		{"stalls in three rounds of four", []Latency{stalled, usual, stalled, stalled}, []Latency{usual, usual, usual, usual}, 1, 5},
+		{"delays every request", []Latency{delayed, delayed, delayed, delayed}, []Latency{usual, usual, usual, usual}, 4, 1.5},
+		{"a delay beside stalls", []Latency{delayed, delayed, delayed, delayed}, []Latency{stalled, usual, stalled, usual}, 4, 0.3},
+	} {
+		result := func(arrivals []Latency) *Result {
+			var r Result
+			for _, a := range arrivals {
+				r.Rounds = append(r.Rounds, Round{Arrival: a})
+			}
+			return &r
+		}
+		p50, p99 := comparison{Report: &Report{Belfry: result(c.own)}, Reference: result(c.base)}.latencyRatios()
+		if p50 != c.p50 || p99 != c.p99 {
+			t.Errorf("%s: p50 %v and p99 %v, want %v and %v", c.name, p50, p99, c.p50, c.p99)
+		}
+	}
+}
+
 func TestValidate(t *testing.T) {
 	t.Parallel()
 	o := Options{Load: Load{Connections: MaxConnections, Batch: 1, Payload: MinPayload, Accounts: 1, Destinations: 4, FanOut: 2, Bucket: 1, Window: 1}, Rounds: 1, Duration: 1, Patience: 1}

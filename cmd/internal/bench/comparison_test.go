@@ -24,6 +24,20 @@ func compareRounds(l Load, subjects []*subject) comparison {
 	return c
 }
 
+// latencyRatios compares the times to arrival in neighbouring rounds. p50 is the median ratio, and p99
+// the ratio that three quarters of the rounds reach. On a slow machine, a round's p99 is that of its worst
+// stall, so the same build differs fourfold from round to round. On a fast one the ratios are close
+// together, and their lower quartile is close to their median.
+func (c comparison) latencyRatios() (p50, p99 float64) {
+	own, base := c.Belfry.Rounds, c.Reference.Rounds
+	tails := make([]float64, len(own))
+	for i := range own {
+		tails[i] = own[i].Arrival.P99 / base[i].Arrival.P99
+	}
+	slices.Sort(tails)
+	return median(len(own), func(i int) float64 { return own[i].Arrival.P50 / base[i].Arrival.P50 }), tails[len(tails)/4]
+}
+
 func compareSearches(l Load, subjects []*subject) comparison {
 	c := comparison{Report: newSearchReport(l, subjects[0])}
 	if len(subjects) > 1 {

@@ -31,16 +31,24 @@ func mixedFleet(skew float64) Fleet {
 	return f
 }
 
-// openFleet starts nodes that trust the hosts by --webhook-ca, so that the profiles have
-// default settings, and the reference or the rival if the nodes are compared.
-func openFleet(t *testing.T, nodes int, f Fleet, compared bool) trial {
+// fleetNodes starts nodes that trust the hosts by --webhook-ca, so that the profiles have
+// default settings. It also returns their flags, which a rival needs too.
+func fleetNodes(t *testing.T, nodes int, f Fleet) (trial, []string) {
 	t.Helper()
 	authority, file := must(NewAuthority(f.TLS, nil)), filepath.Join(t.TempDir(), "ca.pem")
 	must(0, os.WriteFile(file, authority.roots, 0o600))
-	_, o := open(t, nodes, f.Load(), "--webhook-ca", file)
+	flags := []string{"--webhook-ca", file}
+	_, o := open(t, nodes, f.Load(), flags...)
 	o.Load, o.Authority, o.Duration, o.Rounds = f.Load(), authority, 7*time.Second, *fleetRounds
+	return o, flags
+}
+
+// openFleet starts the nodes for a fleet, and the reference or the rival if they are compared.
+func openFleet(t *testing.T, nodes int, f Fleet, compared bool) trial {
+	t.Helper()
+	o, flags := fleetNodes(t, nodes, f)
 	if compared {
-		compare(t, &o, nodes, "--webhook-ca", file)
+		compare(t, &o, nodes, flags...)
 	}
 	return o
 }

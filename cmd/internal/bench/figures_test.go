@@ -21,7 +21,6 @@ import (
 	"example.com/belfry/api/client"
 	"example.com/belfry/chaos/drill"
 	"example.com/belfry/chaos/process"
-	"example.com/belfry/fsm/model"
 )
 
 const (
@@ -33,12 +32,15 @@ const (
 	// memoryTolerance is that of a fleet's memory, whose runs differ by a few percent.
 	memoryTolerance = 0.06
 	keptFile        = "testdata/figures.json"
-	// baseline is release 0.4, with which the check compares the cases of one fast host. Their ratio to
-	// the reference and their allocations per event would follow the machine's speed and disk, whatever the build.
+	// baseline is release 0.4, with which the check compares the cases of one fast host and a fleet's latency.
+	// Compared with the reference, these would follow the machine's speed and disk, whatever the build.
 	baseline = "e97434b5"
 	// fleetRuns is how often the check measures a fleet, each time with new processes. One slow second
 	// in one step can lower a search's result by a fifth, and a process's memory depends on its start.
 	fleetRuns = 3
+	// latencyRounds is how many rounds each build gets to show a fleet's latency. If chance makes a p99 too
+	// long in three rounds of ten, it does so in nine of twelve in one check of 600.
+	latencyRounds = 12
 )
 
 var (
@@ -92,7 +94,13 @@ func compare(t *testing.T, o *trial, nodes int, flags ...string) {
 		o.Reference = referenceOn(t, 0)
 		return
 	}
-	_, second := openBinary(t, *rival, nodes, o.Load, flags...)
+	compareWith(t, o, *rival, nodes, flags...)
+}
+
+// compareWith has nodes of another build take turns with those of o.
+func compareWith(t *testing.T, o *trial, build string, nodes int, flags ...string) {
+	t.Helper()
+	_, second := openBinary(t, build, nodes, o.Load, flags...)
 	o.Rival = &second.Options
 }
 
@@ -142,15 +150,16 @@ var cases = []struct {
 	{"5 nodes, 64 connections", 5, Load{}},
 }
 
-// figures are kept in keptFile. Those of one fast host are ratios to the baseline. Those of a fleet are ratios to
-// the reference, except Allocations, Bytes and Wait (see addedWait). 0: not kept.
+// figures are kept in keptFile. Those of one fast host, and P50 and P99, are ratios to the baseline. The
+// others of a fleet are ratios to the reference, except Allocations and Bytes. 0: not kept.
 type figures struct {
-	Ratio, Allocations, Bytes     float64 `json:",omitempty"`
-	CPU, Memory, Handshakes, Wait float64 `json:",omitempty"`
+	Ratio, Allocations, Bytes float64 `json:",omitempty"`
+	CPU, Memory, Handshakes   float64 `json:",omitempty"`
+	P50, P99                  float64 `json:",omitempty"`
 }
 
 func (f *figures) each() []*float64 {
-	return []*float64{&f.Ratio, &f.Allocations, &f.Bytes, &f.CPU, &f.Memory, &f.Handshakes, &f.Wait}
+	return []*float64{&f.Ratio, &f.Allocations, &f.Bytes, &f.CPU, &f.Memory, &f.Handshakes, &f.P50, &f.P99}
 }
 
 // check compares the figures of a case with those that are kept.
@@ -167,7 +176,7 @@ func check(t *testing.T, name string, got figures, ratioTolerance float64) {
 	above := func(got, want, tolerance float64) bool { return got > want*(1+tolerance) }
 	if !ok || got.Ratio < want.Ratio*(1-ratioTolerance) || above(got.Allocations, want.Allocations, tolerance) || above(got.Bytes, want.Bytes, tolerance) ||
 		above(got.CPU, want.CPU, ratioTolerance) || above(got.Memory, want.Memory, memoryTolerance) || above(got.Handshakes, want.Handshakes, ratioTolerance) ||
-		above(got.Wait, want.Wait, ratioTolerance) {
+		above(got.P50, want.P50, ratioTolerance) || above(got.P99, want.P99, ratioTolerance) {
 		t.Errorf("%+v is too much worse than %+v", got, want)
 	}
 }
@@ -183,8 +192,7 @@ func TestFigures_check(t *testing.T) {
 		for _, c := range cases {
 			t.Run(c.name, func(t *testing.T) {
 				_, o := open(t, c.nodes, c.load)
-				_, second := openBinary(t, released, c.nodes, o.Load)
-				o.Rival = &second.Options
+				compareWith(t, &o, released, c.nodes)
 				r := measure(t, o)
 				check(t, c.name, figures{
 					Ratio:       hundredths(r.Ratio),
@@ -194,7 +202,15 @@ func TestFigures_check(t *testing.T) {
 			})
 		}
 	})
-	const steady, highest = "fleet, 1000 a second", "fleet, highest rate"
+	const latency, steady, highest = "fleet, latency", "fleet, 1000 a second", "fleet, highest rate"
+	t.Run(latency, func(t *testing.T) {
+		released := drill.Release(t, baseline)
+		o, flags := fleetNodes(t, 1, mixedFleet(1))
+		compareWith(t, &o, released, 1, flags...)
+		o.Rounds = latencyRounds
+		p50, p99 := measure(t, o).latencyRatios()
+		check(t, latency, figures{P50: hundredths(p50), P99: hundredths(p99)}, fleetTolerance)
+	})
 	t.Run(steady, func(t *testing.T) {
 		check(t, steady, medianOfRuns(t, func(t *testing.T) figures {
 			t.Helper()
@@ -202,7 +218,7 @@ func TestFigures_check(t *testing.T) {
 			b, ref := r.Belfry, r.Reference
 			got := figures{Ratio: hundredths(r.Ratio), Allocations: math.Round(b.AllocationsPerEvent), Bytes: math.Round(b.AllocatedBytesPerEvent)}
 			got.CPU, got.Memory = hundredths(b.CPUSecondsPer1000/ref.CPUSecondsPer1000), hundredths(settledMiB(b)/max(1, settledMiB(ref)))
-			got.Handshakes, got.Wait = hundredths(b.HandshakesPer100/ref.HandshakesPer100), hundredths(addedWait(r))
+			got.Handshakes = hundredths(b.HandshakesPer100 / ref.HandshakesPer100)
 			return got
 		}), fleetTolerance)
 	})
@@ -212,14 +228,6 @@ func TestFigures_check(t *testing.T) {
 			return figures{Ratio: hundredths(measure(t, searching(openFleet(t, 1, UsualFleet(*fleetHosts), true))).Ratio)}
 		}), fleetTolerance)
 	})
-}
-
-// addedWait is how much longer belfry's p99 is than the reference's, as a multiple of the time between
-// two responses to a full window. The busiest hosts of a skewed fleet fill their windows, so their
-// response time sets belfry's p99. The reference has no windows, so the machine's speed sets its p99,
-// and the ratio of the two would grow on a faster machine.
-func addedWait(r comparison) float64 {
-	return (r.Belfry.Arrival.P99 - r.Reference.Arrival.P99) / milliseconds(r.Load.Fleet.Answer/model.DefaultWindowSize)
 }
 
 // settledMiB is the memory after the last round. The warm-up, which connects to every host, leaves a
