@@ -62,7 +62,9 @@ func (o trial) run(ctx context.Context) (_ comparison, err error) {
 	second := r.subjects[0].Options // with the authority that open may have made
 	if v := o.Rival; v != nil {
 		second.Admin, second.Key, second.URL, second.Pids = v.Admin, v.Key, v.URL, v.Pids
-		err = r.addCluster(ctx, "rival", second, r.subjects[0].roots)
+		if err = r.addCluster(ctx, "rival", second, r.subjects[0].roots); err == nil {
+			err = errors.Join(r.subjects[0].sendFromFollower(ctx), r.subjects[1].sendFromFollower(ctx))
+		}
 	} else if o.Reference != nil {
 		err = r.addReference(ctx, second, o.Reference)
 	}
