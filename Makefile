@@ -29,7 +29,8 @@ export CGO_ENABLED = 0
 # leaves stack traces and profiles as they are; for a debugger, use go build.
 BUILDFLAGS = -trimpath -gcflags=all=-dwarf=false
 export GOFLAGS := $(filter-out $(BUILDFLAGS),$(shell go env GOFLAGS)) $(BUILDFLAGS)
-GO_BUILD  = go build -ldflags '-s -w -X main.version=$(VERSION)'
+# Functions start on a cache line, as in process.LinkFlags; BENCH.md says why.
+GO_BUILD  = go build -ldflags '-s -w -funcalign=64 -X main.version=$(VERSION)'
 # The compiler and the linker collect no garbage below a limit, which saves a tenth of their time.
 NO_GC     = GOGC=off GOMEMLIMIT=768MiB
 # Vet is a part of lint.

@@ -6,6 +6,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+
+	"example.com/belfry/chaos/process"
 )
 
 // previousRelease is the commit of the only release that runs beside this build.
@@ -40,7 +42,7 @@ func Release(tb testing.TB, commit string) string {
 		tb.Fatal(err)
 	}
 	path := filepath.Join(dir, "belfry")
-	for _, args := range [][]string{{"tar", "-xf", archive}, {"go", "build", "-o", path, "./cmd/belfry"}} {
+	for _, args := range [][]string{{"tar", "-xf", archive}, {"go", "build", process.LinkFlags, "-o", path, "./cmd/belfry"}} {
 		if out, err := run(src, args...); err != nil {
 			tb.Fatalf("%v: %v\n%s", args, err, out)
 		}

@@ -9,13 +9,17 @@ import (
 	"sync"
 )
 
+// LinkFlags starts functions on a cache line, as the Makefile does. Otherwise a comparison
+// of two builds also measures where the linker happened to put them.
+const LinkFlags = "-ldflags=-funcalign=64"
+
 // Build compiles the belfry command into dir and returns the path of the
 // binary. The go command must be found and the working directory be in the
 // module. overlay, when it is not empty, is a JSON file for "go build
 // -overlay"; that is how mutants are built.
 func Build(ctx context.Context, dir, overlay string) (string, error) {
 	path := filepath.Join(dir, "belfry")
-	args := []string{"build", "-o", path}
+	args := []string{"build", LinkFlags, "-o", path}
 	if overlay != "" {
 		args = append(args, "-overlay", overlay)
 	}
