@@ -19,8 +19,8 @@ const (
 )
 
 // sendFromFollower replaces the account of a single destination until a follower owns its partition.
-// Account ids are random, and three nodes deliver about a tenth more if the leader sends. Left to
-// chance, that would decide a comparison of two builds.
+// Account ids are random, and a leader learns of a commit before its followers do. Left to chance,
+// who sends would sway a comparison of two builds.
 func (s *subject) sendFromFollower(ctx context.Context) error {
 	if len(s.Pids) == 1 || s.profiles() > 1 {
 		return nil
@@ -38,8 +38,7 @@ func (s *subject) sendFromFollower(ctx context.Context) error {
 		}
 		leader, sender := groups.Groups[0].Leader, slots[partition.Of(s.accounts[0].id, destination)].Owner
 		if leader != "" && sender != "" && sender != leader {
-			_, err := s.cluster(ctx, s.name) // waits until every node has the subscription
-			return err
+			return s.awaitSubscriptions(ctx)
 		}
 		job.Sleep(ctx, drawPause)
 		if err := s.setUp(ctx); err != nil {

@@ -35,17 +35,25 @@ func (b *bench) cluster(ctx context.Context, name string) (*subject, error) {
 	if b.Spread {
 		s.urls = all
 	}
-	for _, url := range s.urls { // a read waits until the node has the subscriptions
-		c, err := client.New(client.Options{BaseURLs: []string{url}, Key: b.Key, HTTPClient: b.http})
-		if err == nil {
-			_, err = c.Account(ctx, b.accounts[b.Accounts-1].id, client.Read{})
-		}
-		if err != nil {
-			return nil, err
-		}
+	if err := s.awaitSubscriptions(ctx); err != nil {
+		return nil, err
 	}
 	s.metrics = b.watch(ctx, all, b.Key)
 	return s, nil
+}
+
+// awaitSubscriptions reads from each node that gets posts: a read waits until the node has the subscriptions.
+func (s *subject) awaitSubscriptions(ctx context.Context) error {
+	for _, url := range s.urls {
+		c, err := client.New(client.Options{BaseURLs: []string{url}, Key: s.Key, HTTPClient: s.http})
+		if err == nil {
+			_, err = c.Account(ctx, s.accounts[s.Accounts-1].id, client.Read{})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // watch returns clients of those processes that show their metrics.
