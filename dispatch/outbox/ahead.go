@@ -20,7 +20,7 @@ func (set *Set) TakeAhead(group int, k LaneKey, o TakeOptions) ([]Delivery, erro
 
 func (t *taking) ahead() {
 	t.surface(t.lane.out + t.o.Limit)
-	for _, r := range t.lane.all.rest() {
+	for _, r := range t.lane.all.Rest() {
 		if r.stale() || r.flags&taken != 0 {
 			continue
 		}

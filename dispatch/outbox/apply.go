@@ -275,7 +275,7 @@ func (st *state) newEvent(now int64, configIndex uint64, e *AcceptedEvent, ref r
 	ev := &eventRow{seq: st.nextSeq, hot: h, receipt: ref, size: toUint24(len(e.Event.Payload))}
 	st.nextSeq++
 	a := st.account(e.Event.Account)
-	a.events.push(ev.seq)
+	a.events.Push(ev.seq)
 	if h.firstAt > 0 {
 		a.dated.Add(ev.seq, h.firstAt)
 	}

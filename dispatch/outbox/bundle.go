@@ -49,7 +49,7 @@ func (st *state) bundle(b *Bundle) Verdict {
 	for _, id := range ids {
 		r := st.row(id)
 		if r == nil {
-			place, _ := st.depot.place(id)
+			place, _ := st.depot.Place(id)
 			r = st.unpark(place)
 		}
 		st.assign(r, mark, b.WebhookID)
@@ -63,8 +63,8 @@ func (st *state) laneHolding(r *row, id key) *lane {
 	if r != nil {
 		return r.lane
 	}
-	if place, ok := st.depot.place(id); ok {
-		return st.depot.lanes[st.depot.at(place).lane]
+	if place, ok := st.depot.Place(id); ok {
+		return st.depot.lanes[st.depot.At(place).lane]
 	}
 	return nil
 }
@@ -122,7 +122,7 @@ func (st *state) untried(l *lane, n int) uint64 {
 	}
 	st.sortLane(l)
 	var seqs []uint64
-	for _, r := range l.all.rest() {
+	for _, r := range l.all.Rest() {
 		if len(seqs) == n {
 			break
 		}
@@ -135,7 +135,7 @@ func (st *state) untried(l *lane, n int) uint64 {
 		if len(seqs)-inMemory == n {
 			break
 		}
-		if p := st.depot.at(place); p.seq() != 0 {
+		if p := st.depot.At(place); p.seq() != 0 {
 			seqs = append(seqs, p.seq())
 		}
 	}

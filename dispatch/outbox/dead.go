@@ -117,7 +117,7 @@ func (st *state) retain() {
 	//mutant:dead-letters-make-room
 	for n := 0; n < MaxPurge && st.expired(st.lastAt); n++ {
 		st.dead.forgot[forgetAge]++
-		st.discard(st.dead.first(byAge).dead.first())
+		st.discard(st.dead.first(byAge).dead.First())
 	}
 }
 

@@ -27,7 +27,7 @@ func (set *Set) DeadOfNamesakes(account, profileID string, createdIndex uint64) 
 		earlier := deadRange{account, to, 0, int64(sort.Search(math.MaxInt, own)) - 1}
 		s.mu.Lock()
 		for _, place := range s.st.find(earlier) {
-			if s.st.graves.at(place).flags&gone == 0 {
+			if s.st.graves.At(place).flags&gone == 0 {
 				n++
 			}
 		}

@@ -68,9 +68,9 @@ func (st *state) find(x deadRange) []uint32 {
 	if list == nil || x.lo > x.hi {
 		return nil
 	}
-	places := list.rest()
+	places := list.Rest()
 	after := func(at int64) int {
-		return sort.Search(len(places), func(i int) bool { return st.graves.at(places[i]).at > at })
+		return sort.Search(len(places), func(i int) bool { return st.graves.At(places[i]).at > at })
 	}
 	return places[after(x.lo-1):after(x.hi)]
 }
@@ -83,7 +83,7 @@ func (s *Store) youngest(x *deadRange, n int) (copies []rowCopy, left bool) {
 	places := s.st.find(*x)
 	from := max(0, len(places)-n)
 	for _, place := range slices.Backward(places[from:]) {
-		g := s.st.graves.at(place)
+		g := s.st.graves.At(place)
 		x.hi = g.at - 1
 		if g.flags&gone == 0 {
 			copies = append(copies, s.st.copyDead(place))
@@ -98,7 +98,7 @@ func (s *Store) oldest(x *deadRange, n int) (copies []rowCopy, left bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for i, place := range s.st.find(*x) {
-		g := s.st.graves.at(place)
+		g := s.st.graves.At(place)
 		if i >= n && g.at != x.lo {
 			return copies, true
 		}

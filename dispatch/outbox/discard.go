@@ -39,10 +39,10 @@ func (st *state) discardDead(c *Discard) any {
 	x, n := deadRange{account: c.Account, destination: c.Destination}.before(c.Before), 0
 	for ; n < MaxPurge; n++ {
 		list := st.deadList(x)
-		if list == nil || list.live == 0 || st.graves.at(list.first()).at > x.hi {
+		if list == nil || list.Len() == 0 || st.graves.At(list.First()).at > x.hi {
 			break
 		}
-		st.discard(list.first())
+		st.discard(list.First())
 	}
 	return codec.AppendCount([]byte{format}, n)
 }

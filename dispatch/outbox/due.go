@@ -23,7 +23,7 @@ func (s *Store) nextDue(k LaneKey) (at int64, ok bool) {
 	}
 	if l.order == OrderStrict {
 		s.st.sortLane(l)
-		if first := l.all.first(); first != nil {
+		if first := l.all.First(); first != nil {
 			return first.when.dueAt(), true
 		}
 	}

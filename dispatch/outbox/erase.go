@@ -60,13 +60,13 @@ func (st *state) erase(c *Erase) ([]Verdict, *model.Error) {
 	vs := make([]Verdict, len(c.IDs))
 	for i, name := range c.IDs {
 		id := deliveryKey(name)
-		if place, parked := st.depot.place(id); parked {
+		if place, parked := st.depot.Place(id); parked {
 			st.unpark(place)
 		}
-		place, dead := st.graves.place(id)
+		place, dead := st.graves.Place(id)
 		switch r := st.row(id); {
 		case dead:
-			st.journalEnd(st.exhume(place), name, st.graves.at(place).at)
+			st.journalEnd(st.exhume(place), name, st.graves.At(place).at)
 			st.discard(place) // one that was kept is no longer owed
 		case r == nil:
 			vs[i] = Superseded

@@ -10,6 +10,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/outbox/internal/dense"
 	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
@@ -126,13 +127,13 @@ func (c *covering) page(name string) (seqs []uint64) {
 	if a == nil {
 		return nil
 	}
-	all := a.events.rest()
-	from, _ := slices.BinarySearchFunc(all, c.next, func(e, seq uint64) int { return cmp.Compare(e&^wentBit, seq) })
+	all := a.events.Rest()
+	from, _ := slices.BinarySearchFunc(all, c.next, func(e, seq uint64) int { return cmp.Compare(e&^dense.WentBit, seq) })
 	for _, seq := range all[from:] {
-		if seq&^wentBit >= c.end || len(seqs) == coveredEvents {
+		if seq&^dense.WentBit >= c.end || len(seqs) == coveredEvents {
 			break
 		}
-		if !went(seq) {
+		if !dense.Went(seq) {
 			seqs = append(seqs, seq)
 		}
 	}

@@ -173,7 +173,7 @@ func (st *state) captureReceipt(put func(bucket, k, v []byte), ref receiptRef) {
 	if rec.flags&onDisk != 0 {
 		put(bucketReceipts, seqKey(rec.born), nil)
 	}
-	st.receipts.release(uint32(ref) - 1)
+	st.receipts.Release(uint32(ref) - 1)
 }
 
 // committed queues the rows of a written batch for eviction.

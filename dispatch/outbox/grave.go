@@ -1,5 +1,7 @@
 package outbox
 
+import "example.com/belfry/dispatch/outbox/internal/dense"
+
 // grave is a dead letter in memory: 56 bytes without pointers, since there may be many millions. It has all that Apply
 // needs. Its row exists beside it only until its heavy parts are evicted, and is made again when it ends.
 type grave struct {
@@ -16,12 +18,13 @@ type grave struct {
 	lists         uint8 // how many lists have its place, which is released when the last has dropped it
 }
 
-func (g *grave) name() key { return g.id }
+// Name returns the key by which a dense.Table finds the value.
+func (g *grave) Name() key { return g.id }
 
 func (g *grave) bytes() int64 { return int64(g.size.int()) + DeadOverhead }
 
 // graveList has the places of graves, by DeadAt. Read it under the lock, since places are reused.
-type graveList = ageList[uint32]
+type graveList = dense.AgeList[uint32]
 
 // deadLane is the dead letters of one destination.
 type deadLane struct {
@@ -34,7 +37,7 @@ type deadLane struct {
 
 // graveyard holds the dead letters of all accounts.
 type graveyard struct {
-	table[grave, *grave]
+	dense.Table[grave, *grave]
 	lanes    map[uint32]*deadLane
 	lastLane uint32
 	// events are those of dead letters without a row that must stay in memory: other deliveries share them.
@@ -51,7 +54,7 @@ func (st *state) dig(r *row) (place uint32) {
 		l = &deadLane{laneName: laneName{k.Account, k.Destination}, no: y.lastLane}
 		a.deadLanes[k.Destination], y.lanes[l.no] = l, l
 	}
-	return y.add(grave{
+	return y.Add(grave{
 		id: r.id, at: r.when.deadAt(), seq: r.seq, lane: l.no, receipt: r.ev.receipt, size: r.ev.size,
 		attempt: r.attempt, slot: r.slot, partition: uint8(k.Partition), flags: r.flags & (missed | kept), //nolint:gosec // below model.Partitions
 	})
@@ -73,11 +76,11 @@ func (st *state) listsOf(g *grave) (*accountState, *deadLane, [4]*graveList) {
 
 // listDead adds a grave to its lists and to the totals. The caller ranks the account again.
 func (st *state) listDead(place uint32) *accountState {
-	g := st.graves.at(place)
+	g := st.graves.At(place)
 	a, l, lists := st.listsOf(g)
 	for _, list := range lists {
 		if list != nil {
-			list.push(place)
+			list.Push(place)
 			g.lists++
 		}
 	}
@@ -88,18 +91,18 @@ func (st *state) listDead(place uint32) *accountState {
 // removeDead removes the grave of a row that has ended or was replayed.
 func (st *state) removeDead(r *row) {
 	y := &st.graves
-	place, _ := y.place(r.id)
-	g := y.at(place)
+	place, _ := y.Place(r.id)
+	g := y.At(place)
 	a, l, lists := st.listsOf(g)
 	st.countDead(a, l, Load{-1, -g.bytes()})
 	g.flags |= gone
-	y.unlist(r.id)
+	y.Unlist(r.id)
 	for _, list := range lists {
 		if list != nil {
-			list.dropped(y.leave)
+			list.Dropped(y.leave)
 		}
 	}
-	if l.all.live == 0 {
+	if l.all.Len() == 0 {
 		delete(a.deadLanes, l.destination)
 		delete(y.lanes, l.no)
 	}
@@ -111,12 +114,12 @@ func (st *state) removeDead(r *row) {
 
 // leave reports whether a grave is gone. If so, the list that asks drops its place.
 func (y *graveyard) leave(place uint32) bool {
-	g := y.at(place)
+	g := y.At(place)
 	if g.flags&gone == 0 {
 		return false
 	}
 	if g.lists--; g.lists == 0 {
-		y.release(place)
+		y.Release(place)
 	}
 	return true
 }
@@ -124,9 +127,9 @@ func (y *graveyard) leave(place uint32) bool {
 // bury drops the row of a dead letter whose heavy part is on disk. The row is stale from here on.
 func (st *state) bury(r *row) {
 	y := &st.graves
-	place, _ := y.place(r.id)
+	place, _ := y.Place(r.id)
 	if back, ok := r.alone(); ok {
-		y.at(place).back = back
+		y.At(place).back = back
 	} else {
 		y.events[place] = r.ev
 	}
@@ -140,7 +143,7 @@ func (y *graveyard) eventAt(place uint32) *eventRow {
 	if ev := y.events[place]; ev != nil {
 		return ev
 	}
-	g := y.at(place)
+	g := y.At(place)
 	return &eventRow{seq: g.seq - uint64(g.back), refs: 1, receipt: g.receipt, size: g.size, flags: onDisk}
 }
 
@@ -152,7 +155,7 @@ func (y *graveyard) laneKey(g *grave) LaneKey {
 // exhume returns the row of a dead letter that is about to end or to be replayed. It lacks its last series.
 func (st *state) exhume(place uint32) *row {
 	y := &st.graves
-	g := y.at(place)
+	g := y.At(place)
 	if r := st.row(g.id); r != nil {
 		return r
 	}
@@ -168,7 +171,7 @@ func (st *state) exhume(place uint32) *row {
 // copyDead is the rowCopy of a dead letter.
 func (st *state) copyDead(place uint32) rowCopy {
 	y := &st.graves
-	g := y.at(place)
+	g := y.At(place)
 	if r := st.row(g.id); r != nil {
 		return st.copyRow(r)
 	}
@@ -179,6 +182,6 @@ func (st *state) copyDead(place uint32) rowCopy {
 // graveOf returns the place of an account's dead letter.
 func (st *state) graveOf(account, deliveryID string) (place uint32, ok bool) {
 	y := &st.graves
-	place, ok = y.place(deliveryKey(deliveryID))
-	return place, ok && y.lanes[y.at(place).lane].account == account
+	place, ok = y.Place(deliveryKey(deliveryID))
+	return place, ok && y.lanes[y.At(place).lane].account == account
 }

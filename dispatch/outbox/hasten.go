@@ -72,7 +72,7 @@ func (st *state) hasten(c *Hasten) (h Hastened, err *model.Error) {
 	var selected func(*row) bool
 	selected, h.Pending = st.selector(l, c)
 	turns, rows, before := map[when]int64{}, 0, unixNano(c.At)
-	for _, r := range l.all.rest() {
+	for _, r := range l.all.Rest() {
 		if !r.scheduled() {
 			continue
 		}
@@ -109,7 +109,7 @@ func (st *state) selector(l *lane, c *Hasten) (selected func(*row) bool, pending
 		return func(r *row) bool { return r.when.dueAt()-now > int64(c.Spare) && st.place(r) >= c.From }, l.live()
 	case SelectNext:
 		var next *row
-		for _, r := range l.all.rest() {
+		for _, r := range l.all.Rest() {
 			if r.scheduled() && r.when.dueAt() > now && (next == nil || r.when.dueAt() < next.when.dueAt()) {
 				next = r
 			}
@@ -148,7 +148,7 @@ func (st *state) listed(l *lane, c *Hasten) (selected func(*row) bool, pending i
 func (st *state) reschedule(l *lane, turns map[when]int64, before int64) {
 	const gap = 2 // ns; a Bundle adds 1
 	first := max(1, before-gap*int64(len(turns)))
-	for _, r := range l.all.rest() {
+	for _, r := range l.all.Rest() {
 		turn, ok := turns[r.when]
 		if due := first + gap*turn; ok && r.scheduled() && due < r.when.dueAt() {
 			r.when = retryAt(due)

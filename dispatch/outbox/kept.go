@@ -121,9 +121,9 @@ func (st *state) owed(account string, eventID key, destination string) (place ui
 	if a == nil || rec == nil {
 		return 0, nil
 	}
-	places := a.kept.rest()
-	for i := sort.Search(len(places), func(i int) bool { return y.at(places[i]).seq > rec.born }); i < len(places); i++ {
-		switch g := y.at(places[i]); {
+	places := a.kept.Rest()
+	for i := sort.Search(len(places), func(i int) bool { return y.At(places[i]).seq > rec.born }); i < len(places); i++ {
+		switch g := y.At(places[i]); {
 		case g.flags&gone != 0:
 		case st.copyDead(places[i]).eventSeq != rec.born+1 || st.receipts.get(g.receipt) != rec:
 			return 0, nil
@@ -188,15 +188,15 @@ func (s *Store) missed(account, destination string, since int64) (n int, first, 
 		return 0, 0, 0
 	}
 	list := &a.deadLanes[destination].missed
-	places := list.rest()
-	for n = list.live; n > 0 && (y.at(places[0]).flags&gone != 0 || y.at(places[0]).at < since); places = places[1:] {
-		if y.at(places[0]).flags&gone == 0 {
+	places := list.Rest()
+	for n = list.Len(); n > 0 && (y.At(places[0]).flags&gone != 0 || y.At(places[0]).at < since); places = places[1:] {
+		if y.At(places[0]).flags&gone == 0 {
 			n--
 		}
 	}
 	for _, place := range slices.Backward(places) {
-		if g := y.at(place); g.flags&gone == 0 {
-			return n, y.at(places[0]).at, g.at
+		if g := y.At(place); g.flags&gone == 0 {
+			return n, y.At(places[0]).at, g.at
 		}
 	}
 	return 0, 0, 0

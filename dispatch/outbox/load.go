@@ -118,7 +118,7 @@ func (st *state) loadReceipts(b *bolt.Bucket) error {
 		if err != nil {
 			return fmt.Errorf("receipt %x: %w", k, err)
 		}
-		ref := receiptRef(rs.add(rec) + 1)
+		ref := receiptRef(rs.Add(rec) + 1)
 		if rec.order > 0 {
 			settled = append(settled, ref)
 		}
@@ -179,7 +179,7 @@ func (st *state) loadRows(tx *bolt.Tx) error {
 		return err
 	}
 	st.loadReplayed(l.again)
-	slices.SortFunc(l.dead, func(x, y uint32) int { return cmp.Compare(st.graves.at(x).at, st.graves.at(y).at) })
+	slices.SortFunc(l.dead, func(x, y uint32) int { return cmp.Compare(st.graves.At(x).at, st.graves.At(y).at) })
 	for _, place := range l.dead {
 		st.listDead(place)
 	}
@@ -230,7 +230,7 @@ func (l *loading) event(k, v []byte) error {
 	}
 	e.refs = uint32(len(l.ofAnEvent)) //nolint:gosec // far below 2^32
 	a := st.account(l.ofAnEvent[0].lane.key.Account)
-	a.events.push(e.seq)
+	a.events.Push(e.seq)
 	if h.backdated || !h.given { // an event that is stored again never has a given id
 		date, err := decodeEventDate(v)
 		if err != nil {
@@ -250,10 +250,10 @@ func (l *loading) event(k, v []byte) error {
 // sequence, like events.
 func (l *loading) receipt(seq uint64) receiptRef {
 	rs := &l.st.receipts
-	for l.receipts < rs.top && rs.at(l.receipts).born < seq {
+	for l.receipts < rs.Top() && rs.At(l.receipts).born < seq {
 		l.receipts++
 	}
-	if l.receipts == rs.top || rs.at(l.receipts).born != seq {
+	if l.receipts == rs.Top() || rs.At(l.receipts).born != seq {
 		return 0
 	}
 	return receiptRef(l.receipts + 1)

@@ -27,14 +27,16 @@ func content(t *testing.T, s *Store) []Delivery {
 	for r := range maps.Values(s.st.rows) {
 		copies = append(copies, s.st.copyRow(r))
 	}
-	for _, e := range s.st.graves.index {
-		if e != 0 && s.st.row(s.st.graves.at(e-1).id) == nil {
-			copies = append(copies, s.st.copyDead(e-1))
+	for place := range s.st.graves.Top() {
+		id := s.st.graves.At(place).id
+		if listed, ok := s.st.graves.Place(id); ok && listed == place && s.st.row(id) == nil {
+			copies = append(copies, s.st.copyDead(place))
 		}
 	}
-	for _, e := range s.st.depot.index {
-		if e != 0 {
-			x, _ := s.st.copyParked(s.st.depot.at(e - 1).id)
+	for place := range s.st.depot.Top() {
+		id := s.st.depot.At(place).id
+		if listed, ok := s.st.depot.Place(id); ok && listed == place {
+			x, _ := s.st.copyParked(id)
 			copies = append(copies, x)
 		}
 	}

@@ -100,9 +100,9 @@ func (s *Store) reload() error {
 // with the most loses its oldest, and first what is kept for disabled profiles. Below level 2 the oldest of all goes.
 func (st *state) trimDead() {
 	for a, why := st.overRetention(); a != nil; a, why = st.overRetention() {
-		place := a.dead.first()
-		if why != forgetAge && a.kept.live > 0 {
-			place = a.kept.first()
+		place := a.dead.First()
+		if why != forgetAge && a.kept.Len() > 0 {
+			place = a.kept.First()
 		}
 		st.dead.forgot[why]++
 		r := st.exhume(place)

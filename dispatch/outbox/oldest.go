@@ -55,7 +55,7 @@ func (s *Store) oldestOfAll() *rowCopy {
 func (st *state) firstPlace(l *lane) uint64 {
 	st.sortLane(l)
 	first := uint64(math.MaxUint64)
-	if r := l.all.first(); r != nil {
+	if r := l.all.First(); r != nil {
 		first = st.place(r)
 	}
 	if p, _ := st.firstParked(l); p != nil {

@@ -4,6 +4,8 @@ import (
 	"container/heap"
 	"hash/fnv"
 	"slices"
+
+	"example.com/belfry/dispatch/outbox/internal/dense"
 )
 
 // lane holds the unresolved deliveries of one destination. How it is organised
@@ -16,12 +18,12 @@ type lane struct {
 	key   LaneKey
 	order Order // the lane is organised for
 	// all rows in acceptance order; replayed ones are at the end.
-	all    ageList[*row]
+	all    dense.AgeList[*row]
 	fifo   []*row // never handed out, from head on
 	head   int
-	retry  [2]retryHeap              // [0]: not tried in their series (given back, bundled, replayed); [1]: tried
-	chains map[uint16]*ageList[*row] // OrderKey: by slot, in acceptance order
-	out    int                       // rows with the flag taken
+	retry  [2]retryHeap                    // [0]: not tried in their series (given back, bundled, replayed); [1]: tried
+	chains map[uint16]*dense.AgeList[*row] // OrderKey: by slot, in acceptance order
+	out    int                             // rows with the flag taken
 	parked parkQueue
 	// deferred are the chains whose front is in no queue, because it waits for
 	// another event group.
@@ -90,7 +92,7 @@ func (l *lane) tidy() {
 		l.fifo[l.head] = nil
 		l.head++
 	}
-	if n := len(l.fifo) - l.head; n > 2*l.all.live+64 || l.head > 64 && l.head > n {
+	if n := len(l.fifo) - l.head; n > 2*l.all.Len()+64 || l.head > 64 && l.head > n {
 		l.fifo = slices.DeleteFunc(append(make([]*row, 0, n), l.fifo[l.head:]...), func(r *row) bool { return !inFifo(r) })
 		l.head = 0
 	}
@@ -99,7 +101,7 @@ func (l *lane) tidy() {
 		for len(*h) > 0 && (*h)[0].stale(tried) {
 			heap.Pop(h)
 		}
-		if len(*h) > 2*l.all.live+64 {
+		if len(*h) > 2*l.all.Len()+64 {
 			*h = slices.DeleteFunc(*h, func(e retryEntry) bool { return e.stale(tried) })
 			heap.Init(h)
 		}
@@ -109,24 +111,24 @@ func (l *lane) tidy() {
 // join appends a pending row to its lane.
 func (st *state) join(r *row) {
 	l := r.lane
-	l.all.push(r)
+	l.all.Push(r)
 	st.count(r, 1)
 	st.wakeAwaiting(l)
 	if st.watched[l.key.Partition] && r.matchedBefore(st.doubts.before) {
 		st.doubt(l)
 	}
 	if l.order == OrderKey && r.slot != 0 {
-		l.chain(r.slot).push(r)
+		l.chain(r.slot).Push(r)
 	}
-	if l.order != OrderStrict || l.all.first() == r {
+	if l.order != OrderStrict || l.all.First() == r {
 		st.offer(r, true)
 	}
 }
 
-func (l *lane) chain(slot uint16) *ageList[*row] {
+func (l *lane) chain(slot uint16) *dense.AgeList[*row] {
 	c := l.chains[slot]
 	if c == nil {
-		c = &ageList[*row]{}
+		c = &dense.AgeList[*row]{}
 		l.chains[slot] = c
 	}
 	return c
@@ -136,15 +138,15 @@ func (l *lane) chain(slot uint16) *ageList[*row] {
 // chain. wasFirst: the row was at the front of that chain.
 func (st *state) leave(r *row, wasFirst bool) {
 	l := r.lane
-	l.all.dropped((*row).stale)
+	l.all.Dropped((*row).stale)
 	st.count(r, -1)
 	switch {
 	case l.order == OrderStrict && l.out == 0 && l.live() > 0:
 		st.announce(l)
 	case l.order == OrderKey && r.slot != 0:
 		c := l.chain(r.slot)
-		c.dropped((*row).stale)
-		if next := c.first(); next == nil {
+		c.Dropped((*row).stale)
+		if next := c.First(); next == nil {
 			delete(l.chains, r.slot)
 		} else if wasFirst && next.flags&taken == 0 {
 			st.offer(next, true)
@@ -159,7 +161,7 @@ func (st *state) leave(r *row, wasFirst bool) {
 // leads reports whether the row is at the front of its chain; rows without a
 // key always are.
 func (l *lane) leads(r *row) bool {
-	return l.order != OrderKey || r.slot == 0 || l.chain(r.slot).first() == r
+	return l.order != OrderKey || r.slot == 0 || l.chain(r.slot).First() == r
 }
 
 // offer makes a pending row available, if its order allows, and announces the
@@ -190,7 +192,7 @@ func (st *state) announce(l *lane) {
 }
 
 // live is how many deliveries are pending in the lane.
-func (l *lane) live() int { return l.all.live + l.parked.live }
+func (l *lane) live() int { return l.all.Len() + l.parked.live }
 
 // organise rebuilds the queues of the lane for another order.
 func (st *state) organise(l *lane, o Order) {
@@ -201,14 +203,14 @@ func (st *state) organise(l *lane, o Order) {
 		return
 	}
 	if o == OrderKey {
-		l.chains = map[uint16]*ageList[*row]{}
+		l.chains = map[uint16]*dense.AgeList[*row]{}
 	}
-	for _, r := range l.all.rest() {
+	for _, r := range l.all.Rest() {
 		if r.stale() {
 			continue
 		}
 		if o == OrderKey && r.slot != 0 {
-			l.chain(r.slot).push(r)
+			l.chain(r.slot).Push(r)
 		}
 		switch {
 		case r.flags&taken != 0 || !l.leads(r):

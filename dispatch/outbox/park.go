@@ -3,6 +3,8 @@ package outbox
 import (
 	"cmp"
 	"slices"
+
+	"example.com/belfry/dispatch/outbox/internal/dense"
 )
 
 // Parking: a delivery that was never tried and whose heavy part is on disk may
@@ -24,13 +26,14 @@ type parkedRow struct {
 	back            uint8      // seq minus that of the event
 }
 
-func (p *parkedRow) name() key { return p.id }
+// Name returns the key by which a dense.Table finds the value.
+func (p *parkedRow) Name() key { return p.id }
 
 func (p *parkedRow) seq() uint64 { return uint64(p.seqHigh)<<32 | uint64(p.seqLow) }
 
 // depot is what is parked.
 type depot struct {
-	table[parkedRow, *parkedRow]
+	dense.Table[parkedRow, *parkedRow]
 	lanes    map[uint32]*lane
 	lastLane uint32
 	// events are those of parked deliveries that must stay in memory: other
@@ -55,11 +58,11 @@ func (st *state) firstParked(l *lane) (p *parkedRow, place uint32) {
 	q := &l.parked
 	for q.head < len(q.places) {
 		place = q.places[q.head]
-		if p = st.depot.at(place); p.seq() != 0 {
+		if p = st.depot.At(place); p.seq() != 0 {
 			return p, place
 		}
 		q.head++
-		st.depot.release(place)
+		st.depot.Release(place)
 	}
 	q.places, q.head, q.last = nil, 0, 0
 	return nil, 0
@@ -77,7 +80,7 @@ func (st *state) parkLane(l *lane) {
 		l.head++
 		if inFifo(r) {
 			st.park(r)
-			l.all.dropped((*row).stale)
+			l.all.Dropped((*row).stale)
 		}
 	}
 	l.tidy()
@@ -87,7 +90,7 @@ func (st *state) parkLane(l *lane) {
 // have. Rows with an ordering key stay, for their chains are made of rows.
 func (st *state) parkable(r *row) bool {
 	return r.flags == onDisk && r.hot == nil && r.unassigned() && r.attempt == 0 && r.slot == 0 &&
-		st.rows[half(r.id)] == r && r.seq > r.lane.parked.last // what was parked before may have come back, and is older
+		st.rows[r.id.Half()] == r && r.seq > r.lane.parked.last // what was parked before may have come back, and is older
 }
 
 // park puts a row into the table. The row itself is stale from here on.
@@ -101,7 +104,7 @@ func (st *state) park(r *row) {
 	p.back, alone = r.alone()
 	st.dropRow(r)
 	r.flags |= gone
-	place := st.depot.add(p)
+	place := st.depot.Add(p)
 	if !alone {
 		st.depot.events[place] = ev
 	}
@@ -130,20 +133,20 @@ func (st *state) laneNumber(l *lane) uint32 {
 // yet in any queue.
 func (st *state) unpark(place uint32) *row {
 	d := &st.depot
-	p := d.at(place)
+	p := d.At(place)
 	l := d.lanes[p.lane]
 	ev := st.eventOf(place, p)
 	if d.events[place] != nil {
 		delete(d.events, place)
 	}
 	r := &row{seq: p.seq(), id: p.id, ev: ev, lane: l, flags: onDisk}
-	d.unlist(p.id)
+	d.Unlist(p.id)
 	p.seqHigh, p.seqLow = 0, 0
 	l.parked.live--
 	st.firstParked(l) // gives places back
 	st.addRow(r)
-	l.unsorted = l.unsorted || l.all.live > 0
-	l.all.push(r)
+	l.unsorted = l.unsorted || l.all.Len() > 0
+	l.all.Push(r)
 	return r
 }
 
@@ -157,11 +160,11 @@ func (st *state) eventOf(place uint32, p *parkedRow) *eventRow {
 
 // copyParked is the rowCopy of a delivery that is parked.
 func (st *state) copyParked(id key) (rowCopy, bool) {
-	place, ok := st.depot.place(id)
+	place, ok := st.depot.Place(id)
 	if !ok {
 		return rowCopy{}, false
 	}
-	p := st.depot.at(place)
+	p := st.depot.At(place)
 	ev := st.eventOf(place, p)
 	return rowCopy{seq: p.seq(), eventSeq: ev.seq, key: st.depot.lanes[p.lane].key, event: ev.hot}, true
 }
@@ -171,8 +174,8 @@ func (st *state) known(id key) bool {
 	if st.row(id) != nil {
 		return true
 	}
-	_, parked := st.depot.place(id)
-	_, dead := st.graves.place(id)
+	_, parked := st.depot.Place(id)
+	_, dead := st.graves.Place(id)
 	return parked || dead
 }
 
@@ -181,7 +184,7 @@ func (st *state) look(id key) (rowCopy, bool) {
 	if r := st.row(id); r != nil {
 		return st.copyRow(r), true
 	}
-	if place, dead := st.graves.place(id); dead {
+	if place, dead := st.graves.Place(id); dead {
 		return st.copyDead(place), true
 	}
 	return st.copyParked(id)
@@ -213,20 +216,20 @@ func (st *state) sortLane(l *lane) {
 		return
 	}
 	l.unsorted = false
-	kept := make([]*row, 0, l.all.live)
-	for _, r := range l.all.rest() {
+	kept := make([]*row, 0, l.all.Len())
+	for _, r := range l.all.Rest() {
 		if !r.stale() {
 			kept = append(kept, r)
 		}
 	}
 	slices.SortFunc(kept, func(x, y *row) int { return cmp.Compare(st.place(x), st.place(y)) })
-	l.all.items, l.all.head = kept, 0
+	l.all.Replace(kept)
 }
 
 // oldest is the rowCopy of the first delivery of a lane, which has some.
 func (st *state) oldest(l *lane) rowCopy {
 	st.sortLane(l)
-	r := l.all.first()
+	r := l.all.First()
 	if p, _ := st.firstParked(l); p != nil && (r == nil || p.seq() < st.place(r)) {
 		x, _ := st.copyParked(p.id)
 		return x

@@ -15,7 +15,7 @@ import (
 func parkedNow(s *Store) (rows, parked int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return len(s.st.rows), s.st.depot.live
+	return len(s.st.rows), s.st.depot.Len()
 }
 
 // INV outbox-parked-in-order: what waits beyond the memory budget is parked,
@@ -57,8 +57,8 @@ func TestStore_parks(t *testing.T) {
 	if !slices.Equal(want, got) {
 		t.Errorf("taken: %v", got)
 	}
-	if _, parked := parkedNow(s); parked != 0 || len(s.st.depot.chunks) != 0 {
-		t.Errorf("%d are parked and %d chunks are held when all were taken", parked, len(s.st.depot.chunks))
+	if _, parked := parkedNow(s); parked != 0 || s.st.depot.Top() != 0 {
+		t.Errorf("%d are parked and %d places are held when all were taken", parked, s.st.depot.Top())
 	}
 }
 

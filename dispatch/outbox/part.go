@@ -77,7 +77,7 @@ func (st *state) idLimit() int {
 
 // partSum is what a settled id adds to the checksum of its part.
 func partSum(r *receipt) uint64 {
-	return mix(half(r.key) ^ mix(half(r.digest)^mix(uint64(r.forgetAt)^uint64(r.count.int())<<40))) //nolint:gosec // the bits are meant
+	return mix(r.key.Half() ^ mix(r.digest.Half()^mix(uint64(r.forgetAt)^uint64(r.count.int())<<40))) //nolint:gosec // the bits are meant
 }
 
 // enter adds a receipt that was just queued to the youngest part, or begins a
@@ -200,7 +200,7 @@ func (st *state) again(k key, before recalled, now int64) recalled {
 // remembered is how many event ids are remembered.
 func (st *state) remembered() int {
 	if !st.levelTwo() {
-		return st.receipts.live
+		return st.receipts.Len()
 	}
-	return st.receipts.live - st.receipts.settled + st.parts.count
+	return st.receipts.Len() - st.receipts.settled + st.parts.count
 }

@@ -131,7 +131,7 @@ type laneWalk struct {
 
 func (st *state) rowWalk(l *lane) *laneWalk {
 	st.sortLane(l)
-	rows := l.all.rest()
+	rows := l.all.Rest()
 	return &laneWalk{
 		end: len(rows),
 		place: func(i int) uint64 {
@@ -148,9 +148,9 @@ func (st *state) parkedWalk(l *lane) *laneWalk {
 	places := l.parked.places[l.parked.head:]
 	return &laneWalk{
 		end:   len(places),
-		place: func(i int) uint64 { return st.depot.at(places[i]).seq() },
+		place: func(i int) uint64 { return st.depot.At(places[i]).seq() },
 		read: func(i int) (rowCopy, int) {
-			p := st.depot.at(places[i])
+			p := st.depot.At(places[i])
 			c, _ := st.copyParked(p.id)
 			return c, p.size.int()
 		},

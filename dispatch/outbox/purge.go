@@ -43,8 +43,8 @@ func (st *state) purge(c *Purge) *model.Error {
 			st.dirtyReplays[j.number] = nil
 		}
 		delete(st.replays, name)
-		for a := st.accounts[name]; a != nil && a.dead.live > 0 && left > 0; left-- {
-			st.discard(a.dead.first())
+		for a := st.accounts[name]; a != nil && a.dead.Len() > 0 && left > 0; left-- {
+			st.discard(a.dead.First())
 		}
 	}
 	return nil
@@ -55,7 +55,7 @@ func (s *Store) Keeping() []string {
 	s.mu.Lock()
 	names := slices.Collect(maps.Keys(s.st.replays))
 	for name, a := range s.st.accounts {
-		if a.dead.live > 0 {
+		if a.dead.Len() > 0 {
 			names = append(names, name)
 		}
 	}

@@ -31,7 +31,7 @@ func (h *ranking) Less(i, j int) bool {
 	more := 0
 	switch h.by {
 	case byCount:
-		more = cmp.Compare(b.dead.live, a.dead.live)
+		more = cmp.Compare(b.dead.Len(), a.dead.Len())
 	case byBytes:
 		more = cmp.Compare(b.load.Bytes, a.load.Bytes)
 	}
@@ -63,16 +63,16 @@ func (h *ranking) Pop() any {
 
 // rank updates the rankings after the dead letters of an account changed.
 func (st *state) rank(a *accountState) {
-	if a.dead.live > 0 {
-		a.oldest = st.graves.at(a.dead.first()).at
+	if a.dead.Len() > 0 {
+		a.oldest = st.graves.At(a.dead.First()).at
 	}
 	for by := range st.dead.ranks {
 		h := &st.dead.ranks[by]
 		h.by = by
 		switch place := a.places[by]; {
-		case place == 0 && a.dead.live > 0:
+		case place == 0 && a.dead.Len() > 0:
 			heap.Push(h, a)
-		case place > 0 && a.dead.live > 0:
+		case place > 0 && a.dead.Len() > 0:
 			heap.Fix(h, place-1)
 		case place > 0:
 			heap.Remove(h, place-1)

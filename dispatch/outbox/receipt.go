@@ -1,5 +1,7 @@
 package outbox
 
+import "example.com/belfry/dispatch/outbox/internal/dense"
+
 // receipt remembers an event id given by a client. There may be millions: it
 // takes 72 bytes and has no pointers.
 type receipt struct {
@@ -18,7 +20,8 @@ type receipt struct {
 	flags          uint8
 }
 
-func (r *receipt) name() key { return r.key }
+// Name returns the key by which a dense.Table finds the value.
+func (r *receipt) Name() key { return r.key }
 
 // valid reports whether the id is still remembered.
 //
@@ -31,7 +34,7 @@ type receiptRef uint32
 
 // receipts holds the valid receipts, and those removed since the last flush.
 type receipts struct {
-	table[receipt, *receipt]
+	dense.Table[receipt, *receipt]
 	// Receipts without pending deliveries, in the order of settlement.
 	oldest, youngest receiptRef
 	settled          int
@@ -40,19 +43,19 @@ type receipts struct {
 // get returns what is at a reference now: the receipt it was made for, another
 // one, or nil.
 func (rs *receipts) get(ref receiptRef) *receipt {
-	if ref == 0 || uint32(ref) > rs.top {
+	if ref == 0 || uint32(ref) > rs.Top() {
 		return nil
 	}
-	return rs.at(uint32(ref) - 1)
+	return rs.At(uint32(ref) - 1)
 }
 
 // of returns the receipt of an id.
 func (rs *receipts) of(k key) (receiptRef, *receipt) {
-	place, ok := rs.place(k)
+	place, ok := rs.Place(k)
 	if !ok {
 		return 0, nil
 	}
-	return receiptRef(place + 1), rs.at(place)
+	return receiptRef(place + 1), rs.At(place)
 }
 
 // ofEvent returns the receipt of an event; nil: it never had one, or it is
@@ -113,7 +116,7 @@ func (st *state) newReceipt(k key, e *AcceptedEvent) receiptRef {
 	if st.levelTwo() {
 		forgetAt = e.ForgetAt.UnixNano() // see accept: it may be slightly after any proposer's clock
 	}
-	ref := receiptRef(st.receipts.add(receipt{
+	ref := receiptRef(st.receipts.Add(receipt{
 		key: k, digest: key(e.Digest[:16]), forgetAt: forgetAt, count: toUint24(len(e.Targets)), born: st.nextSeq,
 	}) + 1)
 	st.nextSeq++
@@ -126,7 +129,7 @@ func (st *state) newReceipt(k key, e *AcceptedEvent) receiptRef {
 // place.
 func (st *state) forget(ref receiptRef, r *receipt) {
 	st.receipts.dequeue(r)
-	st.receipts.unlist(r.key)
+	st.receipts.Unlist(r.key)
 	r.flags |= gone
 	st.markReceipt(ref, r)
 }

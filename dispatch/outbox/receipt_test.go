@@ -89,8 +89,8 @@ func TestReceipts_ofParked(t *testing.T) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if rs := &s.st.receipts; rs.live != n || rs.settled != n {
-		t.Errorf("%d receipts, %d of them settled; want %d and %d", rs.live, rs.settled, n, n)
+	if rs := &s.st.receipts; rs.Len() != n || rs.settled != n {
+		t.Errorf("%d receipts, %d of them settled; want %d and %d", rs.Len(), rs.settled, n, n)
 	}
 }
 

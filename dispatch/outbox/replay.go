@@ -158,7 +158,7 @@ func (st *state) revive(c *Revive) ([]Verdict, *model.Error) {
 		case !ok:
 			vs[i] = Superseded
 			continue
-		case st.graves.at(place).attempt > MaxReplayAttempt:
+		case st.graves.At(place).attempt > MaxReplayAttempt:
 			vs[i] = Exhausted
 			continue
 		}

@@ -80,7 +80,7 @@ func (set *Set) DeadByDestination(account string) map[string]Load {
 		s.mu.Lock()
 		if a := s.st.accounts[account]; a != nil {
 			for to, l := range a.deadLanes {
-				held[to] = held[to].Plus(Load{int64(l.all.live), l.bytes})
+				held[to] = held[to].Plus(Load{int64(l.all.Len()), l.bytes})
 			}
 		}
 		s.mu.Unlock()
@@ -94,7 +94,7 @@ func (set *Set) DeadByAccount() map[string]Load {
 	for _, s := range set.Stores() {
 		s.mu.Lock()
 		for name, a := range s.st.accounts {
-			if a.dead.live > 0 {
+			if a.dead.Len() > 0 {
 				held[name] = held[name].Plus(a.load)
 			}
 		}

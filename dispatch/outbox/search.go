@@ -13,6 +13,7 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/timeline"
+	"example.com/belfry/dispatch/outbox/internal/dense"
 )
 
 const (
@@ -35,7 +36,7 @@ func (s *Store) Scan(account string, f *event.Filter, after event.Ref, limit int
 	c := scanning{s: s, f: f, term: timeline.Term(f.Search), after: after}
 	s.mu.Lock()
 	if a := s.st.accounts[account]; a != nil {
-		c.events, c.dated, c.datedList = a.events.rest(), &a.dated, a.dated.List()
+		c.events, c.dated, c.datedList = a.events.Rest(), &a.dated, a.dated.List()
 	}
 	c.unwritten = s.unwrittenRows(account)
 	s.mu.Unlock()
@@ -91,7 +92,7 @@ type scanning struct {
 	f         *event.Filter
 	term      event.Term // of f
 	after     event.Ref
-	events    []uint64          // see eventList; read under the lock
+	events    []uint64          // see dense.EventList; read under the lock
 	unwritten map[uint64][]*row // by event
 	dated     *timeline.Dates   // read under the lock
 	datedList timeline.Dated
@@ -114,7 +115,7 @@ func (c *scanning) get(i int) (h *eventHot, err error) {
 		h = cmp.Or(h, r.ev.hot)
 	}
 	c.s.mu.Unlock()
-	if h != nil || went(seq) {
+	if h != nil || dense.Went(seq) {
 		return h, nil
 	}
 	v, err := getRow(c.tx.Bucket(bucketEvents), seqKey(seq))
@@ -255,7 +256,7 @@ func (c *scanning) delivery(i int) (bool, error) {
 		return true, nil
 	}
 	c.s.mu.Lock()
-	event := c.events[i] &^ wentBit
+	event := c.events[i] &^ dense.WentBit
 	for _, r := range c.unwritten[event] {
 		if h := r.hot; r.flags&gone == 0 && h != nil && h.full && c.fits(r.status, &h.target) {
 			c.s.mu.Unlock()

@@ -36,7 +36,7 @@ func (set *Set) DueAfter(group int, t time.Time) (lanes []LaneKey) {
 	defer s.mu.Unlock()
 	for _, a := range s.st.accounts {
 		for l := range a.lanes {
-			if slices.ContainsFunc(l.all.rest(), func(r *row) bool { return r.scheduled() && r.when.dueAt() > after }) {
+			if slices.ContainsFunc(l.all.Rest(), func(r *row) bool { return r.scheduled() && r.when.dueAt() > after }) {
 				lanes = append(lanes, l.key)
 			}
 		}

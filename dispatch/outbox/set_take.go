@@ -103,7 +103,7 @@ func (o *otherGroups) holdKey(slot uint16) bool {
 		}
 	}
 	for _, l := range o.later {
-		if c := l.chains[slot]; c != nil && c.first().flags&taken != 0 {
+		if c := l.chains[slot]; c != nil && c.First().flags&taken != 0 {
 			return true
 		}
 	}
@@ -124,8 +124,8 @@ func (t *taking) resume() {
 			continue
 		}
 		delete(t.lane.deferred, slot)
-		if c := t.lane.chains[slot]; c != nil && c.first().flags&taken == 0 {
-			t.st.offer(c.first(), true)
+		if c := t.lane.chains[slot]; c != nil && c.First().flags&taken == 0 {
+			t.st.offer(c.First(), true)
 		}
 	}
 }

@@ -40,7 +40,7 @@ func (st *state) settleOne(now int64, s *Settlement, died string) Verdict {
 	attempt := uint16(min(s.Attempt, math.MaxUint16)) //nolint:gosec // bounded by min
 	r := st.row(id)
 	if r == nil || r.status == deadNo { // replicas differ in which dead letters have a row
-		place, ok := st.depot.place(id)
+		place, ok := st.depot.Place(id)
 		switch l := st.laneHolding(nil, id); {
 		case !ok:
 			return Superseded
@@ -165,7 +165,7 @@ func (st *state) remove(r *row) {
 		st.dropEventHot(r.ev)
 		st.markEvent(r.ev)
 		a := st.account(r.lane.key.Account)
-		a.events.drop(r.ev.seq)
+		a.events.Drop(r.ev.seq)
 		a.dated.Remove(r.ev.seq)
 	}
 }

@@ -8,13 +8,14 @@ import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/flow"
 	"example.com/belfry/dispatch/internal/outage"
+	"example.com/belfry/dispatch/outbox/internal/dense"
 	"example.com/belfry/fsm/model"
 )
 
 // key identifies a delivery, or an event of an account, by 16 bytes of SHA-256.
 // Delivery ids are made by nodes, and two event ids with equal keys would be a
 // collision of SHA-256, so equal keys mean equal ids.
-type key [16]byte
+type key = dense.Key
 
 func deliveryKey(id string) key {
 	sum := sha256.Sum256(append(make([]byte, 0, 64), id...)) // on the stack
@@ -214,26 +215,24 @@ func newState(limits Limits) *state {
 	return st
 }
 
-func half(k key) uint64 { return binary.BigEndian.Uint64(k[:8]) }
-
 func (st *state) row(k key) *row {
-	if r := st.rows[half(k)]; r != nil && r.id == k {
+	if r := st.rows[k.Half()]; r != nil && r.id == k {
 		return r
 	}
 	return st.clash[k]
 }
 
 func (st *state) addRow(r *row) {
-	if _, used := st.rows[half(r.id)]; used {
+	if _, used := st.rows[r.id.Half()]; used {
 		st.clash[r.id] = r
 		return
 	}
-	st.rows[half(r.id)] = r
+	st.rows[r.id.Half()] = r
 }
 
 func (st *state) dropRow(r *row) {
-	if st.rows[half(r.id)] == r {
-		delete(st.rows, half(r.id))
+	if st.rows[r.id.Half()] == r {
+		delete(st.rows, r.id.Half())
 		return
 	}
 	delete(st.clash, r.id)

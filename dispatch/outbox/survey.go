@@ -58,7 +58,7 @@ func (s *Store) survey(found []LaneSurvey, account string, partition int) []Lane
 	for l := range lanes {
 		if l.live() > 0 {
 			s.st.sortLane(l)
-			first := l.all.first() // parked deliveries were never tried
+			first := l.all.First() // parked deliveries were never tried
 			found = append(found, LaneSurvey{LaneKey: l.key, Pending: l.live(), Retrying: first != nil && first.tried() > 0, store: s, lane: l})
 		}
 	}

@@ -189,7 +189,7 @@ func (t *taking) loose(b *Batch) {
 func (t *taking) strict(b *Batch) {
 	all := &t.lane.all
 	t.surface(t.o.Limit)
-	first := all.first()
+	first := all.First()
 	switch {
 	case first == nil || t.lane.out > 0:
 		return
@@ -200,9 +200,9 @@ func (t *taking) strict(b *Batch) {
 		b.Held = true
 		return
 	}
-	i := all.head
-	for ; i < len(all.items); i++ {
-		r := all.items[i]
+	rest, i := all.Rest(), 0
+	for ; i < len(rest); i++ {
+		r := rest[i]
 		if r.stale() {
 			continue
 		}
@@ -215,11 +215,7 @@ func (t *taking) strict(b *Batch) {
 		}
 		t.add(r)
 	}
-	// Move the run to the front, so that stale rows are not walked again.
-	from := i - len(t.rows)
-	copy(all.items[from:i], t.rows)
-	clear(all.items[all.head:from])
-	all.head = from
+	all.Gather(i, t.rows) // so that stale rows are not walked again
 }
 
 // behindParked reports whether a parked delivery of the lane comes before r.
@@ -237,7 +233,7 @@ func (t *taking) surface(n int) {
 		return
 	}
 	before := 0
-	for _, r := range l.all.rest() {
+	for _, r := range l.all.Rest() {
 		if before >= n || !r.stale() && t.st.place(r) > p.seq() {
 			break
 		}
