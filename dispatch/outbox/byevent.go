@@ -9,6 +9,8 @@ import (
 	"slices"
 
 	bolt "go.etcd.io/bbolt"
+
+	"example.com/belfry/dispatch/outbox/internal/boltrow"
 )
 
 // Deliveries are looked up by event. Event ids made by nodes sort by time, so
@@ -35,7 +37,7 @@ func (r *row) named() bool { return r.status == deadNo || r.flags&revived != 0 }
 // nameOnDisk is the key in byEvent of the delivery with this sequence key. It
 // reads the event from the file.
 func nameOnDisk(tx *bolt.Tx, seq []byte) ([]byte, error) {
-	v, err := getRow(tx.Bucket(bucketDeliveries), seq)
+	v, err := boltrow.Get(tx.Bucket(bucketDeliveries), seq)
 	if err != nil {
 		return nil, err
 	}
@@ -43,7 +45,7 @@ func nameOnDisk(tx *bolt.Tx, seq []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if v, err = getRow(tx.Bucket(bucketEvents), seqKey(d.eventSeq)); err != nil {
+	if v, err = boltrow.Get(tx.Bucket(bucketEvents), seqKey(d.eventSeq)); err != nil {
 		return nil, err
 	}
 	h, err := decodeEventRow(v)
@@ -81,11 +83,11 @@ func deleteByEvent(tx *bolt.Tx, seq []byte) error {
 // that need one.
 func checkNames(b *bolt.Bucket, named int) error {
 	n := 0
-	if err := eachRow(b, func(_, _ []byte) error { n++; return nil }); err != nil {
+	if err := boltrow.Each(b, func(_, _ []byte) error { n++; return nil }); err != nil {
 		return fmt.Errorf("byEvent: %w", err)
 	}
 	if n != named {
-		return fmt.Errorf("%d deliveries are named by their events and not %d: %w", n, named, errRow)
+		return fmt.Errorf("%d deliveries are named by their events and not %d: %w", n, named, boltrow.ErrChecksum)
 	}
 	return nil
 }
@@ -160,13 +162,13 @@ func namedDeliveries(tx *bolt.Tx, prefix []byte, ids map[uint64]string) error {
 	c := tx.Bucket(bucketByEvent).Cursor()
 	for name, _ := c.Seek(prefix); bytes.HasPrefix(name, prefix); name, _ = c.Next() {
 		k := name[len(prefix):]
-		v, err := getRow(tx.Bucket(bucketDeliveries), k)
+		v, err := boltrow.Get(tx.Bucket(bucketDeliveries), k)
 		if err != nil {
 			return fmt.Errorf("outbox: delivery %x: %w", k, err)
 		}
 		d, err := decodeDelivery(v)
 		if err != nil || len(k) != 8 {
-			return fmt.Errorf("outbox: delivery %x: %w", k, cmp.Or(err, errRow))
+			return fmt.Errorf("outbox: delivery %x: %w", k, cmp.Or(err, boltrow.ErrChecksum))
 		}
 		ids[binary.BigEndian.Uint64(k)] = d.id
 	}
@@ -177,7 +179,7 @@ func namedDeliveries(tx *bolt.Tx, prefix []byte, ids map[uint64]string) error {
 // number, which follow it. If the event had none, the number may be another
 // event's.
 func unnamedDeliveries(tx *bolt.Tx, account, eventID string, event uint64, ids map[uint64]string) error {
-	v, err := getRow(tx.Bucket(bucketEvents), seqKey(event))
+	v, err := boltrow.Get(tx.Bucket(bucketEvents), seqKey(event))
 	if v == nil {
 		return err
 	}
@@ -199,13 +201,13 @@ func unnamedDeliveries(tx *bolt.Tx, account, eventID string, event uint64, ids m
 func deliveriesOf(tx *bolt.Tx, event uint64, f func(seq uint64, d *deliveryDisk) (more bool)) error {
 	c := tx.Bucket(bucketDeliveries).Cursor()
 	for k, v := c.Seek(seqKey(event + 1)); k != nil; k, v = c.Next() {
-		v, err := checkedRow(k, v)
+		v, err := boltrow.Check(k, v)
 		if err != nil {
 			return fmt.Errorf("outbox: delivery %x: %w", k, err)
 		}
 		d, err := decodeDelivery(v)
 		if err != nil || len(k) != 8 {
-			return fmt.Errorf("outbox: delivery %x: %w", k, cmp.Or(err, errRow))
+			return fmt.Errorf("outbox: delivery %x: %w", k, cmp.Or(err, boltrow.ErrChecksum))
 		}
 		if d.eventSeq != event || !f(binary.BigEndian.Uint64(k), &d) {
 			break

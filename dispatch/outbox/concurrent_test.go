@@ -15,6 +15,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/outbox/internal/boltrow"
 )
 
 // TestStore_concurrentReaders lets a dispatcher, lookups, flushes and the giving
@@ -158,7 +159,7 @@ func TestOpen_alteredRow(t *testing.T) {
 		if s, err := Open(Options{Path: path, NoSync: true}); err == nil {
 			t.Errorf("an altered row of %s is taken for what was written", bucket)
 			_ = s.Close()
-		} else if !errors.Is(err, errRow) || !strings.Contains(err.Error(), path) {
+		} else if !errors.Is(err, boltrow.ErrChecksum) || !strings.Contains(err.Error(), path) {
 			t.Errorf("%s: the error does not name the file and say what to do: %v", bucket, err)
 		}
 	}
@@ -177,7 +178,7 @@ func alterRow(t *testing.T, path string, bucket []byte) {
 			return errors.New("there is no row")
 		}
 		b := bytes.Clone(v)
-		b[(len(b)-checksumBytes)/2] ^= 1
+		b[(len(b)-boltrow.ChecksumBytes)/2] ^= 1
 		return tx.Bucket(bucket).Put(bytes.Clone(k), b)
 	})
 	if err := errors.Join(err, db.Close()); err != nil {

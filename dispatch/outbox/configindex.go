@@ -4,6 +4,8 @@ import (
 	"fmt"
 
 	bolt "go.etcd.io/bbolt"
+
+	"example.com/belfry/dispatch/outbox/internal/boltrow"
 )
 
 // ConfigIndex is the newest config index that any event in the file was matched
@@ -14,7 +16,7 @@ func (s *Store) ConfigIndex() (newest uint64, err error) {
 		return 0, err
 	}
 	err = s.view(func(tx *bolt.Tx) error {
-		return eachRow(tx.Bucket(bucketEvents), func(k, v []byte) error {
+		return boltrow.Each(tx.Bucket(bucketEvents), func(k, v []byte) error {
 			h, err := decodeEventRow(v)
 			if err != nil {
 				return fmt.Errorf("event %x: %w", k, err)

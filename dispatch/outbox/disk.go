@@ -10,6 +10,7 @@ import (
 
 	"example.com/belfry/dispatch/codec"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/outbox/internal/boltrow"
 	"example.com/belfry/fsm/model"
 )
 
@@ -76,7 +77,7 @@ func seqKey(seq uint64) []byte { return binary.BigEndian.AppendUint64(make([]byt
 func metaValue(v uint64) []byte { return seqKey(v) }
 
 func readMeta(b *bolt.Bucket, name []byte) (uint64, error) {
-	v, err := getRow(b, name)
+	v, err := boltrow.Get(b, name)
 	if err != nil || len(v) != 8 {
 		return 0, errors.Join(fmt.Errorf("outbox: the file has no valid %s", name), err)
 	}
@@ -109,7 +110,7 @@ const (
 )
 
 func encodeEventRow(e *eventRow) []byte {
-	b := make([]byte, 0, e.hot.size+checksumBytes)
+	b := make([]byte, 0, e.hot.size+boltrow.ChecksumBytes)
 	b = append(b, format)
 	flags := 0
 	if e.hot.e.GivenID {

@@ -11,6 +11,8 @@ import (
 	"example.com/belfry/dispatch/boltfile"
 	"example.com/belfry/dispatch/codec"
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/outbox/internal/boltrow"
+	"example.com/belfry/dispatch/outbox/internal/erasecount"
 	"example.com/belfry/fsm/model"
 )
 
@@ -175,16 +177,16 @@ func (set *Set) Wipe(ctx context.Context, group int) error {
 	})
 }
 
-func loadErasures(b *bolt.Bucket) (e erasureCounter, _ error) {
+func loadErasures(b *bolt.Bucket) (e erasecount.Counter, _ error) {
 	if b.Get(metaErasures) == nil {
 		return e, nil
 	}
 	count, err := readMeta(b, metaErasures)
-	e = erasuresOfAll(count)
+	e = erasecount.OfAll(count)
 	if err != nil || b.Get(metaErased) == nil {
 		return e, err
 	}
-	v, err := getRow(b, metaErased)
+	v, err := boltrow.Get(b, metaErased)
 	if err == nil {
 		err = e.Read(v)
 	}

@@ -10,6 +10,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/outbox/internal/boltrow"
 	"example.com/belfry/dispatch/outbox/internal/dense"
 	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
@@ -145,7 +146,7 @@ func (c *covering) read(seqs []uint64) (read []scannedEvent, err error) {
 	err = c.s.view(func(tx *bolt.Tx) error {
 		for size := 0; len(seqs) > 0 && size < coveredBytes; seqs = seqs[1:] {
 			c.next = seqs[0] + 1
-			v, err := getRow(tx.Bucket(bucketEvents), seqKey(seqs[0]))
+			v, err := boltrow.Get(tx.Bucket(bucketEvents), seqKey(seqs[0]))
 			if v == nil && err == nil {
 				continue // its deliveries have ended meanwhile
 			}

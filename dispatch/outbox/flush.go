@@ -10,6 +10,8 @@ import (
 	"time"
 
 	bolt "go.etcd.io/bbolt"
+
+	"example.com/belfry/dispatch/outbox/internal/boltrow"
 )
 
 // write is one put, or one delete when value is nil.
@@ -278,7 +280,7 @@ func (w *write) do(tx *bolt.Tx) error {
 			return err
 		}
 	case w.trace:
-		stored, err := getRow(bucket, w.key)
+		stored, err := boltrow.Get(bucket, w.key)
 		if err != nil {
 			return err
 		}
@@ -301,7 +303,7 @@ func (w *write) do(tx *bolt.Tx) error {
 		return bucket.Delete(w.key)
 	}
 	// The checksum is appended in place: encodeEventRow leaves room for it.
-	return bucket.Put(key, appendChecksum(value, key, value))
+	return bucket.Put(key, boltrow.AppendChecksum(value, key, value))
 }
 
 const (

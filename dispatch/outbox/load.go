@@ -11,6 +11,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"example.com/belfry/dispatch/codec"
+	"example.com/belfry/dispatch/outbox/internal/boltrow"
 	"example.com/belfry/fsm/model"
 )
 
@@ -100,7 +101,7 @@ func (st *state) loadMeta(b *bolt.Bucket) error {
 }
 
 func (st *state) loadClaims(b *bolt.Bucket) error {
-	return eachRow(b, func(k, v []byte) error {
+	return boltrow.Each(b, func(k, v []byte) error {
 		a, err := decodeClaim(v)
 		if err != nil || len(k) != 1 || int(k[0]) >= model.Partitions {
 			return fmt.Errorf("claim %x is unreadable", k)
@@ -113,7 +114,7 @@ func (st *state) loadClaims(b *bolt.Bucket) error {
 func (st *state) loadReceipts(b *bolt.Bucket) error {
 	rs := &st.receipts
 	var settled []receiptRef
-	err := eachRow(b, func(k, v []byte) error {
+	err := boltrow.Each(b, func(k, v []byte) error {
 		rec, err := decodeReceipt(k, v)
 		if err != nil {
 			return fmt.Errorf("receipt %x: %w", k, err)
@@ -132,7 +133,7 @@ func (st *state) loadReceipts(b *bolt.Bucket) error {
 }
 
 func (st *state) loadReplays(b *bolt.Bucket) error {
-	return eachRow(b, func(k, v []byte) error {
+	return boltrow.Each(b, func(k, v []byte) error {
 		j, err := decodeReplay(v)
 		if err != nil || len(k) != 8 {
 			return fmt.Errorf("replay %x is unreadable", k)
@@ -166,7 +167,7 @@ func (st *state) loadRows(tx *bolt.Tx) error {
 	}
 	l.rk, l.rv = l.rows.First()
 	l.mk, l.mv = l.moves.First()
-	if err := eachRow(tx.Bucket(bucketEvents), l.event); err != nil {
+	if err := boltrow.Each(tx.Bucket(bucketEvents), l.event); err != nil {
 		return err
 	}
 	if l.rk != nil {
@@ -203,7 +204,7 @@ func (l *loading) event(k, v []byte) error {
 	}
 	l.ofAnEvent = l.ofAnEvent[:0]
 	for l.rk != nil {
-		v, err := checkedRow(l.rk, l.rv)
+		v, err := boltrow.Check(l.rk, l.rv)
 		if err != nil {
 			return fmt.Errorf("delivery: %w", err)
 		}
@@ -264,7 +265,7 @@ func (l *loading) progress(r *row) error {
 	if string(l.mk) != string(l.rk) {
 		return nil
 	}
-	v, err := checkedRow(l.mk, l.mv)
+	v, err := boltrow.Check(l.mk, l.mv)
 	if err != nil {
 		return fmt.Errorf("progress: %w", err)
 	}

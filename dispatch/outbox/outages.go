@@ -7,6 +7,7 @@ import (
 
 	"example.com/belfry/dispatch/codec"
 	"example.com/belfry/dispatch/internal/outage"
+	"example.com/belfry/dispatch/outbox/internal/boltrow"
 )
 
 // The types of an event group's record of failing webhooks.
@@ -65,7 +66,7 @@ func readOutages(r *codec.Reader, c *Settle) *Settle {
 func loadOutages(meta *bolt.Bucket, l *outage.Tracker) error {
 	c := meta.Cursor()
 	for k, stored := c.Seek([]byte{outage.Prefix}); len(k) > 0 && k[0] == outage.Prefix; k, stored = c.Next() {
-		v, err := checkedRow(k, stored)
+		v, err := boltrow.Check(k, stored)
 		if err == nil {
 			err = l.Load(k, v)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"example.com/belfry/dispatch/codec"
 	"example.com/belfry/dispatch/outbox/idfile"
+	"example.com/belfry/dispatch/outbox/internal/boltrow"
 )
 
 func encodePart(p *part) []byte {
@@ -23,7 +24,7 @@ func encodePart(p *part) []byte {
 func decodePart(k, b []byte) (*part, error) {
 	r := codec.NewReader(b)
 	if r.Byte() != format || len(k) != 8 {
-		return nil, errRow
+		return nil, boltrow.ErrChecksum
 	}
 	p := &part{first: binary.BigEndian.Uint64(k), began: int64(r.Uint()), since: int64(r.Uint()), end: int64(r.Uint())} //nolint:gosec // written from int64
 	p.count = r.Int(1 << 62)
@@ -86,7 +87,7 @@ func (st *state) loadParts(tx *bolt.Tx, dir string) error {
 	}
 	ps.set, ps.cutUntil = int(set), int64(cut) //nolint:gosec // written from an int and an int64
 	byFirst := map[uint64]*part{}
-	err = eachRow(tx.Bucket(bucketParts), func(k, v []byte) error {
+	err = boltrow.Each(tx.Bucket(bucketParts), func(k, v []byte) error {
 		p, err := decodePart(k, v)
 		if err != nil {
 			return fmt.Errorf("part %x of the event ids: %w", k, err)
@@ -102,7 +103,7 @@ func (st *state) loadParts(tx *bolt.Tx, dir string) error {
 	return eachFile(tx, func(number, first uint64) error {
 		p := byFirst[first]
 		if p == nil {
-			return fmt.Errorf("file %d of the event ids belongs to no part: %w", number, errRow)
+			return fmt.Errorf("file %d of the event ids belongs to no part: %w", number, boltrow.ErrChecksum)
 		}
 		f, err := idfile.Open(dir, number)
 		if err != nil {
@@ -119,9 +120,9 @@ func eachFile(tx *bolt.Tx, f func(number, part uint64) error) error {
 	if b == nil {
 		return nil
 	}
-	return eachRow(b, func(k, v []byte) error {
+	return boltrow.Each(b, func(k, v []byte) error {
 		if len(k) != 8 || len(v) != 8 {
-			return errRow
+			return boltrow.ErrChecksum
 		}
 		return f(binary.BigEndian.Uint64(k), binary.BigEndian.Uint64(v))
 	})

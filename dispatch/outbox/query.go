@@ -6,6 +6,7 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
+	"example.com/belfry/dispatch/outbox/internal/boltrow"
 	"example.com/belfry/fsm/model"
 )
 
@@ -135,7 +136,7 @@ func (x *rowCopy) complete(tx *bolt.Tx) (Delivery, bool, error) {
 	if x.row != nil {
 		id, target = x.row.id, x.row.target
 	} else {
-		v, err := getRow(tx.Bucket(bucketDeliveries), seqKey(x.seq))
+		v, err := boltrow.Get(tx.Bucket(bucketDeliveries), seqKey(x.seq))
 		if v == nil {
 			return Delivery{}, false, err
 		}
@@ -146,7 +147,7 @@ func (x *rowCopy) complete(tx *bolt.Tx) (Delivery, bool, error) {
 		id, target = d.id, d.target
 	}
 	if !x.traceKnown && (x.p.status != pendingNo || x.p.when != unassigned) {
-		v, err := getRow(tx.Bucket(bucketProgress), seqKey(x.seq))
+		v, err := boltrow.Get(tx.Bucket(bucketProgress), seqKey(x.seq))
 		if err != nil {
 			return Delivery{}, false, fmt.Errorf("outbox: progress %d: %w", x.seq, err)
 		}
@@ -162,7 +163,7 @@ func (x *rowCopy) complete(tx *bolt.Tx) (Delivery, bool, error) {
 		}
 	}
 	if x.event == nil {
-		v, err := getRow(tx.Bucket(bucketEvents), seqKey(x.eventSeq))
+		v, err := boltrow.Get(tx.Bucket(bucketEvents), seqKey(x.eventSeq))
 		if v == nil {
 			return Delivery{}, false, err
 		}

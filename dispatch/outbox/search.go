@@ -13,6 +13,7 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/timeline"
+	"example.com/belfry/dispatch/outbox/internal/boltrow"
 	"example.com/belfry/dispatch/outbox/internal/dense"
 )
 
@@ -118,7 +119,7 @@ func (c *scanning) get(i int) (h *eventHot, err error) {
 	if h != nil || dense.Went(seq) {
 		return h, nil
 	}
-	v, err := getRow(c.tx.Bucket(bucketEvents), seqKey(seq))
+	v, err := boltrow.Get(c.tx.Bucket(bucketEvents), seqKey(seq))
 	if v == nil && err == nil && len(c.datedList) > 0 { // a copy of the list may still have removed events
 		return nil, nil
 	}

@@ -11,6 +11,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"example.com/belfry/dispatch/outbox/idfile"
+	"example.com/belfry/dispatch/outbox/internal/boltrow"
 )
 
 // idsTag begins a file of event ids, in place of a bucket number. The part, the
@@ -75,7 +76,7 @@ func (m *idsMaker) read(tx *bolt.Tx, h *hashReader) error {
 		return err
 	}
 	k, v := seqKey(number), seqKey(part)
-	return b.Put(k, appendChecksum(v, k, v))
+	return b.Put(k, boltrow.AppendChecksum(v, k, v))
 }
 
 func copyIDs(w *idfile.Writer, r io.Reader, n uint64) error {
@@ -116,7 +117,7 @@ func (m *idsMaker) abandon() error {
 // settledRow reports whether a row of the bucket receipts belongs to a settled
 // id.
 func settledRow(k, stored []byte) bool {
-	v, err := checkedRow(k, stored)
+	v, err := boltrow.Check(k, stored)
 	if err != nil {
 		return false // so that the digest differs
 	}

@@ -9,6 +9,7 @@ import (
 	"example.com/belfry/dispatch/internal/flow"
 	"example.com/belfry/dispatch/internal/outage"
 	"example.com/belfry/dispatch/outbox/internal/dense"
+	"example.com/belfry/dispatch/outbox/internal/erasecount"
 	"example.com/belfry/fsm/model"
 )
 
@@ -147,9 +148,9 @@ type laneName struct{ account, destination string }
 type state struct {
 	limits Limits
 
-	level     uint64         // feature level, see Raise
-	fence     Fence          // zero: none
-	erasures  erasureCounter // see Erase
+	level     uint64             // feature level, see Raise
+	fence     Fence              // zero: none
+	erasures  erasecount.Counter // see Erase
 	applied   uint64
 	lastAt    int64
 	nextSeq   uint64

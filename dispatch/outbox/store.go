@@ -21,6 +21,7 @@ import (
 	"example.com/belfry/dispatch/boltfile"
 	"example.com/belfry/dispatch/internal/bufpool"
 	"example.com/belfry/dispatch/outbox/idfile"
+	"example.com/belfry/dispatch/outbox/internal/boltrow"
 	"example.com/belfry/fsm/datafile"
 	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
@@ -261,7 +262,7 @@ func openFile(path string, noSync bool) (*bolt.DB, error) {
 			{metaDeadCount, 0},
 		} {
 			v := metaValue(m.value)
-			if err := meta.Put(m.name, appendChecksum(v, m.name, v)); err != nil {
+			if err := meta.Put(m.name, boltrow.AppendChecksum(v, m.name, v)); err != nil {
 				return err
 			}
 		}

@@ -12,6 +12,7 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/usage"
+	"example.com/belfry/dispatch/outbox/internal/boltrow"
 	"example.com/belfry/fsm/model"
 )
 
@@ -45,7 +46,7 @@ func writeUsage(meta *bolt.Bucket, changes usage.Changes) error {
 		}
 		n.Add(*change)
 		v := n.Append(nil)
-		if err := meta.Put(k, appendChecksum(v, k, v)); err != nil {
+		if err := meta.Put(k, boltrow.AppendChecksum(v, k, v)); err != nil {
 			return err
 		}
 	}
@@ -77,7 +78,7 @@ func daysOf(meta *bolt.Bucket) (days []usage.Day) {
 
 // readUsage returns the counts stored under key k, or zero counts if there is no such row.
 func readUsage(meta *bolt.Bucket, k []byte) (usage.Counts, error) {
-	v, err := getRow(meta, k)
+	v, err := boltrow.Get(meta, k)
 	if err != nil {
 		return usage.Counts{}, fmt.Errorf("usage: %w", err)
 	}
@@ -99,7 +100,7 @@ func usageRows(meta *bolt.Bucket, first, last usage.Day) iter.Seq2[usage.Key, []
 // loadUsage reads the senders of Tally commands. It also verifies the checksums of the usage rows, because a
 // flush cannot add to a damaged row.
 func loadUsage(meta *bolt.Bucket, senders *usage.Senders) error {
-	v, err := getRow(meta, metaSenders)
+	v, err := boltrow.Get(meta, metaSenders)
 	if err == nil {
 		err = senders.Read(v)
 	}
@@ -107,7 +108,7 @@ func loadUsage(meta *bolt.Bucket, senders *usage.Senders) error {
 		return err
 	}
 	for k, stored := range usageRows(meta, 0, math.MaxUint32) {
-		if _, err := checkedRow(k.Bytes(), stored); err != nil {
+		if _, err := boltrow.Check(k.Bytes(), stored); err != nil {
 			return err
 		}
 	}

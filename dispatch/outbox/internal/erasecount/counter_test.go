@@ -1,4 +1,4 @@
-package outbox
+package erasecount
 
 import (
 	"strconv"
@@ -7,7 +7,7 @@ import (
 
 func TestErasures_limit(t *testing.T) {
 	t.Parallel()
-	e := erasuresOfAll(3)
+	e := OfAll(3)
 	for i := range maxNumberedAccounts {
 		e.Begin([]string{strconv.Itoa(i)})
 	}
@@ -16,7 +16,7 @@ func TestErasures_limit(t *testing.T) {
 		t.Errorf("at the limit, the last erasures are %d, %d and %d of %d", first, again, other, e.Count())
 	}
 	e.Begin([]string{"one more"})
-	read := erasuresOfAll(e.Count())
+	read := OfAll(e.Count())
 	if err := read.Read(e.Append(nil)); err != nil {
 		t.Fatal(err)
 	}

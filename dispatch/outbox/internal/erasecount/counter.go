@@ -1,4 +1,5 @@
-package outbox
+// Package erasecount numbers the erasures of an event group, as part of the outbox's state.
+package erasecount
 
 import (
 	"slices"
@@ -18,25 +19,25 @@ type lastErasure struct {
 	number  uint64
 }
 
-// erasureCounter numbers the erasures that have begun in an event group, by account. So a resend is rejected
+// Counter numbers the erasures that have begun in an event group, by account. So a resend is rejected
 // only if an erasure of its own account began in the meantime. It is replicated state. The zero value has seen none.
-type erasureCounter struct {
+type Counter struct {
 	count    uint64
 	all      uint64        // the number of the last erasure that counts for every account
 	accounts []lastErasure // the later erasures, one for each account, oldest first
 }
 
-// erasuresOfAll returns the state after count erasures that named no account.
-func erasuresOfAll(count uint64) erasureCounter { return erasureCounter{count: count, all: count} }
+// OfAll returns the state after count erasures that named no account.
+func OfAll(count uint64) Counter { return Counter{count: count, all: count} }
 
 // Count returns how many erasures have begun.
-func (c *erasureCounter) Count() uint64 { return c.count }
+func (c *Counter) Count() uint64 { return c.count }
 
 // Begin records an erasure of some accounts or, without any, of all.
-func (c *erasureCounter) Begin(accounts []string) {
+func (c *Counter) Begin(accounts []string) {
 	c.count++
 	if len(accounts) == 0 {
-		*c = erasuresOfAll(c.count)
+		*c = OfAll(c.count)
 	}
 	for _, name := range accounts {
 		c.accounts = append(slices.DeleteFunc(c.accounts, func(m lastErasure) bool { return m.account == name }), lastErasure{name, c.count})
@@ -48,7 +49,7 @@ func (c *erasureCounter) Begin(accounts []string) {
 }
 
 // Last returns the number of the last erasure that counts for an account; 0: there was none.
-func (c *erasureCounter) Last(account string) uint64 {
+func (c *Counter) Last(account string) uint64 {
 	for _, m := range c.accounts {
 		if m.account == account {
 			return m.number
@@ -58,7 +59,7 @@ func (c *erasureCounter) Last(account string) uint64 {
 }
 
 // Append encodes c without its count, which is stored separately.
-func (c *erasureCounter) Append(b []byte) []byte {
+func (c *Counter) Append(b []byte) []byte {
 	b = codec.AppendCount(codec.AppendUint(b, c.all), len(c.accounts))
 	for _, m := range c.accounts {
 		b = codec.AppendUint(codec.AppendString(b, m.account), m.number)
@@ -67,7 +68,7 @@ func (c *erasureCounter) Append(b []byte) []byte {
 }
 
 // Read is the inverse of Append.
-func (c *erasureCounter) Read(b []byte) error {
+func (c *Counter) Read(b []byte) error {
 	r := codec.NewReader(b)
 	c.all, c.accounts = r.Uint(), nil
 	for range r.Int(maxNumberedAccounts) {
