@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/history/query"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/partition"
+	"example.com/belfry/dispatch/peercall"
 	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
@@ -28,7 +28,7 @@ const (
 // PullerOptions of NewPuller. All are required.
 type PullerOptions struct {
 	Dispatcher *Dispatcher
-	Caller     query.Caller
+	Caller     peercall.Caller
 	// CatchUp returns when this node has applied all that an event group has acknowledged.
 	CatchUp func(ctx context.Context, group int) error
 	// OnPoll is called with the profile of every poll. It must not block.
@@ -46,8 +46,8 @@ type Puller struct {
 func NewPuller(o PullerOptions) *Puller { return &Puller{o, o.Dispatcher} }
 
 // Handlers answer the calls of other nodes, by their names.
-func (p *Puller) Handlers() map[string]query.Handler {
-	return map[string]query.Handler{methodConclude: query.Answer(p.concludeHere)}
+func (p *Puller) Handlers() map[string]peercall.Handler {
+	return map[string]peercall.Handler{methodConclude: peercall.Answer(p.concludeHere)}
 }
 
 // Poll returns the next events of a profile; none if q.Wait or ctx ends first.

@@ -13,8 +13,8 @@ import (
 	"example.com/belfry/cmd/internal/node/identity"
 	"example.com/belfry/dispatch"
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/history/query"
 	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/dispatch/peercall"
 	"example.com/belfry/dispatch/publish"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/job"
@@ -189,7 +189,7 @@ func (n *Node) servePulls() api.Puller {
 }
 
 // handle serves the calls of other nodes.
-func (n *Node) handle(handlers map[string]query.Handler) {
+func (n *Node) handle(handlers map[string]peercall.Handler) {
 	for method, h := range handlers {
 		n.cluster.Handle(method, h)
 	}

@@ -5,7 +5,7 @@ import (
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/config"
-	"example.com/belfry/dispatch/history/query"
+	"example.com/belfry/dispatch/peercall"
 	"example.com/belfry/fsm/keyring"
 )
 
@@ -30,10 +30,10 @@ func (n *Node) serveMasterKeys() masterKeys {
 	rotator := keyring.Rotator{
 		NodeID: n.cfg.NodeID, Keys: n.keys, Writer: n.writer, CatchUp: n.members.Linearize, Now: n.cluster.Now,
 		AskPeers: func(ctx context.Context, take func(keyring.NodeKeys)) []string {
-			return query.Gather(ctx, n.cluster.Caller(), n.members.others(), keyring.MethodStatus, struct{}{}, take)
+			return peercall.Gather(ctx, n.cluster.Caller(), n.members.others(), keyring.MethodStatus, struct{}{}, take)
 		},
 	}
-	n.cluster.Handle(keyring.MethodStatus, query.Answer(func(ctx context.Context, _ struct{}) (keyring.NodeKeys, error) {
+	n.cluster.Handle(keyring.MethodStatus, peercall.Answer(func(ctx context.Context, _ struct{}) (keyring.NodeKeys, error) {
 		return rotator.Own(ctx), nil
 	}))
 	return masterKeys{rotator}

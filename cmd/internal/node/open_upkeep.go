@@ -5,7 +5,7 @@ import (
 
 	"example.com/belfry/cmd/internal/node/diskguard"
 	"example.com/belfry/cmd/internal/node/upkeep"
-	"example.com/belfry/dispatch/history/query"
+	"example.com/belfry/dispatch/peercall"
 	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
@@ -33,9 +33,9 @@ func (n *Node) watchDisk() {
 // addUpkeep gives the config leader its periodic jobs.
 func (n *Node) addUpkeep() {
 	logs := upkeep.ConfigLogs{Own: n.cluster.Group(groupConfig), Caller: n.cluster.Caller(), Peers: n.members.others}
-	n.cluster.Handle(upkeep.MethodTruncate, query.Answer(logs.TruncateOwn))
+	n.cluster.Handle(upkeep.MethodTruncate, peercall.Answer(logs.TruncateOwn))
 	n.temporaries = &upkeep.TemporaryProfiles{Store: n.store, Writer: n.writer, Caller: n.cluster.Caller(), Peers: n.members.others, Logger: n.log}
-	n.cluster.Handle(upkeep.MethodPolled, query.Answer(n.temporaries.RecentPolls))
+	n.cluster.Handle(upkeep.MethodPolled, peercall.Answer(n.temporaries.RecentPolls))
 	expiry := &upkeep.Expiry{Config: n.store, IdempotencyWindow: n.cfg.IdempotencyWindow}
 	n.platform = upkeep.NewPlatform(upkeep.PlatformOptions{
 		Outboxes: n.outboxes, Index: n.index, Accounts: n.resolver, Account: n.store.Account, Subscriptions: n.store.ListSubscriptions,

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"example.com/belfry/config"
-	"example.com/belfry/dispatch/history/query"
+	"example.com/belfry/dispatch/peercall"
 	"example.com/belfry/dispatch/webhook"
 )
 
@@ -21,12 +21,12 @@ type makeWayRequest struct {
 // askToMakeWay implements webhook.ProxyOptions.AskPeers. A node that does not know the call counts as having freed
 // no tunnel.
 func (m members) askToMakeWay(ctx context.Context, refused bool) (made bool) {
-	query.Gather(ctx, m.cluster.Caller(), m.notDown(), methodMakeWay, makeWayRequest{refused}, func(one bool) { made = made || one })
+	peercall.Gather(ctx, m.cluster.Caller(), m.notDown(), methodMakeWay, makeWayRequest{refused}, func(one bool) { made = made || one })
 	return made
 }
 
-func makeWay(s *webhook.Sender) query.Handler {
-	return query.Answer(func(ctx context.Context, r makeWayRequest) (bool, error) { return s.MakeWay(ctx, r.Refused), nil })
+func makeWay(s *webhook.Sender) peercall.Handler {
+	return peercall.Answer(func(ctx context.Context, r makeWayRequest) (bool, error) { return s.MakeWay(ctx, r.Refused), nil })
 }
 
 // readProxy returns the settings of the egress proxy, with the CA certificates and credentials read from their

@@ -22,7 +22,7 @@ import (
 	"example.com/belfry/cmd/internal/node/lifecycle"
 	"example.com/belfry/cmd/internal/node/upkeep"
 	"example.com/belfry/dispatch/capacity"
-	"example.com/belfry/dispatch/history/query"
+	"example.com/belfry/dispatch/history/room"
 	"example.com/belfry/dispatch/intake"
 	"example.com/belfry/dispatch/tenant"
 	"example.com/belfry/fsm"
@@ -120,7 +120,7 @@ func (n *Node) serveHTTP() error {
 		Processors:     n.processors,
 
 		Events:  tenant.Events{Queries: queries, Publisher: n.publisher, Recorder: n.stats, MatchedAt: n.index.ConfigIndex},
-		Archive: queries, Watcher: queries, Destinations: queries, Resender: queries, Room: query.Room{Service: n.questions, DeadLimit: n.deadLimit()},
+		Archive: queries, Watcher: queries, Destinations: queries, Resender: queries, Room: room.Room{Parts: n.questions.Parts(), DeadLimit: n.deadLimit()},
 		URLs: n.guard, Intake: n.intake, Tracer: n.tracer, Erasures: n.erasures, Memory: capacity.Memory(),
 		EventHealth: tenant.Health{Queries: queries, Recorder: n.stats},
 		Finder:      finder{n.store, queries},

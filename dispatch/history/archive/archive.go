@@ -19,7 +19,7 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/history"
-	"example.com/belfry/dispatch/history/query"
+	"example.com/belfry/dispatch/peercall"
 	"example.com/belfry/fsm/job"
 )
 
@@ -76,7 +76,7 @@ type Options struct {
 	Now func() time.Time
 	// Ready returns nil when the node knows of all erasures. It is asked only with Payloads.
 	Ready      func(context.Context) error
-	Caller     query.Caller
+	Caller     peercall.Caller
 	Peers      func() []string
 	Logger     hclog.Logger
 	Registerer prometheus.Registerer
@@ -115,8 +115,8 @@ func New(o Options) *Archive {
 }
 
 // Handlers returns what answers the other nodes, by method.
-func (a *Archive) Handlers() map[string]query.Handler {
-	return map[string]query.Handler{methodMarks: query.Answer(a.progress.serve), methodAttempts: query.Answer(a.serveAttempts)}
+func (a *Archive) Handlers() map[string]peercall.Handler {
+	return map[string]peercall.Handler{methodMarks: peercall.Answer(a.progress.serve), methodAttempts: peercall.Answer(a.serveAttempts)}
 }
 
 // Run archives until ctx ends, and then what is left, for at most finishTimeout.

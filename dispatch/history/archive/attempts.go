@@ -8,7 +8,7 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/history"
-	"example.com/belfry/dispatch/history/query"
+	"example.com/belfry/dispatch/peercall"
 )
 
 const (
@@ -81,7 +81,7 @@ func (w *writer) attempts(ctx context.Context, batch []history.Stored) ([][]even
 			question[j] = endingOf(i)
 		}
 		asking, cancel := context.WithTimeout(ctx, askTimeout)
-		unreachable := query.Gather(asking, w.o.Caller, w.peers, methodAttempts, question, func(answer [][]event.Attempt) {
+		unreachable := peercall.Gather(asking, w.o.Caller, w.peers, methodAttempts, question, func(answer [][]event.Attempt) {
 			for j, earlier := range answer[:min(len(answer), len(asked))] {
 				all[asked[j]] = merge(all[asked[j]], earlier)
 			}

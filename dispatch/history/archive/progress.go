@@ -14,7 +14,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"example.com/belfry/dispatch/history/query"
+	"example.com/belfry/dispatch/peercall"
 	"example.com/belfry/fsm/datafile"
 )
 
@@ -136,7 +136,7 @@ func (p *progress) exchange(ctx context.Context, all bool) {
 	defer cancel()
 	var answers []marks
 	peers := p.o.Peers()
-	query.Gather(ctx, p.o.Caller, peers, methodMarks, question, func(m marks) { answers = append(answers, m) })
+	peercall.Gather(ctx, p.o.Caller, peers, methodMarks, question, func(m marks) { answers = append(answers, m) })
 	// A node that is starting does not know the method yet, which Gather takes for an answer.
 	unreachable := slices.DeleteFunc(peers, func(id string) bool {
 		return slices.ContainsFunc(answers, func(m marks) bool { return m.NodeID == id })

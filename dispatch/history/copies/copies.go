@@ -15,7 +15,7 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/history"
-	"example.com/belfry/dispatch/history/query"
+	"example.com/belfry/dispatch/peercall"
 	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
@@ -101,7 +101,7 @@ type Member struct {
 type Options struct {
 	NodeID  string
 	Sources []Source
-	Caller  query.Caller
+	Caller  peercall.Caller
 	// Members returns the other members.
 	Members func() []Member
 	// Now returns the cluster's time, with which records are dated. Agreed reports whether that time is known yet.
@@ -137,8 +137,8 @@ func New(o Options) *Copies {
 }
 
 // Handlers serve the calls of other nodes, by method.
-func (c *Copies) Handlers() map[string]query.Handler {
-	handlers := map[string]query.Handler{}
+func (c *Copies) Handlers() map[string]peercall.Handler {
+	handlers := map[string]peercall.Handler{}
 	for _, x := range c.copiers {
 		handlers[x.method(methodReport)], handlers[x.method(methodChunk)] = x.serveReport, x.serveChunk
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"example.com/belfry/dispatch/event"
-	"example.com/belfry/dispatch/history/query"
+	"example.com/belfry/dispatch/peercall"
 	"example.com/belfry/fsm/model"
 )
 
@@ -69,7 +69,7 @@ type Options struct {
 	Cluster Cluster
 	// Peers returns the ids of the other members, and of those of them that are live.
 	Peers  func() (all, live []string)
-	Caller query.Caller
+	Caller peercall.Caller
 	// CatchUpEvents returns when this node has applied what the event groups have committed.
 	CatchUpEvents func(context.Context) error
 	// KeysReady returns nil when the node has the master keys of the cluster.
@@ -105,16 +105,16 @@ func New(o Options) *Service {
 }
 
 // Handlers serve the calls of other nodes, by method.
-func (s *Service) Handlers() map[string]query.Handler {
-	return map[string]query.Handler{
-		methodProgress: query.Answer(func(_ context.Context, heard map[string]time.Time) (report, error) {
+func (s *Service) Handlers() map[string]peercall.Handler {
+	return map[string]peercall.Handler{
+		methodProgress: peercall.Answer(func(_ context.Context, heard map[string]time.Time) (report, error) {
 			return s.Worker.report(heard), nil
 		}),
-		methodNewest: query.Answer(func(context.Context, struct{}) (time.Time, error) {
+		methodNewest: peercall.Answer(func(context.Context, struct{}) (time.Time, error) {
 			state, err := s.State()
 			return state.Newest, err
 		}),
-		methodCount: query.Answer(func(ctx context.Context, q selection) (encodedSample, error) {
+		methodCount: peercall.Answer(func(ctx context.Context, q selection) (encodedSample, error) {
 			xs, err := q.erasures()
 			if err != nil {
 				return encodedSample{}, err
@@ -197,7 +197,7 @@ func (s *Service) Preview(ctx context.Context, d model.ErasureDraft) (p model.Er
 		all, live := s.o.Peers()
 		var asking sync.WaitGroup
 		asking.Go(func() {
-			silent := query.Gather(ctx, s.o.Caller, live, methodCount, q, theirs.join)
+			silent := peercall.Gather(ctx, s.o.Caller, live, methodCount, q, theirs.join)
 			p.Unreachable = without(all, without(live, silent))
 		})
 		err = s.count(ctx, xs, own)

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"example.com/belfry/dispatch/history/query"
+	"example.com/belfry/dispatch/peercall"
 	"example.com/belfry/fsm/model"
 )
 
@@ -73,7 +73,7 @@ func (g *Gate) ask(ctx context.Context) (newest time.Time, quorum bool) {
 	peers, _ := g.o.Peers()
 	members, answers := len(peers)+1, 1
 	peers = slices.DeleteFunc(peers, func(id string) bool { return slices.Contains(g.hung, id) })
-	silent := query.Gather(ctx, g.o.Caller, peers, methodNewest, struct{}{}, func(order time.Time) {
+	silent := peercall.Gather(ctx, g.o.Caller, peers, methodNewest, struct{}{}, func(order time.Time) {
 		answers++
 		if order.After(g.heard) {
 			g.heard = order
@@ -88,8 +88,8 @@ func (g *Gate) ask(ctx context.Context) (newest time.Time, quorum bool) {
 
 // Guard returns handlers that reject the calls of other nodes while this one may not show events.
 // The caller then names it as unreachable.
-func (g *Gate) Guard(handlers map[string]query.Handler) map[string]query.Handler {
-	guarded := make(map[string]query.Handler, len(handlers))
+func (g *Gate) Guard(handlers map[string]peercall.Handler) map[string]peercall.Handler {
+	guarded := make(map[string]peercall.Handler, len(handlers))
 	for method, h := range handlers {
 		guarded[method] = func(ctx context.Context, from string, body []byte) ([]byte, error) {
 			if err := g.Serves(ctx); err != nil {

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"example.com/belfry/dispatch/history/query"
+	"example.com/belfry/dispatch/peercall"
 	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
@@ -80,11 +80,11 @@ func sameProgress(a, b model.ErasureProgress) bool {
 
 // ask returns the progress of all members. A silent one has none: it may have been replaced.
 func (c *collector) ask(ctx context.Context, peers []string) (members []model.ErasureProgress) {
-	ctx, cancel := context.WithTimeout(ctx, query.Timeout)
+	ctx, cancel := context.WithTimeout(ctx, peercall.Timeout)
 	defer cancel()
 	self := c.o.Cluster.NodeID()
 	reports := map[string]report{self: c.own.report(c.heard)}
-	query.Gather(ctx, c.o.Caller, peers, methodProgress, c.heard, func(r report) { reports[r.Node] = r })
+	peercall.Gather(ctx, c.o.Caller, peers, methodProgress, c.heard, func(r report) { reports[r.Node] = r })
 	clear(c.heard)
 	for _, id := range append([]string{self}, peers...) {
 		r, ok := reports[id]

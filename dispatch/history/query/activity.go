@@ -4,12 +4,13 @@ import (
 	"context"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/peercall"
 )
 
 // Activity gathers the last delivery and failure of the given profiles, or of all of
 // the account's if none is given, by profile.
 func (s *Service) Activity(ctx context.Context, account string, profileIDs []string) (latest map[string]event.Activity, unreachable []string) {
-	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	ctx, cancel := context.WithTimeout(ctx, peercall.Timeout)
 	defer cancel()
 	latest = map[string]event.Activity{}
 	merge := func(found []event.Activity) {

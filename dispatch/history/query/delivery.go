@@ -9,11 +9,12 @@ import (
 	"github.com/google/uuid"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/peercall"
 	"example.com/belfry/fsm/model"
 )
 
 // locateTime is how long a node searches its history for a delivery.
-const locateTime = Timeout / 2
+const locateTime = peercall.Timeout / 2
 
 // locateSpans are how far from the time in a delivery's id its event is looked for, in
 // turn. The two are usually milliseconds apart, but come from different clocks.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/peercall"
 )
 
 type destinationsQuery struct {
@@ -16,7 +17,7 @@ type destinationsQuery struct {
 // Destinations gathers the states. This node counts as one that did not answer
 // when its dispatcher has not in time.
 func (s *Service) Destinations(ctx context.Context, account string, profileIDs []string) (event.DestinationStates, error) {
-	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	ctx, cancel := context.WithTimeout(ctx, peercall.Timeout)
 	defer cancel()
 	var st event.DestinationStates
 	q := destinationsQuery{account, profileIDs}

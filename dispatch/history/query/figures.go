@@ -8,6 +8,7 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/dispatch/peercall"
 	"example.com/belfry/dispatch/stats"
 )
 
@@ -72,7 +73,7 @@ func gatherFigures[T any](ctx context.Context, s *Service, method string, questi
 	if copies {
 		return nil, s.follower.current(ctx)
 	}
-	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	ctx, cancel := context.WithTimeout(ctx, peercall.Timeout)
 	defer cancel()
 	unreachable = gather(ctx, s, method, question, func(a T) { answered = append(answered, take(a)) })
 	return answered, unreachable

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/peercall"
 	"example.com/belfry/dispatch/stats"
 	"example.com/belfry/fsm/job"
 )
@@ -91,9 +92,9 @@ func (f *follower) fetch(ctx context.Context, p *followed) (n news, whole bool) 
 
 func (f *follower) pass(ctx context.Context, p *followed) (last news, whole bool) {
 	for more := true; more && !whole; {
-		ctx, cancel := context.WithTimeout(ctx, Timeout)
+		ctx, cancel := context.WithTimeout(ctx, peercall.Timeout)
 		more = false
-		Gather(ctx, f.o.Caller, []string{p.id}, methodFigures, f.o.Stats.Ask(&p.at), func(n news) {
+		peercall.Gather(ctx, f.o.Caller, []string{p.id}, methodFigures, f.o.Stats.Ask(&p.at), func(n news) {
 			done, err := f.o.Stats.Take(&p.at, n.Page)
 			last, more, whole = n, err == nil, done
 		})
@@ -106,7 +107,7 @@ func (f *follower) pass(ctx context.Context, p *followed) (last news, whole bool
 // peers whose latest figures are missing. It does not wait for those that failed last time.
 func (f *follower) current(ctx context.Context) (unreachable []string) {
 	// The fetches are shared, so a caller that leaves must not end them.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), Timeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), peercall.Timeout)
 	defer cancel()
 	all := f.all()
 	whole := make([]bool, len(all))
@@ -171,7 +172,7 @@ func (s *Service) fetchNews(ctx context.Context) {
 // LeaveFigures has the peers fetch this node's last figures before it stops. What they do
 // not get stays in its file.
 func (s *Service) LeaveFigures(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, Timeout/2)
+	ctx, cancel := context.WithTimeout(ctx, peercall.Timeout/2)
 	defer cancel()
 	var there []string
 	for _, p := range s.follower.all() {
@@ -179,5 +180,5 @@ func (s *Service) LeaveFigures(ctx context.Context) {
 			there = append(there, p.id)
 		}
 	}
-	Gather(ctx, s.o.Caller, there, methodLeaving, struct{}{}, func(struct{}) {})
+	peercall.Gather(ctx, s.o.Caller, there, methodLeaving, struct{}{}, func(struct{}) {})
 }

@@ -9,6 +9,7 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/timeline"
+	"example.com/belfry/dispatch/peercall"
 	"example.com/belfry/fsm/model"
 )
 
@@ -44,10 +45,15 @@ func union(a, b []string) []string {
 
 // ask asks the peers that have answered so far.
 func ask[T any](ctx context.Context, q *inquiry, method string, question any, take func(T)) {
-	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	ctx, cancel := context.WithTimeout(ctx, peercall.Timeout)
 	defer cancel()
 	peers := slices.DeleteFunc(slices.Clone(q.s.o.Peers()), func(id string) bool { return slices.Contains(q.silent, id) })
-	q.silent = union(q.silent, Gather(ctx, q.s.o.Caller, peers, method, question, take))
+	q.silent = union(q.silent, peercall.Gather(ctx, q.s.o.Caller, peers, method, question, take))
+}
+
+// gather asks the peers of s.
+func gather[T any](ctx context.Context, s *Service, method string, question any, take func(T)) (unreachable []string) {
+	return peercall.Gather(ctx, s.o.Caller, s.o.Peers(), method, question, take)
 }
 
 // read calls pass, which reads the outbox and the history. It calls pass again if the last records of an

@@ -16,6 +16,7 @@ import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/dispatch/peercall"
 	"example.com/belfry/fsm/model"
 )
 
@@ -168,7 +169,7 @@ func TestService_waitsOnceForANodeAndNotForOneThatIsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newTrio(t)
 		c.logs[1].record, c.hanging = tried(event.StatusDelivered), "n3"
-		for _, want := range []time.Duration{Timeout, 0} {
+		for _, want := range []time.Duration{peercall.Timeout, 0} {
 			began := time.Now()
 			page, err := c.Search(t.Context(), "a", event.Filter{}, event.Ref{}, 10)
 			if took := time.Since(began); err != nil || took != want || len(page.Records) != 1 || page.Incomplete || !slices.Equal(page.Unreachable, []string{"n3"}) {

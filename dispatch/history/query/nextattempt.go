@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/peercall"
 )
 
 // postponeRetries moves the next attempts in records from when their retries are due to when their
@@ -38,7 +39,7 @@ func (q *inquiry) postponeRetries(ctx context.Context, account string, records .
 			}
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	ctx, cancel := context.WithTimeout(ctx, peercall.Timeout)
 	defer cancel()
 	for ids := range slices.Chunk(slices.Sorted(maps.Keys(retries)), event.MaxDestinations) {
 		own, _ := q.s.o.Deliveries.Destinations(ctx, account, ids) // a dispatcher that has stopped holds nothing back

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/peercall"
 	"example.com/belfry/fsm/model"
 )
 
@@ -53,11 +54,11 @@ func (q *inquiry) recall(ctx context.Context, began time.Time) (stale bool) {
 }
 
 // AnnounceStart has the peers check the last records of the previous process of this node, self, and waits up to
-// Timeout for them.
-func AnnounceStart(ctx context.Context, c Caller, self string, peers []string) {
-	ctx, cancel := context.WithTimeout(ctx, Timeout)
+// peercall.Timeout for them.
+func AnnounceStart(ctx context.Context, c peercall.Caller, self string, peers []string) {
+	ctx, cancel := context.WithTimeout(ctx, peercall.Timeout)
 	defer cancel()
-	Gather(ctx, c, peers, methodRecall, recallQuery{Away: []string{self}, Started: true}, func(recallAnswer) {})
+	peercall.Gather(ctx, c, peers, methodRecall, recallQuery{Away: []string{self}, Started: true}, func(recallAnswer) {})
 }
 
 // whenRecovered wraps a peer handler so that it fails until this node has recreated the last records of its

@@ -6,12 +6,13 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/peercall"
 	"example.com/belfry/fsm/job"
 )
 
 const (
 	// catchUpTime is how long a query waits for this node's replica, which without a quorum is in vain.
-	catchUpTime = Timeout / 2
+	catchUpTime = peercall.Timeout / 2
 	// An outcome is in the history a moment before it is in the outbox. A query waits
 	// settleTime for that, and looks every settleLook.
 	settleTime = 250 * time.Millisecond

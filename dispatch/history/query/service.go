@@ -3,7 +3,7 @@
 // A [Service] asks this node and its peers, merges their responses, and lists the nodes that did
 // not respond.
 //
-// It opens no connections itself: peers are called through a [Caller]. See DESIGN.md.
+// It opens no connections itself: peers are called through a [peercall.Caller]. See DESIGN.md.
 package query
 
 import (
@@ -15,6 +15,7 @@ import (
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/dispatch/peercall"
 	"example.com/belfry/dispatch/stats"
 	"example.com/belfry/dispatch/tail"
 	"example.com/belfry/fsm/model"
@@ -91,7 +92,7 @@ type Options struct {
 	// NodeID is this node's.
 	NodeID string
 	// Caller asks the other nodes, and Peers gives their ids.
-	Caller Caller
+	Caller peercall.Caller
 	Peers  func() []string
 	// Whole reports whether the other nodes have all the history of those that are away.
 	// Down names the peers that are known to be down.
@@ -168,27 +169,30 @@ func New(o Options) *Service {
 	return s
 }
 
+// Parts returns the Options of s, with their defaults.
+func (s *Service) Parts() *Options { return &s.o }
+
 // Handlers are the answers that this node owes its peers, by the name of the
 // peer call.
-func (s *Service) Handlers() map[string]Handler {
-	return map[string]Handler{
-		methodLookup:       Answer(whenRecovered(&s.o, s.serveLookup)),
-		methodLookups:      Answer(whenRecovered(&s.o, s.serveLookups)),
-		methodPassed:       Answer(s.servePassed),
-		methodSync:         Answer(s.serveSync),
-		methodBody:         Answer(s.serveBody),
-		methodLocate:       Answer(s.serveLocate),
-		methodScan:         Answer(whenRecovered(&s.o, s.serveScan)),
-		methodFind:         Answer(whenRecovered(&s.o, s.serveFind)),
-		methodGaps:         Answer(s.serveGaps),
-		methodRecall:       Answer(s.serveRecall),
-		methodOccurrence:   Answer(s.serveOccurrence),
-		methodTail:         Answer(s.serveTail),
-		methodStats:        Answer(s.serveStats),
-		methodActivity:     Answer(s.serveActivity),
-		methodFigures:      Answer(s.follower.serveFigures),
+func (s *Service) Handlers() map[string]peercall.Handler {
+	return map[string]peercall.Handler{
+		methodLookup:       peercall.Answer(whenRecovered(&s.o, s.serveLookup)),
+		methodLookups:      peercall.Answer(whenRecovered(&s.o, s.serveLookups)),
+		methodPassed:       peercall.Answer(s.servePassed),
+		methodSync:         peercall.Answer(s.serveSync),
+		methodBody:         peercall.Answer(s.serveBody),
+		methodLocate:       peercall.Answer(s.serveLocate),
+		methodScan:         peercall.Answer(whenRecovered(&s.o, s.serveScan)),
+		methodFind:         peercall.Answer(whenRecovered(&s.o, s.serveFind)),
+		methodGaps:         peercall.Answer(s.serveGaps),
+		methodRecall:       peercall.Answer(s.serveRecall),
+		methodOccurrence:   peercall.Answer(s.serveOccurrence),
+		methodTail:         peercall.Answer(s.serveTail),
+		methodStats:        peercall.Answer(s.serveStats),
+		methodActivity:     peercall.Answer(s.serveActivity),
+		methodFigures:      peercall.Answer(s.follower.serveFigures),
 		methodLeaving:      s.follower.serveLeaving,
-		methodSeries:       Answer(s.serveSeries),
-		methodDestinations: Answer(s.serveDestinations),
+		methodSeries:       peercall.Answer(s.serveSeries),
+		methodDestinations: peercall.Answer(s.serveDestinations),
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/peercall"
 	"example.com/belfry/fsm/job"
 )
 
@@ -190,7 +191,7 @@ func (s *Service) askTail(ctx context.Context, id string, q tailQuery) (tailAnsw
 	if err != nil {
 		return a, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, tailWait+Timeout)
+	ctx, cancel := context.WithTimeout(ctx, tailWait+peercall.Timeout)
 	defer cancel()
 	b, err := s.o.Caller.Call(ctx, id, methodTail, body)
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/dispatch/peercall"
 )
 
 // TestProfile makes one attempt from this node.
@@ -20,7 +21,7 @@ func (s *Service) TestProfile(ctx context.Context, account, profileID, channel, 
 // release ends the incident of a webhook that has passed a test, and makes all that waits due.
 // Tests work without a quorum too: then retries keep their schedule.
 func (s *Service) release(ctx context.Context, account, profileID string) {
-	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	ctx, cancel := context.WithTimeout(ctx, peercall.Timeout)
 	defer cancel()
 	var told sync.WaitGroup
 	defer told.Wait()

@@ -6,13 +6,14 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/peercall"
 )
 
 // Usage returns the daily usage of an account, or of every account for event.AnyAccount, from the day first to the
 // day last. It adds the counts of the event groups to the statistics of the nodes.
 func (s *Service) Usage(ctx context.Context, account string, first, last time.Time) event.Usage {
 	current := make(chan bool, 1)
-	go func() { current <- s.replicasCurrent(ctx, event.AnyAccount, Timeout) }()
+	go func() { current <- s.replicasCurrent(ctx, event.AnyAccount, peercall.Timeout) }()
 	var err error
 	u := event.Usage{Unreachable: s.follower.current(ctx), IncompleteBefore: s.o.Stats.UsageIncompleteBefore(first), Err: func() error { return err }}
 	if !<-current {

@@ -14,7 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"example.com/belfry/api/client"
-	"example.com/belfry/dispatch/history/query"
+	"example.com/belfry/dispatch/peercall"
 	"example.com/belfry/fsm/datafile"
 	"example.com/belfry/fsm/job"
 )
@@ -51,7 +51,7 @@ type Options struct {
 	Ready func(context.Context) error
 	// Take writes, verifies and stores a backup, and returns where it is.
 	Take   func(context.Context) (string, error)
-	Caller query.Caller
+	Caller peercall.Caller
 	// Peers returns the ids of the other members.
 	Peers      func() []string
 	Logger     hclog.Logger
@@ -108,8 +108,8 @@ func New(o Options) *Schedule {
 }
 
 // Handlers serve the calls of other nodes, by method.
-func (s *Schedule) Handlers() map[string]query.Handler {
-	return map[string]query.Handler{methodStatus: query.Answer(func(ctx context.Context, theirs status) (status, error) {
+func (s *Schedule) Handlers() map[string]peercall.Handler {
+	return map[string]peercall.Handler{methodStatus: peercall.Answer(func(ctx context.Context, theirs status) (status, error) {
 		s.learn(theirs)
 		return s.status(ctx), nil
 	})}
@@ -155,11 +155,11 @@ func (s *Schedule) Check(context.Context) error {
 // compare exchanges statuses with the other nodes, and reports whether this node is the one to take the next
 // backup.
 func (s *Schedule) compare(ctx context.Context) (first bool) {
-	ctx, cancel := context.WithTimeout(ctx, query.Timeout)
+	ctx, cancel := context.WithTimeout(ctx, peercall.Timeout)
 	defer cancel()
 	own := s.status(ctx)
 	first = own.Willing
-	query.Gather(ctx, s.o.Caller, s.o.Peers(), methodStatus, own, func(theirs status) {
+	peercall.Gather(ctx, s.o.Caller, s.o.Peers(), methodStatus, own, func(theirs status) {
 		s.learn(theirs)
 		if s.sameSettings(theirs) && (theirs.Busy || theirs.Willing && theirs.NodeID < own.NodeID) {
 			first = false

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"example.com/belfry/dispatch/history/query"
 	"example.com/belfry/dispatch/partition"
+	"example.com/belfry/dispatch/peercall"
 	"example.com/belfry/dispatch/webhook"
 	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
@@ -39,7 +39,7 @@ type RenewalsOptions struct {
 	Writer     TokenWriter
 	Sealer     TokenSealer
 	CatchUp    func(ctx context.Context) error // brings Config up to date
-	Caller     query.Caller
+	Caller     peercall.Caller
 }
 
 // Renewals implements webhook.Renewals: the owner of the partition of authentication
@@ -157,8 +157,8 @@ func (r *Renewals) Ask(ctx context.Context, d *webhook.Destination, refused webh
 }
 
 // Handler serves MethodToken with the tokens of a sender.
-func (r *Renewals) Handler(s *webhook.Sender) query.Handler {
-	return query.Answer(func(ctx context.Context, q tokenQuery) (tokenAnswer, error) { return r.tokenFor(ctx, q, s) })
+func (r *Renewals) Handler(s *webhook.Sender) peercall.Handler {
+	return peercall.Answer(func(ctx context.Context, q tokenQuery) (tokenAnswer, error) { return r.tokenFor(ctx, q, s) })
 }
 
 func (r *Renewals) tokenFor(ctx context.Context, q tokenQuery, sender *webhook.Sender) (tokenAnswer, error) {

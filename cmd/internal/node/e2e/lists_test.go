@@ -26,6 +26,7 @@ import (
 	"example.com/belfry/cmd/internal/node/fleet"
 	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/dispatch/history/query"
+	"example.com/belfry/dispatch/history/room"
 	"example.com/belfry/dispatch/index"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/stats"
@@ -94,7 +95,7 @@ func readOnlyOptions(store *fsm.Store, queries tenant.Queries, figures *stats.Re
 	builtIn := func() *model.Catalogue { return nil } // that of the current level, to which crowd does not raise the store
 	return api.Options{
 		Reader: store, Writer: writer, Catalogue: builtIn, Channels: fsm.Channels{Writer: writer}, Defaults: fsm.Defaults{Writer: writer},
-		Events: tenant.Events{Queries: queries}, Archive: queries, Watcher: queries, Destinations: queries, Resender: queries, Room: query.Room{Service: queries.Service, DeadLimit: outbox.Load{Count: 1 << 20, Bytes: 1 << 30}}, Finder: finder,
+		Events: tenant.Events{Queries: queries}, Archive: queries, Watcher: queries, Destinations: queries, Resender: queries, Room: room.Room{Parts: queries.Service.Parts(), DeadLimit: outbox.Load{Count: 1 << 20, Bytes: 1 << 30}}, Finder: finder,
 		EventHealth: tenant.Health{Queries: queries, Recorder: figures}, Erasures: noErasures{}, Drops: noDrops{}, SigningSecrets: noSecrets{writer},
 		Cluster: quorum{}, PortalLinks: links, SignOuts: api.SignOutFile(""), TokenKeys: func() [][]byte { return [][]byte{[]byte(strings.Repeat("k", 32))} },
 		Drill: func() bool { return false }, Gatherer: prometheus.NewRegistry(),

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"example.com/belfry/api"
-	"example.com/belfry/dispatch/history/query"
+	"example.com/belfry/dispatch/peercall"
 )
 
 const (
@@ -45,7 +45,7 @@ func (f *Fleet) peerHasSpace(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), diskSpaceTimeout)
 	defer cancel()
 	found := false
-	query.Gather(ctx, f.o.Caller, f.o.Peers(), methodDiskSpace, struct{}{}, func(has bool) { found = found || has })
+	peercall.Gather(ctx, f.o.Caller, f.o.Peers(), methodDiskSpace, struct{}{}, func(has bool) { found = found || has })
 	f.peerSpace.at, f.peerSpace.found = time.Now(), found
 	return found
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"example.com/belfry/config"
-	"example.com/belfry/dispatch/history/query"
+	"example.com/belfry/dispatch/peercall"
 	"example.com/belfry/fsm/job"
 )
 
@@ -32,7 +32,7 @@ const (
 type DriftOptions struct {
 	NodeID   string
 	Settings []config.SharedSetting
-	Caller   query.Caller
+	Caller   peercall.Caller
 	// Peers returns the ids of the other members.
 	Peers      func() []string
 	Registerer prometheus.Registerer
@@ -75,8 +75,8 @@ func NewDrift(o DriftOptions) *Drift {
 }
 
 // Handlers serve the calls of other nodes, by method.
-func (w *Drift) Handlers() map[string]query.Handler {
-	return map[string]query.Handler{methodSettings: query.Answer(func(context.Context, struct{}) (report, error) {
+func (w *Drift) Handlers() map[string]peercall.Handler {
+	return map[string]peercall.Handler{methodSettings: peercall.Answer(func(context.Context, struct{}) (report, error) {
 		return *w.own.Load(), nil
 	})}
 }
@@ -134,10 +134,10 @@ func checksum(path string) (sum []byte, ok bool) {
 // compare returns the differences for each peer that answers. It skips settings that only one side reports, which
 // happens between different releases.
 func (w *Drift) compare(ctx context.Context, own report, peers []string) map[string][]difference {
-	ctx, cancel := context.WithTimeout(ctx, query.Timeout)
+	ctx, cancel := context.WithTimeout(ctx, peercall.Timeout)
 	defer cancel()
 	found := map[string][]difference{}
-	query.Gather(ctx, w.o.Caller, peers, methodSettings, struct{}{}, func(peer report) {
+	peercall.Gather(ctx, w.o.Caller, peers, methodSettings, struct{}{}, func(peer report) {
 		var differences []difference
 		for _, flag := range slices.Sorted(maps.Keys(own.Values)) {
 			if there, ok := peer.Values[flag]; ok && there != own.Values[flag] {

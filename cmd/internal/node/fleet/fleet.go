@@ -15,8 +15,8 @@ import (
 	"example.com/belfry/api"
 	"example.com/belfry/api/client"
 	"example.com/belfry/cluster"
-	"example.com/belfry/dispatch/history/query"
 	"example.com/belfry/dispatch/outbox"
+	"example.com/belfry/dispatch/peercall"
 	"example.com/belfry/fsm/model"
 )
 
@@ -44,7 +44,7 @@ type Options struct {
 	Disk func() error
 	// States has the node's replicated states, by the name that the API has for their group.
 	States map[string]Digester
-	Caller query.Caller
+	Caller peercall.Caller
 	// Peers returns the ids of the other members.
 	Peers  func() []string
 	Logger hclog.Logger
@@ -62,11 +62,11 @@ type Fleet struct {
 func New(o Options) *Fleet { return &Fleet{o: o, now: time.Now, turn: make(chan struct{}, 1)} }
 
 // Handlers serve the calls of other nodes, by method.
-func (f *Fleet) Handlers() map[string]query.Handler {
-	return map[string]query.Handler{
-		methodHealth:    query.Answer(func(ctx context.Context, _ struct{}) (client.NodeHealth, error) { return f.health(ctx), nil }),
-		methodDigest:    query.Answer(f.serveDigest),
-		methodDiskSpace: query.Answer(func(ctx context.Context, _ struct{}) (bool, error) { return f.hasSpace(ctx), nil }),
+func (f *Fleet) Handlers() map[string]peercall.Handler {
+	return map[string]peercall.Handler{
+		methodHealth:    peercall.Answer(func(ctx context.Context, _ struct{}) (client.NodeHealth, error) { return f.health(ctx), nil }),
+		methodDigest:    peercall.Answer(f.serveDigest),
+		methodDiskSpace: peercall.Answer(func(ctx context.Context, _ struct{}) (bool, error) { return f.hasSpace(ctx), nil }),
 	}
 }
 
@@ -90,11 +90,11 @@ func (f *Fleet) health(ctx context.Context) client.NodeHealth {
 
 // Health gathers the health of all nodes.
 func (f *Fleet) Health(ctx context.Context) client.ClusterHealth {
-	ctx, cancel := context.WithTimeout(ctx, query.Timeout)
+	ctx, cancel := context.WithTimeout(ctx, peercall.Timeout)
 	defer cancel()
 	h := client.ClusterHealth{At: time.Now().UTC(), Nodes: []client.NodeHealth{f.health(ctx)}}
 	sent := time.Now()
-	h.Unreachable = query.Gather(ctx, f.o.Caller, f.o.Peers(), methodHealth, struct{}{}, func(n client.NodeHealth) {
+	h.Unreachable = peercall.Gather(ctx, f.o.Caller, f.o.Peers(), methodHealth, struct{}{}, func(n client.NodeHealth) {
 		n.ClockOffsetMs, n.ClockErrorMs = offset(sent, time.Now(), n.At)
 		h.Nodes = append(h.Nodes, n)
 	})
@@ -188,7 +188,7 @@ type digestQuery struct {
 
 // Digests gathers the digests of a group, of every node or of one.
 func (f *Fleet) Digests(ctx context.Context, group, nodeID string) client.Digests {
-	ctx, cancel := context.WithTimeout(ctx, digestTimeout+query.Timeout)
+	ctx, cancel := context.WithTimeout(ctx, digestTimeout+peercall.Timeout)
 	defer cancel()
 	peers := f.o.Peers()
 	if nodeID != "" {
@@ -203,7 +203,7 @@ func (f *Fleet) Digests(ctx context.Context, group, nodeID string) client.Digest
 		own <- ds
 	}()
 	var out client.Digests
-	out.Unreachable = query.Gather(ctx, f.o.Caller, peers, methodDigest, digestQuery{group}, func(d client.Digest) {
+	out.Unreachable = peercall.Gather(ctx, f.o.Caller, peers, methodDigest, digestQuery{group}, func(d client.Digest) {
 		out.Digests = append(out.Digests, d)
 	})
 	out.Digests = append(out.Digests, <-own...)

@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"example.com/belfry/cluster"
-	"example.com/belfry/dispatch/history/query"
+	"example.com/belfry/dispatch/peercall"
 	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/job"
 )
@@ -69,7 +69,7 @@ func (h HeaderSealer) Run(ctx context.Context, _ uint64) error {
 // ConfigLogs are the raft logs of the configuration on all nodes.
 type ConfigLogs struct {
 	Own    *cluster.Group
-	Caller query.Caller
+	Caller peercall.Caller
 	Peers  func() []string
 }
 
@@ -83,7 +83,7 @@ func (l ConfigLogs) Truncate(ctx context.Context) error {
 	_, err := l.TruncateOwn(ctx, struct{}{})
 	ctx, cancel := context.WithTimeout(ctx, job.Timeout)
 	defer cancel()
-	if silent := query.Gather(ctx, l.Caller, l.Peers(), MethodTruncate, struct{}{}, func(struct{}) {}); len(silent) > 0 {
+	if silent := peercall.Gather(ctx, l.Caller, l.Peers(), MethodTruncate, struct{}{}, func(struct{}) {}); len(silent) > 0 {
 		return errors.Join(err, fmt.Errorf("the nodes %v did not respond", silent))
 	}
 	return err

@@ -11,7 +11,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"example.com/belfry/dispatch/history/query"
+	"example.com/belfry/dispatch/peercall"
 	"example.com/belfry/fsm"
 	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
@@ -30,7 +30,7 @@ const (
 type TemporaryProfiles struct {
 	Store  *fsm.Store
 	Writer *fsm.Writer
-	Caller query.Caller
+	Caller peercall.Caller
 	Peers  func() []string
 	Logger hclog.Logger
 
@@ -112,7 +112,7 @@ func (t *TemporaryProfiles) DeleteIdle(ctx context.Context, before map[string]ti
 
 // lastPolls asks all nodes. One that the leader cannot reach serves no polls either.
 func (t *TemporaryProfiles) lastPolls(ctx context.Context) map[string]time.Time {
-	ctx, cancel := context.WithTimeout(ctx, query.Timeout)
+	ctx, cancel := context.WithTimeout(ctx, peercall.Timeout)
 	defer cancel()
 	last := map[string]time.Time{}
 	take := func(ages map[string]time.Duration) {
@@ -124,7 +124,7 @@ func (t *TemporaryProfiles) lastPolls(ctx context.Context) map[string]time.Time 
 	}
 	own, _ := t.RecentPolls(ctx, struct{}{}) // never fails
 	take(own)
-	query.Gather(ctx, t.Caller, t.Peers(), MethodPolled, struct{}{}, take)
+	peercall.Gather(ctx, t.Caller, t.Peers(), MethodPolled, struct{}{}, take)
 	return last
 }
 

@@ -1,4 +1,5 @@
-package query
+// Package room says how full the history, the backlog and the dead letters are, and discards dead letters.
+package room
 
 import (
 	"cmp"
@@ -7,6 +8,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/history/query"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
@@ -18,22 +20,22 @@ const (
 	discardFor = 2 * time.Second
 )
 
-// Room says how full the history, the backlog and the dead letters are, and discards dead letters. Unlike the Service
-// that it reads, it names accounts by their ids.
+// Room reads the parts of this node that the queries read. Unlike these, it names accounts by their ids.
 type Room struct {
-	Service *Service
+	// Parts need Account, Profile, Attempts, Outbox, Stats and Now.
+	Parts *query.Options
 	// DeadLimit is the limit on the dead letters of all accounts.
 	DeadLimit outbox.Load
 }
 
 // HistoryFrom returns how far back this node's history of an account reaches, or that of every account for "".
 func (r Room) HistoryFrom(account string) time.Time {
-	a, _ := r.Service.o.Account(cmp.Or(account, model.DefaultAccount)) // the default one is as old as the cluster
+	a, _ := r.Parts.Account(cmp.Or(account, model.DefaultAccount)) // the default one is as old as the cluster
 	from, name := a.CreatedAt, a.EventName()
 	if account == "" {
 		name = event.AnyAccount
 	}
-	for _, g := range r.Service.o.Attempts.Gaps(name) {
+	for _, g := range r.Parts.Attempts.Gaps(name) {
 		if g.Horizon() && g.To.After(from) {
 			from = g.To
 		}
@@ -44,12 +46,12 @@ func (r Room) HistoryFrom(account string) time.Time {
 // Fillers returns the destinations of an account, or of all for "", that fill the room for dead letters. There are
 // none below half of the limit.
 func (r Room) Fillers(account string) (all []event.Filler) {
-	for _, f := range r.Service.o.Outbox.DeadFillers(r.DeadLimit) {
+	for _, f := range r.Parts.Outbox.DeadFillers(r.DeadLimit) {
 		id := model.AccountOf(f.Account)
 		if account != "" && id != account {
 			continue
 		}
-		if a, err := r.Service.o.Account(id); err == nil && a.EventName() == f.Account {
+		if a, err := r.Parts.Account(id); err == nil && a.EventName() == f.Account {
 			all = append(all, r.filler(a, f))
 		}
 	}
@@ -63,7 +65,7 @@ func (r Room) filler(a model.Account, f outbox.Filler) event.Filler {
 	}
 	if out.ProfileID == "" {
 		out.Remedy = "Repair the host and replay its dead letters, stop posting events for it, or discard them."
-	} else if p, err := r.Service.o.Profile(f.Account, out.ProfileID); err == nil && p.Disabled {
+	} else if p, err := r.Parts.Profile(f.Account, out.ProfileID); err == nil && p.Disabled {
 		out.Remedy = "Repair and enable the endpoint and recover its events, or discard its dead letters."
 	}
 	return out
@@ -71,7 +73,7 @@ func (r Room) filler(a model.Account, f outbox.Filler) event.Filler {
 
 // Left returns the room of all accounts together.
 func (r Room) Left() event.Room {
-	o := &r.Service.o
+	o := r.Parts
 	first, _ := o.Account(model.DefaultAccount)
 	_, pending := o.Outbox.Backlog("")
 	var accepted, finished int64
@@ -98,7 +100,7 @@ func (r Room) Left() event.Room {
 // Discard removes the dead letters of a profile, of an origin of events' own URLs, or else all of an account.
 // Unless before is zero, later ones stay. more reports whether some may be left.
 func (r Room) Discard(ctx context.Context, account, profileID, origin string, before time.Time) (n int, more bool, _ error) {
-	a, err := r.Service.o.Account(account)
+	a, err := r.Parts.Account(account)
 	if err != nil {
 		return 0, false, err
 	}
@@ -108,7 +110,7 @@ func (r Room) Discard(ctx context.Context, account, profileID, origin string, be
 	}
 	for began := time.Now(); ; {
 		var removed int
-		removed, more, err = r.Service.o.Outbox.Discard(ctx, a.EventName(), destination, before, r.Service.o.Now())
+		removed, more, err = r.Parts.Outbox.Discard(ctx, a.EventName(), destination, before, r.Parts.Now())
 		n += removed
 		if err != nil || !more || time.Since(began) >= discardFor {
 			return n, more, err

@@ -1,4 +1,5 @@
-package query
+// Package peercall puts one question to several nodes, and answers it, in JSON.
+package peercall
 
 import (
 	"context"
@@ -53,11 +54,6 @@ func Gather[T any](ctx context.Context, c Caller, peers []string, method string,
 	wg.Wait()
 	slices.Sort(unreachable)
 	return unreachable
-}
-
-// gather asks the peers of s.
-func gather[T any](ctx context.Context, s *Service, method string, question any, take func(T)) (unreachable []string) {
-	return Gather(ctx, s.o.Caller, s.o.Peers(), method, question, take)
 }
 
 // Answer makes a Handler of a function on JSON.
