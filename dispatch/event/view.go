@@ -174,10 +174,16 @@ type Filter struct {
 	ProfileIndex uint64 `json:"profileIndex,omitempty"`
 	// DeliveryID is for scans of a node's own history only.
 	DeliveryID string `json:"-"`
+	// Keys, unless nil, lets a scan leave out the events that do not have them. Nodes set it for their
+	// jobs, and the methods of Filter ignore it.
+	Keys *Keys `json:"keys,omitempty"`
 
 	From time.Time `json:"from,omitzero"` // AcceptedAt is not before
 	To   time.Time `json:"to,omitzero"`   // AcceptedAt is before
 }
+
+// Keys selects events in an index. An event must have one key of each group.
+type Keys [][]uint32
 
 // Scan is what one source found of a Filter.
 type Scan struct {
@@ -192,8 +198,8 @@ type Scan struct {
 // Page is a part of the list of events.
 type Page struct {
 	Records []Record
-	// Next is where the list goes on; the zero Ref: it ends here. A page may be
-	// short, even empty, and the list go on all the same.
+	// Next is where the list goes on; the zero Ref: it ends here. A page is
+	// short before the end only if the search has run out of time.
 	Next        Ref
 	Unreachable []string // nodes that did not answer
 	Coverage

@@ -18,6 +18,7 @@ const (
 func (l *Log) Find(ctx context.Context, account string, f *event.Filter, after event.Ref, limit int) (out event.Hits, err error) {
 	term := timeline.Term(f.Search)
 	w := walk{account: account, filter: f, after: after, values: term.Hashes(), unfolded: term.UnfoldedHashes(), most: maxFound}
+	w.keys = timeline.EventKeysOf(f) // the value may be in the record of another delivery than the one that fits
 	err = l.read(ctx, account, func(r *reading) error {
 		out = event.Hits{}
 		var last event.Ref

@@ -215,7 +215,7 @@ func TestLog_Find_whiteSpace(t *testing.T) {
 		wantFound(t, l, "acme", "stop\u00a0", "e2", "e1", "e0")
 		wantFound(t, l, "acme", "stop all", "e3")
 		wantFound(t, l, "acme", "arr\u00eat", "e4")
-		if parts := l.table.all(); len(parts) != 1 || !parts[0].foldsValues() {
+		if parts := l.table.all(); len(parts) != 1 || !parts[0].marked(foldedValue()) {
 			t.Errorf("%d segments, or one that counts as written by 0.3", len(parts))
 		}
 		must(t, l.Close())

@@ -11,8 +11,12 @@ import (
 	"example.com/belfry/dispatch/internal/timeline"
 )
 
-// MaxScan is how many records one Scan reads, not counting the rest of the last instant.
-const MaxScan = 2000
+const (
+	// MaxScan is how many records one Scan reads, not counting the rest of the last instant.
+	MaxScan = 2000
+	// firstPicks is how many records a walk takes from the index at first. Each time it takes four times as many.
+	firstPicks = 128
+)
 
 // Scan returns recorded events of an account in the order of event.Ref,
 // starting after the given one. Events of one instant are returned together, so
@@ -20,11 +24,13 @@ const MaxScan = 2000
 // it matches.
 func (l *Log) Scan(account string, f *event.Filter, after event.Ref, limit int) (out event.Scan, err error) {
 	w := walk{account: account, filter: f, after: after, most: MaxScan}
+	w.keys = append(timeline.EventKeysOf(f), timeline.DeliveryKeysOf(f)...)
 	if f.DeliveryID != "" {
 		w.values = []uint32{event.ValueHash([]byte(f.DeliveryID))}
 	}
 	if f.Status != "" && !l.opts.unmatched {
 		w.mask |= tagStatus
+		w.keys = append(w.keys, []uint32{timeline.StatusKey(f.Status)})
 	}
 	if f.ProfileID != "" {
 		w.mask |= tagProfile
@@ -63,7 +69,7 @@ func (r *reading) scanID(account string, f *event.Filter, after event.Ref) event
 func (r *reading) fits(f *event.Filter, c *found) bool {
 	e := &c.entry
 	switch {
-	case !f.MatchesEvent(&c.event, e.AcceptedAt), f.Predates(c.event.ConfigIndex):
+	case !f.MatchesEvent(&c.event, e.AcceptedAt), f.Predates(c.event.ConfigIndex), !timeline.HasKeys(f, &c.event):
 		return false
 	case r.l.opts.unmatched:
 		return f.TakesUnmatched()
@@ -88,10 +94,11 @@ type walk struct {
 	account  string
 	filter   *event.Filter
 	after    event.Ref
-	values   []uint32 // hashes of which a record's block must have one; nil: any block
-	unfolded []uint32 // unless nil, replaces values for an index without foldedValue
-	mask     uint16   // the bits of a record's tag that must equal the filter's
-	most     int      // limit of records to read; those with the same timestamp as the last are read too
+	values   []uint32   // hashes of which a record's block must have one; nil: any block
+	unfolded []uint32   // unless nil, replaces values for an index without foldedValue
+	keys     event.Keys // that the block must have too, in an index with keyedValue
+	mask     uint16     // the bits of a record's tag that must equal the filter's
+	most     int        // limit of records to read; those with the same timestamp as the last are read too
 }
 
 // pick is a record to be read.
@@ -103,10 +110,23 @@ type pick struct {
 
 // run hands the events that have a record which fits to take, an instant at a time, until that
 // returns false. It returns the last position of the last instant; zero: there are no more.
+func (w *walk) run(r *reading, fits func(*found) bool, take func([]event.Hit) bool) (upto event.Ref) {
+	rest, goOn := *w, true
+	for left, n := w.most, firstPicks; goOn && left > 0; n *= 4 {
+		rest.most = min(n, left)
+		picks, more := rest.picks(r)
+		if rest.after, goOn = rest.read(r, picks, more, fits, take); rest.after == (event.Ref{}) {
+			break
+		}
+		left -= len(picks)
+	}
+	return rest.after
+}
+
+// read is run for some picks, after which there may be more. goOn is the last result of take.
 //
 // INV history-accounts-separate: the name in a record decides, not its hash.
-func (w *walk) run(r *reading, fits func(*found) bool, take func([]event.Hit) bool) (upto event.Ref) {
-	picks, more := w.picks(r)
+func (w *walk) read(r *reading, picks []pick, more bool, fits func(*found) bool, take func([]event.Hit) bool) (upto event.Ref, goOn bool) {
 	var hits []event.Hit
 	for i, p := range picks {
 		if c, ok := r.get(p.part, p.Place); ok && (w.account == event.AnyAccount || c.event.Account == w.account) {
@@ -120,12 +140,12 @@ func (w *walk) run(r *reading, fits func(*found) bool, take func([]event.Hit) bo
 			continue
 		}
 		slices.SortFunc(hits, event.Hit.Compare)
-		if goOn := take(slices.Compact(hits)); last && more || !last && !goOn {
-			return event.Ref{AcceptedAt: timeOf(p.At)} // event ids are not empty
+		if goOn = take(slices.Compact(hits)); last && more || !last && !goOn {
+			return event.Ref{AcceptedAt: timeOf(p.At)}, goOn // event ids are not empty
 		}
 		hits = hits[:0]
 	}
-	return event.Ref{}
+	return event.Ref{}, goOn
 }
 
 // bounds returns the first and the last instant to look at.
@@ -141,6 +161,19 @@ func (w *walk) bounds() (from, to int64) {
 		to = min(to, at-1)
 	}
 	return from, to
+}
+
+// groups returns the values that a block of p must have.
+func (w *walk) groups(p *part) (groups event.Keys) {
+	if w.unfolded != nil && !p.marked(foldedValue()) {
+		groups = append(groups, w.unfolded)
+	} else if w.values != nil {
+		groups = append(groups, w.values)
+	}
+	if len(w.keys) > 0 && p.marked(keyedValue()) {
+		groups = append(groups, w.keys...)
+	}
+	return groups
 }
 
 // picks returns the newest records that the index allows, and whether there may be older ones.
@@ -167,12 +200,9 @@ func (w *walk) picks(r *reading) (picks []pick, more bool) {
 			continue
 		}
 		var places *segment.Places
-		if values := w.values; values != nil {
-			if w.unfolded != nil && !p.foldsValues() {
-				values = w.unfolded
-			}
+		if groups := w.groups(p); len(groups) > 0 {
 			var err error
-			if places, err = p.Values(values); !r.ok(err) || places == nil {
+			if places, err = p.Values(groups...); !r.ok(err) || places == nil {
 				continue
 			}
 		}

@@ -4,11 +4,14 @@ import (
 	"cmp"
 	"fmt"
 	"math/rand/v2"
+	"path/filepath"
 	"slices"
 	"testing"
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/history/internal/segment"
+	"example.com/belfry/dispatch/internal/timeline"
 )
 
 // note records one end of a delivery of an event that was accepted at a second.
@@ -130,11 +133,55 @@ func TestScan_filter(t *testing.T) {
 	wantIDs(t, l, "a", event.Filter{From: epoch.Add(3 * time.Second)})
 }
 
+// One Scan finds an event behind more others than it may read, in a segment that grows or is sealed.
+func TestScan_byIndex(t *testing.T) {
+	t.Parallel()
+	o := Options{Path: filepath.Join(t.TempDir(), "a.db")}
+	l := open(t, o)
+	note(l, "a", "rare", 0, func(ev *event.Event, e *Entry) {
+		ev.Channel, ev.Name, ev.Resource, ev.ApplicationID, ev.EntityID, ev.User, ev.OrderingKey = "EMAIL", "BOUNCE", "+4915550100001", "1", "2", "3", "4"
+		ev.ConfigIndex, e.Status, e.ProfileID, e.SubscriptionIDs = 7, event.StatusDropped, "quiet", []string{"one", "two"}
+	})
+	for i := range 2 * MaxScan {
+		note(l, "a", fmt.Sprint("e", i), 1+i, func(ev *event.Event, _ *Entry) { ev.ConfigIndex, ev.Payload = 8, []byte(`[1,2,3,4,"EMAIL"]`) })
+	}
+	for range 2 {
+		for _, f := range []event.Filter{
+			{Channel: "EMAIL"}, {Name: "BOUNCE"}, {Channel: "EMAIL", Name: "BOUNCE"}, {Resource: "4915550100001"}, {ApplicationID: "1"}, {EntityID: "2"},
+			{User: "3"}, {OrderingKey: "4"}, {ProfileID: "quiet"}, {SubscriptionID: "two"}, {Status: event.StatusDropped}, {Keys: &event.Keys{timeline.MatchedBefore(8)}},
+		} {
+			if refs, scans := all(t, l, "a", f, 10); len(refs) != 1 || refs[0].EventID != "rare" || scans != 1 {
+				t.Errorf("%+v: %v in %d scans", f, refs, scans)
+			}
+		}
+		must(t, l.Close())
+		l = open(t, o)
+	}
+}
+
+// The index of release 0.5 has no keys, so its records are read.
+func TestScan_indexWithoutKeys(t *testing.T) {
+	t.Parallel()
+	l := open(t, Options{})
+	p, err := l.draft(1, &segment.Summary{}, func(w *writer) error {
+		s := stored{made: 1, event: *sampleEvent("old"), entry: sampleEntry(1)}
+		s.event.Account, s.event.EntityID, s.entry.AcceptedAt = "a", "shop", epoch
+		r := segment.Record{Made: s.made, Head: s.appendHead(nil)}
+		s.index(&r, &l.opts)
+		r.Values = append(slices.Collect(s.event.ValueHashes), foldedValue())
+		return w.Add(&r)
+	})
+	must(t, err)
+	must(t, l.table.put(p))
+	wantIDs(t, l, "a", event.Filter{EntityID: "shop", Channel: sampleEvent("old").Channel}, "old")
+	wantIDs(t, l, "a", event.Filter{EntityID: "bank"})
+}
+
 func TestScan_bounded(t *testing.T) {
 	t.Parallel()
 	l := open(t, Options{})
 	for i := range MaxScan + 1 {
-		note(l, "a", fmt.Sprintf("%05d", i), i)
+		note(l, "a", fmt.Sprintf("%05d", i), i, func(e *event.Event, _ *Entry) { e.User, e.EntityID = fmt.Sprint(i%2), fmt.Sprint(i%2) })
 	}
 	f := event.Filter{From: epoch.Add(time.Second)}
 	if refs, scans := all(t, l, "a", f, 0); len(refs) != MaxScan || scans != 1 {
@@ -143,7 +190,7 @@ func TestScan_bounded(t *testing.T) {
 	if refs, scans := all(t, l, "a", event.Filter{}, 0); len(refs) != MaxScan+1 || scans != 2 {
 		t.Errorf("one above: %d events in %d scans", len(refs), scans)
 	}
-	f = event.Filter{Channel: "VOICE"}
+	f = event.Filter{User: "0", EntityID: "1"} // every block has both
 	s, err := l.Scan("a", &f, event.Ref{}, 1)
 	if err != nil || s.Done || len(s.Refs) != 0 || !s.Upto.AcceptedAt.Equal(epoch.Add(time.Second)) {
 		t.Errorf("without a match: %+v, %v", s, err)

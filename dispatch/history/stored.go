@@ -10,6 +10,7 @@ import (
 	"example.com/belfry/dispatch/codec"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/history/internal/segment"
+	"example.com/belfry/dispatch/internal/timeline"
 	"example.com/belfry/dispatch/outbox"
 )
 
@@ -172,6 +173,10 @@ func noticeValue() uint32 { return event.ValueHash([]byte(event.ChannelOperator)
 // Indexes of release 0.3 lack it.
 func foldedValue() uint32 { return event.ValueHash([]byte("\x00folded")) }
 
+// keyedValue returns the index value that marks an index with the keys of package timeline. Indexes up to
+// release 0.5 lack it.
+func keyedValue() uint32 { return event.ValueHash([]byte("\x00keyed")) }
+
 // index sets what the index keeps of a record.
 func (s *stored) index(r *segment.Record, o *Options) {
 	e := &s.entry
@@ -186,6 +191,8 @@ func (s *stored) index(r *segment.Record, o *Options) {
 	if s.event.Channel == event.ChannelOperator {
 		r.Values = append(r.Values, noticeValue())
 	}
+	r.Values = append(timeline.AppendEventKeys(r.Values, &s.event), timeline.StatusKey(e.Status))
+	r.Values = timeline.AppendDeliveryKeys(r.Values, e.ProfileID, e.SubscriptionIDs...)
 	if !s.same {
 		for hash := range s.event.ValueHashes {
 			r.Values = append(r.Values, hash)

@@ -26,8 +26,6 @@ type part struct {
 	extraAccounts atomic.Pointer[map[uint64]bool]
 	// stale: it is not sealed, and nothing more will be added.
 	stale, removed atomic.Bool
-	// folded is set once the index is known to have foldedValue.
-	folded atomic.Bool
 	// changed is when it last grew or was sealed, and clean the last erasure that is known
 	// to have left nothing in it.
 	changed, clean atomic.Int64
@@ -42,15 +40,10 @@ type part struct {
 	counted bool // in uses
 }
 
-// foldsValues reports whether the index has values normalized as a search compares them. The index of an unsealed
-// segment always has, because this process built it.
-func (p *part) foldsValues() bool {
-	if p.folded.Load() || !p.Summary().Sealed {
-		return true
-	}
-	places, _ := p.Values([]uint32{foldedValue()}) // the search itself meets the error again
-	p.folded.Store(places != nil)
-	return places != nil
+// marked reports whether the index has foldedValue or keyedValue. The index of an unsealed segment has all that
+// they promise, because this process built it.
+func (p *part) marked(mark uint32) bool {
+	return !p.Summary().Sealed || p.HasValue(mark)
 }
 
 // table lists the segments.

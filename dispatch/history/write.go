@@ -60,7 +60,7 @@ func (w *writer) add(s *stored) error {
 	r.Made, r.Head, r.Body = c.made, c.appendHead(r.Head[:0]), c.event.Payload
 	c.index(r, w.opts)
 	if w.Count() == 0 {
-		r.Values = append(r.Values, foldedValue())
+		r.Values = append(r.Values, foldedValue(), keyedValue())
 	}
 	return w.Add(r)
 }

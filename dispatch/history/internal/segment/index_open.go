@@ -48,6 +48,7 @@ type openIndex struct {
 	last    map[uint32]uint16 // by Key.Event: its last place, plus one
 	earlier []uint16          // by place: the one before with the same Key.Event, likewise
 	hashes  []uint64          // value << 16 | block
+	ends    []int             // by block: where its hashes end
 	weights map[uint64]int64  // bytes by account
 }
 
@@ -70,6 +71,7 @@ func (x *openIndex) add(keys []Key, values []uint32) {
 	for _, v := range slices.Compact(values) {
 		x.hashes = append(x.hashes, uint64(v)<<16|uint64(x.indexed)) //nolint:gosec // at most MaxRecords
 	}
+	x.ends = append(x.ends, len(x.hashes))
 	x.indexed++
 }
 
@@ -83,10 +85,12 @@ func (x *openIndex) events(places []int, hash uint32) []int {
 }
 
 func (x *openIndex) values(blocks []int, hash uint32) []int {
-	for _, v := range x.hashes {
-		if v>>16 == uint64(hash) {
-			blocks = append(blocks, int(v&math.MaxUint16))
+	from := 0
+	for block, end := range x.ends {
+		if _, has := slices.BinarySearch(x.hashes[from:end], uint64(hash)<<16|uint64(block)); has {
+			blocks = append(blocks, block)
 		}
+		from = end
 	}
 	return blocks
 }

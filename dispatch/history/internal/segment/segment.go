@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"math"
 	"os"
+	"slices"
 	"sort"
 	"sync"
 	"sync/atomic"
@@ -114,27 +115,49 @@ func (p *Places) Add(place int) { p[place/64] |= 1 << (place % 64) }
 // Has reports whether a place is in the set.
 func (p *Places) Has(place int) bool { return p[place/64]&(1<<(place%64)) != 0 }
 
-// Values returns the places of all blocks that have one of the values; nil: none has.
-func (s *Segment) Values(hashes []uint32) (places *Places, err error) {
+// addRange adds the places from one up to another.
+func (p *Places) addRange(from, end int) {
+	for from < end {
+		n := min(64-from%64, end-from)
+		p[from/64] |= (1<<n - 1) << (from % 64)
+		from += n
+	}
+}
+
+// Values returns the places of all blocks that have one value of each group; nil: none has.
+func (s *Segment) Values(groups ...[]uint32) (places *Places, err error) {
 	err = s.search(func(x index) {
-		var blocks []int
-		for _, hash := range hashes {
-			blocks = x.values(blocks, hash)
+		var found []int
+		for i, group := range groups {
+			var blocks []int
+			for _, hash := range group {
+				blocks = x.values(blocks, hash)
+			}
+			slices.Sort(blocks)
+			if i > 0 {
+				blocks = slices.DeleteFunc(blocks, func(b int) bool { _, has := slices.BinarySearch(found, b); return !has })
+			}
+			if found = blocks; len(found) == 0 {
+				return
+			}
 		}
-		if len(blocks) > 0 {
-			places = new(Places)
-		}
-		for _, i := range blocks {
+		places = new(Places)
+		for _, i := range found {
 			end := s.sum.Records
 			if i+1 < x.blocks() {
 				_, end = x.block(i + 1)
 			}
-			for _, place := x.block(i); place < end; place++ {
-				places.Add(place)
-			}
+			_, first := x.block(i)
+			places.addRange(first, end)
 		}
 	})
 	return places, err
+}
+
+// HasValue reports whether a block has a value. It is false if the index cannot be read.
+func (s *Segment) HasValue(hash uint32) (has bool) {
+	_ = s.search(func(x index) { has = len(x.values(nil, hash)) > 0 }) // the next read meets the error again
+	return has
 }
 
 // Rows visits the records of an account (nil: of all) whose At lies in [from, to], roughly from
