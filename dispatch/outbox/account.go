@@ -1,6 +1,9 @@
 package outbox
 
 import (
+	"slices"
+
+	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/timeline"
 	"example.com/belfry/dispatch/outbox/internal/dense"
 )
@@ -61,4 +64,14 @@ func (st *state) count(r *row, n int) {
 	a := st.account(r.lane.key.Account)
 	st.spread.Move(a.pending, a.pending+n)
 	a.pending += n
+}
+
+// listed are the statuses by which an account's list of events counts their deliveries.
+var listed = []event.Status{event.StatusPending, event.StatusRetrying, event.StatusDead}
+
+// countStatus adds 1 or -1 to the deliveries of r's event that have r's status.
+func (st *state) countStatus(r *row, n int) {
+	if a := st.accounts[r.lane.key.Account]; a != nil {
+		a.events.Count(r.ev.seq, slices.Index(listed, statuses[r.status]), n)
+	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/usage"
+	"example.com/belfry/dispatch/outbox/internal/dense"
 	"example.com/belfry/fsm/model"
 )
 
@@ -275,7 +276,7 @@ func (st *state) newEvent(now int64, configIndex uint64, e *AcceptedEvent, ref r
 	ev := &eventRow{seq: st.nextSeq, hot: h, receipt: ref, size: toUint24(len(e.Event.Payload))}
 	st.nextSeq++
 	a := st.account(e.Event.Account)
-	a.events.Push(ev.seq)
+	a.events.Push(dense.Event(ev.seq))
 	if h.firstAt > 0 {
 		a.dated.Add(ev.seq, h.firstAt)
 	}

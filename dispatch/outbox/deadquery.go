@@ -10,6 +10,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/outbox/internal/eventindex"
 	"example.com/belfry/fsm/model"
 )
 
@@ -23,6 +24,8 @@ const (
 	// deadStep is the page size of such a look: so many are in memory at a
 	// time, with their payloads.
 	deadStep = 64
+	// graveStep is how many graves it copies at a time, to ask the index about them.
+	graveStep = 256
 )
 
 // deadRange selects an account's dead letters by DeadAt, from lo to hi
@@ -75,21 +78,51 @@ func (st *state) find(x deadRange) []uint32 {
 	return places[after(x.lo-1):after(x.hi)]
 }
 
-// youngest copies the n youngest of the range and shrinks the range to the
+// youngest copies the n youngest of the range whose events match in the index, and shrinks the range to the
 // rest. left: the rest is not empty.
-func (s *Store) youngest(x *deadRange, n int) (copies []rowCopy, left bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	places := s.st.find(*x)
-	from := max(0, len(places)-n)
-	for _, place := range slices.Backward(places[from:]) {
-		g := s.st.graves.At(place)
-		x.hi = g.at - 1
-		if g.flags&gone == 0 {
-			copies = append(copies, s.st.copyDead(place))
+func (s *Store) youngest(x *deadRange, n int, m *eventindex.Matches) (copies []rowCopy, left bool) {
+	var graves []grave
+	for left = true; left && len(copies) < n; {
+		graves, left = s.youngestGraves(graves[:0], *x)
+		for i := range graves {
+			if len(copies) == n {
+				return copies, true
+			}
+			g := &graves[i]
+			x.hi = g.at - 1
+			if g.flags&gone == 0 && m.Has(g.seq) { // without the lock, since it may read the disk
+				copies = s.appendDead(copies, g)
+			}
 		}
 	}
-	return copies, from > 0
+	return copies, left
+}
+
+// youngestGraves appends the first graves of a range. left: there are more.
+func (s *Store) youngestGraves(graves []grave, x deadRange) (_ []grave, left bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	places := s.st.find(x)
+	from := max(0, len(places)-graveStep)
+	for _, place := range slices.Backward(places[from:]) {
+		graves = append(graves, *s.st.graves.At(place))
+	}
+	return graves, from > 0
+}
+
+// appendDead appends the dead letter of a grave, unless that is gone by now.
+func (s *Store) appendDead(copies []rowCopy, g *grave) []rowCopy {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if place, ok := s.st.graves.Place(g.id); ok && s.st.graves.At(place).at == g.at {
+		return append(copies, s.st.copyDead(place))
+	}
+	return copies
+}
+
+// matchDead asks the index which events may fit a filter of dead letters.
+func (s *Store) matchDead(f *event.DeadFilter) *eventindex.Matches {
+	return s.match(&event.Filter{EventID: f.EventID, Channel: f.Channel, Name: f.Name})
 }
 
 // oldest copies about the n oldest of the range, never splitting a request, and
@@ -141,7 +174,7 @@ func (s *Store) fillDead(copies []rowCopy) ([]*event.DeadLetter, error) {
 // MaxDeadLook, so a page may be short.
 func (s *Store) DeadLetters(account string, f event.DeadFilter, before time.Time, limit int) (event.DeadPage, error) {
 	var page event.DeadPage
-	x := rangeOf(account, &f)
+	x, m := rangeOf(account, &f), s.matchDead(&f)
 	if !before.IsZero() {
 		x.hi = min(x.hi, unixNano(before)-1)
 	}
@@ -150,9 +183,9 @@ func (s *Store) DeadLetters(account string, f event.DeadFilter, before time.Time
 			page.Next = fromNano(x.hi + 1)
 			return page, nil
 		}
-		copies, left := s.youngest(&x, min(deadStep, MaxDeadLook-looked))
+		copies, left := s.youngest(&x, min(deadStep, MaxDeadLook-looked), m)
 		found, err := s.fillDead(copies)
-		if err != nil {
+		if err := cmp.Or(err, m.Err()); err != nil {
 			return event.DeadPage{}, err
 		}
 		for i, d := range found {
@@ -197,12 +230,12 @@ func (s *Store) DeadLetter(account, deliveryID string) (event.DeadLetter, error)
 // CountDead counts an account's dead letters that match f, among the youngest
 // MaxDeadCount. It is the estimated total of a replay. Unless counts is nil, it must accept them too.
 func (s *Store) CountDead(account string, f event.DeadFilter, counts func(*event.DeadLetter) bool) (int, error) {
-	x := rangeOf(account, &f)
+	x, m := rangeOf(account, &f), s.matchDead(&f)
 	byTime := counts == nil && f == event.DeadFilter{From: f.From, To: f.To, Status: f.Status}
 	n, left := 0, true
 	for looked := 0; left && looked < MaxDeadCount; looked += deadStep {
 		var copies []rowCopy
-		copies, left = s.youngest(&x, deadStep)
+		copies, left = s.youngest(&x, deadStep, m)
 		if byTime {
 			n += len(copies)
 			continue
@@ -217,7 +250,7 @@ func (s *Store) CountDead(account string, f event.DeadFilter, counts func(*event
 			}
 		}
 	}
-	return n, nil
+	return n, m.Err()
 }
 
 // ReplayBatch returns the next dead letters of a running job, oldest first:

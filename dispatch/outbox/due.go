@@ -38,3 +38,26 @@ func (s *Store) nextDue(k LaneKey) (at int64, ok bool) {
 	}
 	return at, ok
 }
+
+// Queued returns how many deliveries of a lane are in flight or could be sent: all but the retries that are due
+// after now.
+func (set *Set) Queued(k LaneKey, now time.Time) (n int) {
+	for _, s := range set.Of(k.Account) {
+		s.mu.Lock()
+		if l := s.st.lanes[k.Partition][laneName{k.Account, k.Destination}]; l != nil {
+			n += l.live() - l.retry[1].after(unixNano(now))
+		}
+		s.mu.Unlock()
+	}
+	return max(0, n)
+}
+
+// after counts the entries that are due later than now. A few may be stale.
+func (h *retryHeap) after(now int64) (n int) {
+	for _, e := range *h {
+		if e.at > now {
+			n++
+		}
+	}
+	return n
+}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
@@ -129,13 +128,13 @@ func (c *covering) page(name string) (seqs []uint64) {
 		return nil
 	}
 	all := a.events.Rest()
-	from, _ := slices.BinarySearchFunc(all, c.next, func(e, seq uint64) int { return cmp.Compare(e&^dense.WentBit, seq) })
-	for _, seq := range all[from:] {
-		if seq&^dense.WentBit >= c.end || len(seqs) == coveredEvents {
+	from, _ := dense.Search(all, c.next)
+	for _, e := range all[from:] {
+		if e.Seq() >= c.end || len(seqs) == coveredEvents {
 			break
 		}
-		if !dense.Went(seq) {
-			seqs = append(seqs, seq)
+		if !e.Went() {
+			seqs = append(seqs, e.Seq())
 		}
 	}
 	return seqs

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
@@ -327,7 +328,7 @@ func (st *state) flushDue(ticks int) bool {
 // Run flushes every FlushInterval, sooner when many deliveries have changed, and at once when the unwritten changes
 // exceed DefaultUnwritten or half of the memory budget, until ctx ends; then
 // once more. A failed flush is logged and repeated with the next tick: the raft
-// log still has everything. Run also moves remembered event ids to files.
+// log still has everything. Run also moves remembered event ids to files, and indexes the events.
 func (s *Store) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -339,6 +340,9 @@ func (s *Store) Run(ctx context.Context) error {
 			cancel(err)
 		}
 	}()
+	var indexing sync.WaitGroup
+	defer indexing.Wait()
+	indexing.Go(func() { s.runIndex(ctx) })
 	t := s.opts.ticker()
 	defer t.Stop()
 	for {

@@ -54,6 +54,7 @@ func (st *state) dig(r *row) (place uint32) {
 		l = &deadLane{laneName: laneName{k.Account, k.Destination}, no: y.lastLane}
 		a.deadLanes[k.Destination], y.lanes[l.no] = l, l
 	}
+	st.countStatus(r, 1)
 	return y.Add(grave{
 		id: r.id, at: r.when.deadAt(), seq: r.seq, lane: l.no, receipt: r.ev.receipt, size: r.ev.size,
 		attempt: r.attempt, slot: r.slot, partition: uint8(k.Partition), flags: r.flags & (missed | kept), //nolint:gosec // below model.Partitions
@@ -95,6 +96,7 @@ func (st *state) removeDead(r *row) {
 	g := y.At(place)
 	a, l, lists := st.listsOf(g)
 	st.countDead(a, l, Load{-1, -g.bytes()})
+	st.countStatus(r, -1)
 	g.flags |= gone
 	y.Unlist(r.id)
 	for _, list := range lists {

@@ -12,6 +12,7 @@ import (
 
 	"example.com/belfry/dispatch/codec"
 	"example.com/belfry/dispatch/outbox/internal/boltrow"
+	"example.com/belfry/dispatch/outbox/internal/dense"
 	"example.com/belfry/fsm/model"
 )
 
@@ -231,7 +232,7 @@ func (l *loading) event(k, v []byte) error {
 	}
 	e.refs = uint32(len(l.ofAnEvent)) //nolint:gosec // far below 2^32
 	a := st.account(l.ofAnEvent[0].lane.key.Account)
-	a.events.Push(e.seq)
+	a.events.Push(dense.Event(e.seq))
 	if h.backdated || !h.given { // an event that is stored again never has a given id
 		date, err := decodeEventDate(v)
 		if err != nil {

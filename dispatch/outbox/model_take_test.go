@@ -310,6 +310,20 @@ func (m *reference) checkScan(t *testing.T, s *Store, r *rand.Rand, account stri
 	if r.IntN(3) == 0 {
 		f.To = m.now.Add(-time.Duration(r.IntN(30)) * time.Second)
 	}
+	if all := m.sorted(); len(all) > 0 && r.IntN(2) == 0 { // INV outbox-index-complete
+		d := all[r.IntN(len(all))]
+		switch r.IntN(3) {
+		case 0:
+			f.ProfileID = d.Target.ProfileID
+		case 1:
+			f.OrderingKey, f.Channel = d.Event.OrderingKey, d.Event.Channel
+		default:
+			f.EventID = d.Event.ID
+		}
+	}
+	if _, err := s.indexSome(s.st.nextSeq - min(s.st.nextSeq, r.Uint64N(8))); err != nil {
+		t.Fatal(err)
+	}
 	var want, got []event.Ref
 	events := map[uint64]bool{}
 	for _, d := range m.deliveries {

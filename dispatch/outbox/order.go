@@ -113,6 +113,7 @@ func (st *state) join(r *row) {
 	l := r.lane
 	l.all.Push(r)
 	st.count(r, 1)
+	st.countStatus(r, 1)
 	st.wakeAwaiting(l)
 	if st.watched[l.key.Partition] && r.matchedBefore(st.doubts.before) {
 		st.doubt(l)

@@ -198,6 +198,7 @@ func (st *state) parkLoaded(r *row) bool {
 		return false
 	}
 	st.count(r, 1)
+	st.countStatus(r, 1)
 	st.park(r)
 	return true
 }

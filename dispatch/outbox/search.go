@@ -15,10 +15,11 @@ import (
 	"example.com/belfry/dispatch/internal/timeline"
 	"example.com/belfry/dispatch/outbox/internal/boltrow"
 	"example.com/belfry/dispatch/outbox/internal/dense"
+	"example.com/belfry/dispatch/outbox/internal/eventindex"
 )
 
 const (
-	// MaxScan is how many events one Scan looks at, not counting the rest of
+	// MaxScan is how many events one Scan reads, not counting the rest of
 	// the last instant.
 	MaxScan = 2000
 	// MaxLanes is how many lanes one Lanes returns.
@@ -29,53 +30,37 @@ const (
 // order of event.Ref. Events of one instant are returned together, so there may
 // be more than limit. f's conditions on a delivery apply to its pending and
 // dead ones.
-func (s *Store) Scan(account string, f *event.Filter, after event.Ref, limit int) (event.Scan, error) {
+func (s *Store) Scan(account string, f *event.Filter, after event.Ref, limit int) (out event.Scan, _ error) {
+	c := scanning{s: s, f: f, term: timeline.Term(f.Search), status: slices.Index(listed, f.Status), after: after}
+	if f.Status != "" && c.status < 0 {
+		return event.Scan{Done: true}, nil
+	}
 	// No flush may run in between: every row is in memory's lists or in the
 	// file, and moves from there to the file.
 	s.flushMu.Lock()
 	defer s.flushMu.Unlock()
-	c := scanning{s: s, f: f, term: timeline.Term(f.Search), after: after}
 	s.mu.Lock()
 	if a := s.st.accounts[account]; a != nil {
 		c.events, c.dated, c.datedList = a.events.Rest(), &a.dated, a.dated.List()
+		s.eachUnwritten(account, func(r *row) { c.unwritten = append(c.unwritten, r) })
 	}
-	c.unwritten = s.unwrittenRows(account)
 	s.mu.Unlock()
-	var out event.Scan
-	err := s.view(func(tx *bolt.Tx) error {
+	slices.SortFunc(c.unwritten, func(x, y *row) int { return cmp.Compare(x.ev.seq, y.ev.seq) })
+	c.indexed = s.match(f)
+	err := s.view(func(tx *bolt.Tx) (err error) {
 		c.tx = tx
-		var err error
 		out, err = c.runBoth(limit)
 		return err
 	})
-	return out, err
+	return out, cmp.Or(err, c.indexed.Err())
 }
 
-// AccountsWithEvents returns the accounts of which a Scan can find something, in order.
-func (set *Set) AccountsWithEvents() (all []string) {
-	for _, s := range set.list() {
-		s.mu.Lock()
-		all = slices.AppendSeq(all, maps.Keys(s.st.accounts))
-		s.mu.Unlock()
-	}
-	slices.Sort(all)
-	return slices.Compact(all)
-}
-
-// unwrittenRows returns the rows of an account that may not be in the file yet,
-// by event.
-func (s *Store) unwrittenRows(account string) map[uint64][]*row {
-	rows := map[uint64][]*row{}
-	s.eachUnwritten(account, func(r *row) { rows[r.ev.seq] = append(rows[r.ev.seq], r) })
-	return rows
-}
-
-// eachUnwritten calls f for the rows of an account whose latest state may not
+// eachUnwritten calls f for the rows of an account, or of event.AnyAccount, whose latest state may not
 // be in the file yet; for some twice.
 func (s *Store) eachUnwritten(account string, f func(*row)) {
 	look := func(rows []*row) {
 		for _, r := range rows {
-			if !r.forgotten() && r.lane.key.Account == account {
+			if !r.forgotten() && (r.lane.key.Account == account || account == event.AnyAccount) {
 				f(r)
 			}
 		}
@@ -92,10 +77,12 @@ type scanning struct {
 	tx        *bolt.Tx
 	f         *event.Filter
 	term      event.Term // of f
+	status    int        // of f, in listed; -1: any
+	indexed   *eventindex.Matches
 	after     event.Ref
-	events    []uint64          // see dense.EventList; read under the lock
-	unwritten map[uint64][]*row // by event
-	dated     *timeline.Dates   // read under the lock
+	events    []dense.Event   // read under the lock
+	unwritten []*row          // by event
+	dated     *timeline.Dates // read under the lock
 	datedList timeline.Dated
 	byDate    bool // events has only the dated ones, in the order of their dates
 }
@@ -108,15 +95,23 @@ func (c *scanning) instant(h *eventHot) int64 {
 	return h.acceptedAt
 }
 
+// unwrittenOf returns the rows of an event that may not be in the file yet.
+func (c *scanning) unwrittenOf(seq uint64) []*row {
+	from := func(seq uint64) int {
+		return sort.Search(len(c.unwritten), func(i int) bool { return c.unwritten[i].ev.seq >= seq })
+	}
+	return c.unwritten[from(seq):from(seq+1)]
+}
+
 // get returns the i-th event; nil: it is gone.
 func (c *scanning) get(i int) (h *eventHot, err error) {
 	c.s.mu.Lock()
-	seq := c.events[i]
-	for _, r := range c.unwritten[seq] {
+	seq, went := c.events[i].Seq(), c.events[i].Went()
+	for _, r := range c.unwrittenOf(seq) {
 		h = cmp.Or(h, r.ev.hot)
 	}
 	c.s.mu.Unlock()
-	if h != nil || dense.Went(seq) {
+	if h != nil || went {
 		return h, nil
 	}
 	v, err := boltrow.Get(c.tx.Bucket(bucketEvents), seqKey(seq))
@@ -179,16 +174,40 @@ func (c *scanning) runBoth(limit int) (event.Scan, error) {
 //
 // INV outbox-scan-complete: Scan lists every event with a pending or dead delivery, at its date.
 func (c *scanning) runByDate(limit int) (event.Scan, error) {
-	c.events, c.byDate = c.datedList.Between(unixNano(c.f.From), c.latest()), true
+	seqs, all := c.datedList.Between(unixNano(c.f.From), c.latest(), c.indexed.Has), c.events
+	c.events, c.byDate = nil, true
+	c.s.mu.Lock()
+	for _, seq := range seqs {
+		if i, ok := dense.Search(all, seq); ok {
+			c.events = append(c.events, all[i])
+		}
+	}
+	c.s.mu.Unlock()
 	return c.run(limit)
 }
 
-// inPass reports whether c.events[i] belongs to the current pass. A dated event that has been removed does not
-// belong to the second.
-func (c *scanning) inPass(i int) bool {
+// before returns the index of the last event before end that belongs to the current pass and may fit the
+// filter, or -1. A dated event that has been removed does not belong to the second pass.
+func (c *scanning) before(end int) int {
 	c.s.mu.Lock()
 	defer c.s.mu.Unlock()
-	return c.dated.Has(c.events[i]) == c.byDate
+	for i := end - 1; i >= 0; i-- {
+		e := c.events[i]
+		if e.Went() || c.status >= 0 && !e.MayHave(c.status) || c.dated.Has(e.Seq()) != c.byDate {
+			continue
+		}
+		if c.byDate {
+			return i
+		}
+		c.s.mu.Unlock() // the index may read the disk
+		match := c.indexed.AtMost(e.Seq())
+		c.s.mu.Lock()
+		if match == e.Seq() {
+			return i
+		}
+		i, _ = dense.Search(c.events[:i], match+1)
+	}
+	return -1
 }
 
 func (c *scanning) run(limit int) (out event.Scan, err error) {
@@ -204,10 +223,7 @@ func (c *scanning) run(limit int) (out event.Scan, err error) {
 		from = len(out.Refs)
 	}
 	looked := 0
-	for i := end - 1; i >= 0; i-- {
-		if !c.inPass(i) {
-			continue
-		}
+	for i := c.before(end); i >= 0; i = c.before(i) {
 		h, err := c.get(i)
 		if err != nil {
 			return event.Scan{}, err
@@ -248,7 +264,7 @@ func (c *scanning) run(limit int) (out event.Scan, err error) {
 }
 
 func (c *scanning) matches(e *event.Event, acceptedAt time.Time) bool {
-	return c.f.MatchesEvent(e, acceptedAt) && (c.f.Search == "" || c.term.InEvent(e))
+	return c.f.MatchesEvent(e, acceptedAt) && timeline.HasKeys(c.f, e) && (c.f.Search == "" || c.term.InEvent(e))
 }
 
 // delivery reports whether a delivery of the event matches the filter.
@@ -257,8 +273,8 @@ func (c *scanning) delivery(i int) (bool, error) {
 		return true, nil
 	}
 	c.s.mu.Lock()
-	event := c.events[i] &^ dense.WentBit
-	for _, r := range c.unwritten[event] {
+	event := c.events[i].Seq()
+	for _, r := range c.unwrittenOf(event) {
 		if h := r.hot; r.flags&gone == 0 && h != nil && h.full && c.fits(r.status, &h.target) {
 			c.s.mu.Unlock()
 			return true, nil

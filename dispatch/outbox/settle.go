@@ -93,7 +93,9 @@ func cutText(s string) string {
 }
 
 func (st *state) postpone(r *row, s *Settlement) {
+	st.countStatus(r, -1)
 	r.status = retryingNo
+	st.countStatus(r, 1)
 	r.when = retryAt(unixNano(s.NextAt))
 	st.throttle(r, s.Throttled)
 	st.untake(r)
@@ -133,6 +135,7 @@ func (st *state) resolve(r *row, id string, status uint8, now int64) {
 // lane.
 func (st *state) finish(r *row, id string, status uint8, now int64) {
 	wasFirst := r.lane.leads(r)
+	st.countStatus(r, -1)
 	r.status = status
 	st.noteEnd(r, id)
 	st.throttle(r, Throttling{})

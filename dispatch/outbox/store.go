@@ -22,6 +22,7 @@ import (
 	"example.com/belfry/dispatch/internal/bufpool"
 	"example.com/belfry/dispatch/outbox/idfile"
 	"example.com/belfry/dispatch/outbox/internal/boltrow"
+	"example.com/belfry/dispatch/outbox/internal/eventindex"
 	"example.com/belfry/fsm/datafile"
 	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
@@ -136,6 +137,7 @@ type Store struct {
 
 	mu      sync.Mutex
 	st      *state
+	index   *eventindex.Index // of st
 	flushed uint64
 
 	// Copies of st for readers that must not wait for Apply; written under mu.
@@ -176,6 +178,7 @@ func open(o Options, sh *shared) (*Store, error) {
 		wantFlush: make(chan struct{}, 1), shared: sh,
 		captured: st.applied, flushed: st.applied, files: st.idFiles(),
 	}
+	s.index = s.newIndex()
 	named := map[uint64]bool{}
 	for number := range s.files {
 		named[number] = true
@@ -292,7 +295,7 @@ func (s *Store) Close() error {
 	for _, f := range s.files {
 		err = errors.Join(err, f.Release())
 	}
-	return errors.Join(err, s.db.Close())
+	return errors.Join(err, s.index.Close(), s.db.Close())
 }
 
 // Apply implements raft.FSM.
@@ -457,7 +460,7 @@ func (s *Store) adopt(st *state) {
 			}
 		}
 	}
-	s.st = st
+	s.st, s.index = st, s.newIndex()
 	s.mirror()
 	s.captured, s.flushed, s.unwritten = st.applied, st.applied, nil
 	signal(s.work)

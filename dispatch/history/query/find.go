@@ -12,7 +12,8 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-// PendingSearch is how long one search reads pending events, which have no index.
+// PendingSearch is how long one search reads pending events. It matters while the outbox builds its index, after
+// a start.
 const PendingSearch = time.Second
 
 // Find returns the newest events with a value, of one account or of event.AnyAccount.
@@ -184,7 +185,13 @@ func (s *Service) backlogs(q scanQuery) (all []*backlog, err error) {
 	}
 	accounts := []string{q.Account}
 	if q.Account == event.AnyAccount {
-		accounts = s.o.Outbox.AccountsWithEvents()
+		indexed := q.Filter
+		if event.NewTerm(indexed.Search).MayBeURL() { // that of a profile is not in the index
+			indexed.Search = ""
+		}
+		if accounts, err = s.o.Outbox.AccountsWith(&indexed); err != nil {
+			return nil, err
+		}
 	}
 	for _, account := range accounts {
 		filters, err := s.filtersByURL(account, q.Filter)

@@ -1,5 +1,5 @@
-// Package timeline has what the outbox and the history share to list events: their order by dates, and the
-// [Term] to search for. An event's date is normally its log time, which never goes
+// Package timeline has what the outbox and the history share to list events: their order by dates, the
+// [Term] to search for, and the keys of their indexes. An event's date is normally its log time, which never goes
 // back. After the clocks have gone back, new events are backdated to the time of the clocks.
 package timeline
 
@@ -63,11 +63,11 @@ func (d *Dates) Remove(seq uint64) {
 // result, so it can be read without the lock that guards d.
 func (d *Dates) List() Dated { return d.list }
 
-// Between returns the sequence numbers of the events from one date to another, inclusive, oldest first.
-func (d Dated) Between(from, to int64) []uint64 {
+// Between returns the sequence numbers of the wanted events from one date to another, inclusive, oldest first.
+func (d Dated) Between(from, to int64, wanted func(seq uint64) bool) []uint64 {
 	var list Dated
 	for _, x := range d {
-		if from <= x.date && x.date <= to {
+		if from <= x.date && x.date <= to && wanted(x.seq) {
 			list = append(list, x)
 		}
 	}
