@@ -75,6 +75,15 @@ func (f *DeadFilter) Walks() bool { return f.Matching() || f.Status != "" && f.S
 // Matching reports whether a job with this filter matches events anew, and so makes new deliveries.
 func (f *DeadFilter) Matching() bool { return f.CatchesUp() || f.Recover }
 
+// DefaultRate returns the rate of a job with this filter that was given none. A job that is Matching also
+// keeps to the pace of its endpoint.
+func (f *DeadFilter) DefaultRate() int {
+	if f.Matching() {
+		return MaxReplayRate
+	}
+	return DefaultReplayRate
+}
+
 // CatchesUp reports whether a job with this filter makes new deliveries for a subscription.
 func (f *DeadFilter) CatchesUp() bool { return f.SubscriptionID != "" }
 
@@ -91,7 +100,7 @@ type Missed struct {
 type DeadPage struct {
 	DeadLetters []DeadLetter
 	// Next is the DeadAt after which the list goes on (only older ones follow);
-	// zero: it ends here. A page may be short and the list go on all the same.
+	// zero: it ends here. A page is short before the end only if the search has run out of time.
 	Next time.Time
 	// Coverage is incomplete if the node could not catch up with the others.
 	Coverage
@@ -131,8 +140,10 @@ type ReplayJob struct {
 	CreatedAt  time.Time   `json:"createdAt"`
 	CreatedBy  string      `json:"createdBy"`
 	FinishedAt time.Time   `json:"finishedAt,omitzero"`
-	Total      int         `json:"total"`    // that fitted when it was created
+	Total      int         `json:"total"`    // that fitted when it was created; see Counting
 	Replayed   int         `json:"replayed"` // so far
+	// Counting reports whether Total may be too low, because the job has not counted everything. It is not stored.
+	Counting bool `json:"counting,omitempty"`
 	// Incomplete: the history lacked something, so events may be left out. Gaps say why, from
 	// feature level 3 on; the pointer keeps jobs comparable. See Coverage.
 	Incomplete bool   `json:"incomplete,omitempty"`

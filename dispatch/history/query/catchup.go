@@ -14,6 +14,7 @@ import (
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/expr"
 	"example.com/belfry/dispatch/index"
+	"example.com/belfry/dispatch/internal/timeline"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/dispatch/partition"
 	"example.com/belfry/fsm/model"
@@ -26,10 +27,12 @@ const catchUpVersion = 8
 // catchUp decides which events the subscriptions of a profile have missed, and creates deliveries for these
 // events. A catch-up job has one subscription, and a recovery has all subscriptions of the profile.
 type catchUp struct {
-	account string // its EventName
-	subs    []subscriber
-	profile model.Profile
-	table   *index.Table
+	account        string // its EventName
+	subs           []subscriber
+	profile        model.Profile
+	table          *index.Table
+	selected       event.Keys // of the events that subs may match
+	accountChanged model.Moment
 	// founded is when the account was created, if its events may share their name with those of a
 	// deleted one, as under release 0.1.
 	founded     time.Time
@@ -77,7 +80,7 @@ func (s *Service) newCatchUp(job *event.ReplayJob) (c *catchUp, err error) {
 		}
 		c.subs = append(c.subs, sub)
 	}
-	c.table = o.Index.Snapshot()
+	c.table, c.selected, c.accountChanged = o.Index.Snapshot(), timeline.SelectedBy(subs), lastChange(&a.Meta)
 	return c, nil
 }
 

@@ -3,7 +3,6 @@ package query
 import (
 	"context"
 	"slices"
-	"time"
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/timeline"
@@ -59,6 +58,23 @@ func (c *catchUp) skipped(rec *event.Record) bool {
 		x.To.At = x.To.At.Add(timeline.MaxLead)
 	}
 	return !matchedAfter(x.To, rec)
+}
+
+// routesSince returns since when the profile has got every event that its subscriptions match. known is false while it
+// skips events, or may lose them to a rival.
+func (c *catchUp) routesSince() (since model.Moment, known bool) {
+	enabled := c.profile.Skipped().To
+	if enabled.Index == 0 && !enabled.At.IsZero() { // as in skipped
+		enabled.At = enabled.At.Add(timeline.MaxLead)
+	}
+	changes := []model.Moment{enabled, c.accountChanged} // the account's routing makes rivals
+	for i := range c.subs {
+		changes = append(changes, c.subs[i].RoutesSince())
+	}
+	for _, m := range changes {
+		since = model.Moment{At: latest(since.At, m.At), Index: max(since.Index, m.Index)}
+	}
+	return since, c.profile.Intake() != model.IntakeSkip && !slices.ContainsFunc(c.subs, func(s subscriber) bool { return s.competes })
 }
 
 // passedOver reports whether an event has no delivery to the profile, although the subscription already had its
@@ -148,7 +164,7 @@ func (w *walk) addUnmatchedGaps(ctx context.Context, f event.Filter) {
 		}
 		// Notices from before their subscription are no loss to an endpoint, but a catch-up asks for just these.
 		if s.Channel == event.ChannelOperator && !s.AllAccounts && (disabled || !w.job.Filter.Recover && f.From.Before(changed)) {
-			w.lacks.Add(event.Gap{Reason: event.GapUnmatchedExpired, To: slices.MaxFunc([]time.Time{off.To.At, changed}, time.Time.Compare)})
+			w.lacks.Add(event.Gap{Reason: event.GapUnmatchedExpired, To: latest(off.To.At, changed)})
 		}
 	}
 }

@@ -520,7 +520,7 @@ func (s slow) Scan(account string, f *event.Filter, after event.Ref, limit int) 
 
 func TestCountReplay_countTime(t *testing.T) {
 	t.Parallel()
-	for scan, want := range map[time.Duration]event.ReplayCount{countTime/2 - 1: {Count: walkPage + 1}, countTime/2 + 1: {Count: walkPage, More: true}} {
+	for scan, want := range map[time.Duration]event.ReplayCount{countTime/2 - 1: {Count: walkPage + 1}, countTime/2 + 1: {Count: walkPage - 1, More: true}} { // the last instant of a page goes with the next
 		synctest.Test(t, func(t *testing.T) {
 			c := newCatcher(t, "a")
 			c.keepMany(walkPage + 1)

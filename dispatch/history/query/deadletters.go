@@ -18,20 +18,26 @@ func (s *Service) DeadLetters(ctx context.Context, account string, f event.DeadF
 		return event.DeadPage{}, err
 	}
 	f.ProfileIndex = profile.CreatedIndex
-	page, err := s.o.Outbox.DeadLetters(account, f, before, limit)
-	shown := page.DeadLetters[:0]
-	for _, d := range page.DeadLetters {
-		if unshown := s.judge(ctx, &d); unshown == nil {
-			shown = append(shown, d)
-		} else if model.CodeOf(unshown) != model.CodeNotFound {
-			return event.DeadPage{}, unshown
+	page := event.DeadPage{Next: before}
+	for end, more := time.Now().Add(FillTime), true; more; {
+		part, err := s.o.Outbox.DeadLetters(account, f, page.Next, limit-len(page.DeadLetters))
+		if err != nil {
+			return event.DeadPage{}, err
 		}
+		for _, d := range part.DeadLetters {
+			if unshown := s.judge(ctx, &d); unshown == nil {
+				page.DeadLetters = append(page.DeadLetters, d)
+			} else if model.CodeOf(unshown) != model.CodeNotFound {
+				return event.DeadPage{}, unshown
+			}
+		}
+		page.Next = part.Next
+		more = !page.Next.IsZero() && len(page.DeadLetters) < limit && ctx.Err() == nil && time.Now().Before(end)
 	}
-	page.DeadLetters = shown
 	if !current {
 		page.Add(event.Gap{Reason: event.GapUnreachable, To: s.o.Now().UTC()})
 	}
-	return page, err
+	return page, nil
 }
 
 // DeadLetter reads a dead letter from this node's replica of the outbox. If the replica lacks it, the replica

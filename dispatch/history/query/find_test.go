@@ -39,13 +39,8 @@ func TestService_longBacklog(t *testing.T) {
 	perTurn = PendingSearch
 	want("m-1", 0, true)
 	want("e1", 1, true)
-	var after event.Ref
-	for records := range 2 {
-		page, err := s.Search(t.Context(), "a", event.Filter{Search: "m-1"}, after, 5)
-		after = page.Next
-		if err != nil || len(page.Records) != records {
-			t.Errorf("page %d: %+v, %v", records, page, err)
-		}
+	if page, err := s.Search(t.Context(), "a", event.Filter{Search: "m-1"}, event.Ref{}, 5); err != nil || len(page.Records) != 1 || page.Next != (event.Ref{}) {
+		t.Errorf("a list goes on to its end: %+v, %v", page, err)
 	}
 }
 

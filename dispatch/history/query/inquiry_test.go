@@ -262,6 +262,11 @@ func TestService_Event_pendingIsTheOutboxs(t *testing.T) {
 	} {
 		c := newTrio(t)
 		c.logs[0].record, c.logs[1].record = tc.own, tc.other
+		if tc.want == event.StatusRetrying {
+			at := held.AcceptedAt
+			c.groups.Must(0, &outbox.Accept{At: at, Events: []outbox.AcceptedEvent{{Event: event.Event{Account: "a", ID: "e1"}, Targets: []outbox.Target{{DeliveryID: "d1", ProfileID: "p"}}}}})
+			c.groups.Must(0, &outbox.Settle{At: at, Settlements: []outbox.Settlement{{DeliveryID: "d1", Status: event.StatusRetrying, Attempt: 1, NextAt: at}}})
+		}
 		c.o.CatchUp = func(context.Context, int) error { c.logs[0].record = tc.caughtUp; return nil }
 		rec, err := c.Event(t.Context(), "a", "e1")
 		if err != nil {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/peercall"
 	"example.com/belfry/fsm/model"
 )
 
@@ -135,7 +136,7 @@ func TestAnnounceStart(t *testing.T) {
 
 // failing passes on all calls but those of one method.
 type failing struct {
-	Caller
+	peercall.Caller
 
 	method string
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/timeline"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
@@ -85,59 +86,35 @@ func (c *recovery) waiting(o *Options) (wanted int, _ error) {
 	return wanted + max(0, pending[0]-checked), nil
 }
 
-// page returns a page of the recovery's event list. The list has all events in the range of f, followed by the
-// older events whose delivery to the profile has failed.
-func (c *recovery) page(ctx context.Context, w *walk, q *inquiry, f event.Filter, after event.Ref) (page event.Page, err error) {
-	border := event.Ref{AcceptedAt: slices.MinFunc([]time.Time{w.job.Filter.From, f.To}, time.Time.Compare)}
-	if border.After(after) {
-		page, err = q.page(ctx, c.account, f, after, walkPage)
-		if page.Next == (event.Ref{}) && border.AcceptedAt.After(cmp.Or(w.at, released).AcceptedAt) {
-			page.Next = border
-		}
-	} else {
-		f = event.Filter{ProfileID: c.profile.ID, From: w.at.AcceptedAt, To: border.AcceptedAt}
-		page, err = c.failures(ctx, q, f, after)
+// unsent returns filters that select the events of f which the subscriptions may match, although they got no delivery
+// to the profile. These were matched before its routing last changed, or lie in a gap of the history.
+//
+// INV query-recovery-reads-little: beside its failed deliveries, a recovery reads no event that was matched as it would be now.
+func (c *recovery) unsent(w *walk, f event.Filter) (filters []event.Filter) {
+	since, known := c.routesSince()
+	if !known || w.lacks.Away() || len(w.s.absent) > 0 {
+		return []event.Filter{f}
 	}
-	return page, err
-}
-
-// failures returns a page of the events with a dead or dropped delivery that matches f. It does not report gaps in
-// the history, because these events are outside the job's range.
-func (c *recovery) failures(ctx context.Context, q *inquiry, f event.Filter, after event.Ref) (page event.Page, _ error) {
-	q.catchUp(ctx, c.account)
-	for _, f.Status = range []event.Status{event.StatusDead, event.StatusDropped} {
-		more, err := q.search(ctx, scanQuery{c.account, f, after, walkPage})
-		if err != nil {
-			return page, err
+	for _, g := range w.historyGaps {
+		if c.hiddenBy(g) {
+			since.At = latest(since.At, g.To)
 		}
-		mergePages(&page, &more)
 	}
-	page.Coverage, page.Unreachable = q.absence(), q.unreachable()
-	return page, nil
+	if !since.At.Before(f.To) {
+		return []event.Filter{f}
+	}
+	if !since.At.Before(f.From) {
+		before := f
+		before.To = since.At.Add(1)
+		filters, f.From = append(filters, before), before.To
+	}
+	// A node may be behind, or a clock ahead.
+	f.Keys = new(append(event.Keys{timeline.MatchedBefore(max(1, since.Index))}, *f.Keys...))
+	return append(filters, f)
 }
 
 func refOf(rec *event.Record) event.Ref {
 	return event.Ref{AcceptedAt: rec.AcceptedAt, EventID: rec.ID}
-}
-
-func pageHas(page *event.Page, r event.Ref) bool {
-	return slices.ContainsFunc(page.Records, func(rec event.Record) bool { return rec.ID == r.EventID && rec.AcceptedAt.Equal(r.AcceptedAt) })
-}
-
-// mergePages adds the records of more to page. Both start at the same position, and the result ends where the
-// shorter one does.
-func mergePages(page, more *event.Page) {
-	for i := range more.Records {
-		if !pageHas(page, refOf(&more.Records[i])) {
-			page.Records = append(page.Records, more.Records[i])
-		}
-	}
-	if more.Next != (event.Ref{}) && (page.Next == event.Ref{} || page.Next.After(more.Next)) {
-		page.Next = more.Next
-	}
-	if page.Next != (event.Ref{}) {
-		page.Records = slices.DeleteFunc(page.Records, func(rec event.Record) bool { return refOf(&rec).After(page.Next) })
-	}
 }
 
 // action is what a recovery does about one event. The zero value does nothing.
@@ -316,7 +293,7 @@ func (r *runner) release(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.woken, r.left = n > 0, r.job.Total-r.job.Replayed
+	r.woken = n > 0
 	return r.propose(ctx, &outbox.Resend{Step: outbox.Step{To: released}})
 }
 

@@ -218,6 +218,7 @@ func TestRecovery_once(t *testing.T) {
 	for _, beside := range []event.DeadFilter{{}, {Recover: true, ProfileID: "p"}, {Channel: "SMS", SubscriptionID: "s"}, {Status: event.StatusUndelivered}} {
 		synctest.Test(t, func(t *testing.T) {
 			c := newRecoverer(t, "a")
+			c.profile.Store(&model.Profile{ID: "p", Ordering: model.OrderingKey, WindowSize: 2 * walkPage}) // nothing is sent here
 			var want []string
 			for i := range walkPage + 10 {
 				id := fmt.Sprint("old", i)

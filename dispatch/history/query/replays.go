@@ -3,6 +3,7 @@ package query
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
 	"time"
 
@@ -51,7 +52,7 @@ func (s *Service) StartReplay(ctx context.Context, job event.ReplayJob) (whole e
 func (s *Service) CountReplay(ctx context.Context, account string, f event.DeadFilter) (n event.ReplayCount, _ error) {
 	w := s.newWalk(s.o.Outbox.Home(account), event.ReplayJob{Account: account, Filter: f})
 	if f.Walks() {
-		return w.count(ctx, countTime)
+		return w.count(ctx, countTime, math.MaxInt)
 	}
 	n, _, err := w.countDead(ctx, countTime)
 	return n, err
@@ -99,7 +100,21 @@ func (s *Service) job(ctx context.Context, group int, c outbox.Command) (event.R
 	if err != nil {
 		return event.ReplayJob{}, err
 	}
-	return outbox.DecodeReplay(resp)
+	job, err := outbox.DecodeReplay(resp)
+	return withCounting(job), err
+}
+
+// withCounting sets Counting in a stored job. A job that walks keeps its total at what it has sent until it has
+// counted everything, and a job of dead letters stops counting at outbox.MaxDeadCount.
+//
+// INV query-total-true: the total of a job that walks is true, or marked as still being counted.
+func withCounting(job event.ReplayJob) event.ReplayJob {
+	job.Counting = job.State != event.ReplayDone && job.Total <= job.Replayed
+	if !job.Filter.Walks() {
+		job.Counting = job.State != event.ReplayDone && (job.Total >= outbox.MaxDeadCount || job.Total < job.Replayed)
+		job.Total = max(job.Total, job.Replayed)
+	}
+	return job
 }
 
 // Replays lists the replay jobs of an account from this node's replicas, which catch up first if they can.
@@ -126,7 +141,7 @@ func (s *Service) jobs(account string) (jobs []event.ReplayJob) {
 	at := map[string]int{}
 	for group, store := range s.o.Outbox.Of(account) {
 		for _, part := range store.Replays(account) {
-			if part.State == event.ReplayRunning {
+			if part = withCounting(part); part.State == event.ReplayRunning {
 				part.WaitReason = cmp.Or(s.whyWait(group, &part), part.WaitReason)
 			}
 			if i, ok := at[part.ID]; ok {
@@ -149,6 +164,7 @@ func mergeJobs(job, part event.ReplayJob) event.ReplayJob {
 	}
 	job.Total += part.Total
 	job.Replayed += part.Replayed
+	job.Counting = job.Counting || part.Counting
 	// Only the last part tells what the job lacks.
 	job.Skipped.Add(part.Skipped)
 	job.Incomplete, job.MayRepeat = job.Incomplete || part.Incomplete, job.MayRepeat || part.MayRepeat

@@ -2,6 +2,7 @@ package query
 
 import (
 	"context"
+	"math"
 	"time"
 
 	"example.com/belfry/dispatch/event"
@@ -44,7 +45,7 @@ func (w *walk) countDead(ctx context.Context, most time.Duration) (n event.Repla
 // countGone counts the dead letters that a job of dead letters would skip, because they have expired or
 // were erased or discarded. It ignores errors of the history, since everything that the job sends is in the outbox.
 func (w *walk) countGone(ctx context.Context, most time.Duration) event.ReplayCount {
-	n, _ := w.count(ctx, most)
+	n, _ := w.count(ctx, most, math.MaxInt)
 	return event.ReplayCount{Skipped: n.Skipped, MayRepeat: n.MayRepeat, Coverage: w.lacks}
 }
 

@@ -3,10 +3,15 @@ package query
 import (
 	"context"
 	"slices"
+	"time"
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/timeline"
 )
+
+// FillTime is how long a list goes on searching for the rest of a page. It matters only where no index helps, as
+// for two common values that hardly occur together.
+const FillTime = 5 * time.Second
 
 type scanQuery struct {
 	Account string       `json:"account"`
@@ -35,7 +40,7 @@ func (s *Service) Search(ctx context.Context, account string, f event.Filter, af
 	}
 	f.ProfileIndex = profile.CreatedIndex
 	q := s.inquiry()
-	page, err := q.page(ctx, account, f, after, limit)
+	page, err := q.page(ctx, scanQuery{account, f, after, limit}, q.fullPage)
 	q.postponeRetries(ctx, account, page.Records...)
 	page.Coverage = withUnknownEnds(page.Coverage, page.Records...) // a job sends these, and lacks nothing
 	return page, err
@@ -58,22 +63,40 @@ func (s *Service) fits(f *event.Filter, rec *event.Record) (bool, error) {
 	return rec.Channel != "" && !unfound && f.MatchesRecord(rec, rec.AcceptedAt), nil
 }
 
-func (q *inquiry) page(ctx context.Context, account string, f event.Filter, after event.Ref, limit int) (event.Page, error) {
-	q.catchUp(ctx, account)
-	page, err := q.search(ctx, scanQuery{account, f, after, limit})
-	switch {
+// page returns the result of search, with what it may lack.
+func (q *inquiry) page(ctx context.Context, x scanQuery, search func(context.Context, scanQuery) (event.Page, error)) (event.Page, error) {
+	q.catchUp(ctx, x.Account)
+	page, err := search(ctx, x)
+	switch f := &x.Filter; {
 	case err != nil:
 		return event.Page{}, err
 	case f.Search == "" && f.EventID != "" && len(page.Records) == 1:
 		page.Coverage = q.coverageOf(ctx, &page.Records[0])
 	default:
-		page.Coverage = q.coverage(ctx, account, &f, page.Next.AcceptedAt, after.AcceptedAt)
+		page.Coverage = q.coverage(ctx, x.Account, f, page.Next.AcceptedAt, x.After.AcceptedAt)
 	}
 	page.Unreachable = q.unreachable()
 	return page, nil
 }
 
-func (q *inquiry) search(ctx context.Context, x scanQuery) (page event.Page, err error) {
+// fullPage searches until it has x.Limit events, the list ends, or FillTime is over.
+func (q *inquiry) fullPage(ctx context.Context, x scanQuery) (page event.Page, _ error) {
+	for end := time.Now().Add(FillTime); ; {
+		more, err := q.search(ctx, x)
+		if err != nil {
+			return page, err
+		}
+		page.Records, page.Next = append(page.Records, more.Records...), more.Next
+		x.After, x.Limit = more.Next, x.Limit-len(more.Records)
+		if x.After == (event.Ref{}) || x.Limit <= 0 || ctx.Err() != nil || !time.Now().Before(end) {
+			return page, nil
+		}
+	}
+}
+
+// search returns the next events that fit x, as far as every source has looked. With sources, which must be
+// narrower than x.Filter, it looks only for the events that one of these selects.
+func (q *inquiry) search(ctx context.Context, x scanQuery, sources ...event.Filter) (page event.Page, _ error) {
 	scan := q.scan
 	switch {
 	case x.Filter.Search != "":
@@ -81,9 +104,16 @@ func (q *inquiry) search(ctx context.Context, x scanQuery) (page event.Page, err
 	case x.Filter.EventID != "":
 		return q.searchID(ctx, x)
 	}
-	scans, err := readAll(ctx, q, x, scan)
-	if err != nil {
-		return page, err
+	if sources == nil {
+		sources = []event.Filter{x.Filter}
+	}
+	var scans []event.Scan
+	for _, f := range sources {
+		found, err := readAll(ctx, q, scanQuery{x.Account, f, x.After, x.Limit}, scan)
+		if err != nil {
+			return page, err
+		}
+		scans = append(scans, found...)
 	}
 	refs, next := timeline.Merge(scans, x.Limit)
 	records, err := q.fitting(ctx, x.Account, &x.Filter, refs)
@@ -111,6 +141,9 @@ func (q *inquiry) scan(ctx context.Context, x scanQuery) (scans []event.Scan, er
 			return nil, err
 		}
 		scans = append(scans, pending)
+	}
+	if s := x.Filter.Status; s == event.StatusPending || s == event.StatusRetrying { // INV query-pending-from-outbox
+		return scans, nil
 	}
 	logged, err := q.s.serveScan(ctx, x)
 	if err != nil {

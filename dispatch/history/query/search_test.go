@@ -3,13 +3,16 @@ package query
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/timeline"
+	"example.com/belfry/dispatch/outbox"
 )
 
 // ref is a place n seconds after a beginning.
@@ -136,5 +139,56 @@ func TestService_Search_byID(t *testing.T) {
 		if err != nil || len(page.Records) != tc.found || page.Next != (event.Ref{}) || !slices.Equal(page.Unreachable, []string{"n4"}) {
 			t.Errorf("%s: %+v, %v", tc.name, page, err)
 		}
+	}
+}
+
+// sparse is a history in which each Scan takes a time, and gets past one event.
+type sparse struct {
+	*nodeLog
+	scan time.Duration
+}
+
+func (s sparse) Scan(account string, f *event.Filter, after event.Ref, limit int) (event.Scan, error) {
+	time.Sleep(s.scan)
+	all, _ := s.nodeLog.Scan(account, &event.Filter{}, after, limit)
+	fitting, _ := s.nodeLog.Scan(account, f, after, limit)
+	if len(all.Refs) > 1 {
+		fitting.Upto, fitting.Done = all.Refs[len(all.Refs)-1], false
+	}
+	return fitting, nil
+}
+
+// A page is full however far apart its events are, unless FillTime is over.
+func TestService_Search_fillsThePage(t *testing.T) {
+	t.Parallel()
+	for scan, want := range map[time.Duration]int{FillTime/5 - 1: 2, FillTime / 5: 1} {
+		synctest.Test(t, func(t *testing.T) {
+			log := &nodeLog{}
+			for i := range 9 {
+				log.records = append(log.records, event.Record{
+					Event: event.Event{ID: ref(i).EventID, Channel: "SMS", User: strconv.Itoa(i % 3)}, AcceptedAt: ref(i).AcceptedAt,
+					Deliveries: []event.Delivery{{Status: event.StatusDelivered}},
+				})
+			}
+			s := newService(t, Options{Deliveries: log, Attempts: sparse{log, scan}, Peers: func() []string { return nil }})
+			if page, err := s.Search(t.Context(), "a", event.Filter{User: "0"}, event.Ref{}, 2); err != nil || len(page.Records) != want || page.Next == (event.Ref{}) {
+				t.Errorf("with scans of %s: %+v, %v", scan, page, err)
+			}
+		})
+	}
+}
+
+func TestService_DeadLetters_fillsThePage(t *testing.T) {
+	t.Parallel()
+	c := newTwoNodes(t)
+	for i := range outbox.MaxDeadLook + 1 {
+		id := strconv.Itoa(i)
+		e := event.Event{Account: "a", ID: id}
+		c.groups.Must(0, &outbox.Accept{At: c.now, Events: []outbox.AcceptedEvent{{Event: e, Targets: []outbox.Target{{DeliveryID: id, ProfileID: "p"}}, Kept: []int{0}}}})
+	}
+	c.peers["n1"].o.Deliveries = &nodeLog{}
+	page, err := c.peers["n1"].DeadLetters(t.Context(), "a", event.DeadFilter{EventID: "0"}, time.Time{}, 5)
+	if err != nil || len(page.DeadLetters) != 1 || !page.Next.IsZero() {
+		t.Errorf("%+v, %v", page, err)
 	}
 }

@@ -19,9 +19,7 @@ const (
 	absenceGrace = 10 * time.Second
 )
 
-// walk reads the events of a replay job. The list of events runs from the newest, and a
-// job has to run from the oldest. So a survey notes where the pages with matches begin
-// and end, and these are read again in reverse.
+// walk reads the events of a replay job.
 type walk struct {
 	s     *Service // does not ask the nodes that the walk has given up on
 	job   event.ReplayJob
@@ -70,93 +68,6 @@ func (w *walk) begin(ctx context.Context) (err error) {
 	return nil
 }
 
-// stretch is the events accepted after one instant, up to and including another. Zero
-// stands for the ends of the list. It has whole instants, since the list has the events
-// of one in another order than a job.
-type stretch struct {
-	after, upto time.Time
-	workload
-}
-
-// workload counts the deliveries that a job has to send or skip for some events.
-type workload struct {
-	deliveries int
-	failed     int // in a recovery, how many of the deliveries had failed
-	skipped    event.Skipped
-}
-
-func (a *workload) add(more workload) {
-	a.deliveries, a.failed = a.deliveries+more.deliveries, a.failed+more.failed
-	a.skipped.Add(more.skipped)
-}
-
-// survey scans the event list and returns the stretches that have matches, newest first. With an error it returns
-// the stretches found so far.
-func (w *walk) survey(ctx context.Context) (all []stretch, total workload, err error) {
-	var open workload // of the instant in which the last page ended
-	for after := (event.Ref{}); ; {
-		page, err := w.page(ctx, after)
-		if err != nil {
-			return all, total, err
-		}
-		x := stretch{after: page.Next.AcceptedAt, upto: after.AcceptedAt}
-		if x.upto.After(x.after) {
-			x.workload, open = open, workload{}
-		}
-		for i := range page.Records {
-			rec := &page.Records[i]
-			m, err := w.selected(ctx, rec)
-			if err != nil {
-				return all, total, err
-			}
-			total.add(m.workload())
-			if rec.AcceptedAt.After(x.after) {
-				x.add(m.workload())
-			} else {
-				open.add(m.workload())
-			}
-		}
-		if x.workload != (workload{}) {
-			all = append(all, x)
-		}
-		if after = page.Next; after == (event.Ref{}) {
-			return all, total, nil
-		}
-	}
-}
-
-// read returns the matches of a stretch in the order of acceptance.
-func (w *walk) read(ctx context.Context, x stretch) (found []match, err error) {
-	var after event.Ref
-	if !x.upto.IsZero() {
-		after.AcceptedAt = x.upto.Add(1)
-	}
-	for {
-		page, err := w.page(ctx, after)
-		if err != nil {
-			return nil, err
-		}
-		for i := range page.Records {
-			rec := &page.Records[i]
-			if !rec.AcceptedAt.After(x.after) {
-				continue
-			}
-			if m, err := w.selected(ctx, rec); err != nil {
-				return nil, err
-			} else if m.workload() != (workload{}) {
-				m.place, m.eventID = w.placeOf(rec), rec.ID
-				found = append(found, m)
-			}
-		}
-		if after = page.Next; !after.AcceptedAt.After(x.after) {
-			slices.SortFunc(found, func(a, b match) int {
-				return cmp.Or(a.place.AcceptedAt.Compare(b.place.AcceptedAt), cmp.Compare(a.place.EventID, b.place.EventID))
-			})
-			return found, nil
-		}
-	}
-}
-
 // match is an event with the deliveries that the filter selects.
 type match struct {
 	place       event.Ref
@@ -164,7 +75,11 @@ type match struct {
 	deliveryIDs []string
 	failed      int           // in a recovery, how many of the deliveries had failed
 	skipped     event.Skipped // selected deliveries that cannot be sent
+	batches     bool          // its type is sent in batches
 }
+
+// ref returns the position of the event in the list.
+func (m *match) ref() event.Ref { return event.Ref{AcceptedAt: m.place.AcceptedAt, EventID: m.eventID} }
 
 func (m *match) workload() workload { return workload{len(m.deliveryIDs), m.failed, m.skipped} }
 
@@ -192,8 +107,8 @@ func (w *walk) placeOf(rec *event.Record) event.Ref {
 	return event.Ref{AcceptedAt: rec.AcceptedAt, EventID: byDelivery + first + rec.ID}
 }
 
-// selected returns the deliveries of an event that the job still has to send or skip. The result lacks place and
-// eventID.
+// selected returns the deliveries of an event that the job still has to send or skip. The result lacks place,
+// eventID and batches.
 func (w *walk) selected(ctx context.Context, rec *event.Record) (m match, err error) {
 	if w.at != (event.Ref{}) && !w.at.After(w.placeOf(rec)) {
 		return m, nil
@@ -266,8 +181,8 @@ func (w *walk) selects(rec *event.Record, d *event.Delivery) bool {
 		!redelivered(rec, d) && (f.Walks() || diedWithin(&w.job, rec, d))
 }
 
-// page searches the events that were accepted between the job's position and its start.
-func (w *walk) page(ctx context.Context, after event.Ref) (page event.Page, err error) {
+// page searches the events that were accepted between the job's position and its start, and not before from.
+func (w *walk) page(ctx context.Context, from time.Time, after event.Ref) (page event.Page, err error) {
 	if err := w.slot.acquire(ctx); err != nil {
 		return page, err
 	}
@@ -276,28 +191,50 @@ func (w *walk) page(ctx context.Context, after event.Ref) (page event.Page, err 
 	if end := w.job.CreatedAt.Add(1); f.To.IsZero() || f.To.After(end) {
 		f.To = end
 	}
-	if w.at.AcceptedAt.After(f.From) {
-		f.From = w.at.AcceptedAt
-	}
 	switch {
 	case of.Matching():
-		f.ProfileID = ""
+		f.ProfileID, f.Keys = "", &w.catchUp.selected
 	case !of.Walks(): // its range is of deaths
 		f.Status, f.From = event.StatusDead, time.Time{}
 	case of.Status == event.StatusPending, of.Status == event.StatusRetrying: // the history may lack the end of a delivered one
 		f.Status = of.Status
 	}
+	from = latest(from, w.at.AcceptedAt)
+	f.From = latest(f.From, from)
 	err = w.insist(ctx, func() (event.Coverage, []string, error) {
 		q := w.inquiry()
-		if w.recovery != nil {
-			page, err = w.recovery.page(ctx, w, q, f, after)
-		} else {
-			page, err = q.page(ctx, w.job.Account, f, after, walkPage)
-		}
+		page, err = q.page(ctx, scanQuery{w.job.Account, f, after, walkPage}, func(ctx context.Context, x scanQuery) (event.Page, error) {
+			sources := w.sources(x.Filter, from)
+			if w.recovery != nil { // it also sends older events
+				x.Filter.From = from
+			}
+			return q.search(ctx, x, sources...)
+		})
 		return page.Coverage, page.Unreachable, err
 	})
 	return page, err
 }
+
+// sources returns filters that together select the events of f that the job needs, so that it reads no others.
+func (w *walk) sources(f event.Filter, from time.Time) []event.Filter {
+	switch {
+	case w.recovery != nil:
+		failed := event.Filter{ProfileID: w.recovery.profile.ID, From: from, To: f.To}
+		return append(withStatuses(failed, event.StatusDead, event.StatusDropped), w.recovery.unsent(w, f)...)
+	case w.job.Filter.Status == event.StatusUndelivered: // in the order in which a delivery gets them
+		return withStatuses(f, event.StatusPending, event.StatusRetrying, event.StatusDead)
+	}
+	return nil
+}
+
+func withStatuses(f event.Filter, statuses ...event.Status) (filters []event.Filter) {
+	for _, f.Status = range statuses {
+		filters = append(filters, f)
+	}
+	return filters
+}
+
+func latest(times ...time.Time) time.Time { return slices.MaxFunc(times, time.Time.Compare) }
 
 func (w *walk) inquiry() *inquiry {
 	q := w.s.inquiry()
@@ -321,6 +258,26 @@ func (w *walk) event(ctx context.Context, at event.Ref) (rec event.Record, err e
 		return q.absence(), q.unreachable(), err
 	})
 	return rec, err
+}
+
+// events is event for several matches, with one call of each node. It leaves out the payloads that this node lacks.
+func (w *walk) events(ctx context.Context, found []match) (records []event.Record, err error) {
+	ids := make([]string, len(found))
+	for i := range found {
+		ids[i] = found[i].eventID
+	}
+	err = w.insist(ctx, func() (event.Coverage, []string, error) {
+		q := w.inquiry()
+		byID, err := q.records(ctx, w.job.Account, union(ids, nil))
+		records = make([]event.Record, len(found))
+		for i := 0; i < len(found) && err == nil; i++ {
+			if all := byID[ids[i]]; all.Channel != "" {
+				records[i], err = q.listedAt(ctx, all, found[i].ref())
+			}
+		}
+		return q.absence(), q.unreachable(), err
+	})
+	return records, err
 }
 
 // insist repeats a question until the nodes that it needs answer, or the grace is over.

@@ -3,6 +3,7 @@ package query
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -24,6 +25,10 @@ const (
 	// Matches are counted for estimateTime before a job starts, and for countTime if only that is asked.
 	estimateTime = time.Second
 	countTime    = 5 * time.Second
+	// A job that walks starts after estimatePages, and counts the rest while it runs.
+	estimatePages = 5
+	// firstRead is how many events a step reads at first. It may end at any of them, so it reads twice as many each time.
+	firstRead = 8
 	// A step has a tenth of a second's worth of events, and ends at maxStepBytes of payload.
 	stepsPerSecond = 10
 	maxStepBytes   = 1 << 20
@@ -33,18 +38,26 @@ const (
 // startWalk starts a job that walks the list of events. It is kept in one event group.
 func (s *Service) startWalk(ctx context.Context, job event.ReplayJob) (event.ReplayJob, error) {
 	w := s.newWalk(s.o.Outbox.Home(job.Account), job)
-	n, err := w.count(ctx, estimateTime)
+	pages := estimatePages
+	if w.level() < model.LevelSix { // see mayWithhold
+		pages = math.MaxInt
+	}
+	n, err := w.count(ctx, estimateTime, pages)
 	if err := cmp.Or(err, w.mayWithhold(&n)); err != nil {
 		return event.ReplayJob{}, err
 	}
 	if c := w.recovery; c != nil && c.profile.Disabled {
 		return event.ReplayJob{}, model.Errorf(model.CodeConflict, "the endpoint %q is disabled: enable it first", c.profile.ID)
 	}
-	w.job.Total = n.Count // its first step corrects the total
+	w.job.Total = n.Count
+	if n.More { // see withCounting
+		w.job.Total = n.Kinds.Waiting
+	}
 	w.job.Recovered.Waiting = n.Kinds.Waiting
 	w.job.MayRepeat = n.MayRepeat
 	job, err = s.job(ctx, w.group, &outbox.StartReplay{At: s.replayCutoff(), Job: w.job})
-	if err == nil && job.Total > 0 {
+	job.Counting = job.Counting && n.More
+	if err == nil && n.Count > 0 {
 		// The caller may resume the profile next. Its owner must know the job by then, or lets the
 		// deliveries expire. A node that cannot catch up loses its partitions.
 		s.replicasCurrent(ctx, job.Account, catchUpTime)
@@ -64,14 +77,14 @@ func (s *Service) replayCutoff() time.Time {
 	return now
 }
 
-// count checks that the job can start, and counts its deliveries for a while.
-func (w *walk) count(ctx context.Context, most time.Duration) (n event.ReplayCount, err error) {
+// count checks that the job can start, and counts its deliveries for at most a time and a number of pages.
+func (w *walk) count(ctx context.Context, most time.Duration, pages int) (n event.ReplayCount, err error) {
 	defer w.slot.release()
 	o := &w.s.o
 	if _, err := o.Outbox.Levels.Raise(ctx, w.group); err != nil {
 		return n, err
 	}
-	w.job.CreatedAt = slices.MaxFunc([]time.Time{o.Now(), o.Outbox.LogTime()}, time.Time.Compare) // as the job will have it
+	w.job.CreatedAt = latest(o.Now(), o.Outbox.LogTime()) // as the job will have it
 	ctx, cancel := context.WithTimeout(ctx, most)
 	defer cancel()
 	w.s.inquiry().awaitOutbox(ctx, w.job.Account, nil) // or a dead letter that this replica lacks would seem gone
@@ -81,11 +94,15 @@ func (w *walk) count(ctx context.Context, most time.Duration) (n event.ReplayCou
 	if err != nil {
 		return n, err
 	}
-	_, total, err := w.survey(ctx)
+	survey := w.survey(false)
+	for ; pages > 0 && err == nil && !survey.done(); pages-- {
+		err = survey.next(ctx)
+	}
 	if err != nil && ctx.Err() == nil {
 		return n, err
 	}
-	n = event.ReplayCount{Count: total.deliveries, More: err != nil, Skipped: total.skipped, MayRepeat: w.mayRepeat, Coverage: w.lacks}
+	total := survey.total
+	n = event.ReplayCount{Count: total.deliveries, More: !survey.done(), Skipped: total.skipped, MayRepeat: w.mayRepeat, Coverage: w.lacks}
 	if c := w.catchUp; c != nil { // gaps tend to be among the oldest events, which it counts last
 		hides := func(g event.Gap) bool { return !g.To.Before(w.job.Filter.From) && c.hiddenBy(g) }
 		n.AlreadySent, n.MayRepeat = c.alreadySent, n.MayRepeat || n.More && slices.ContainsFunc(w.historyGaps, hides)
@@ -151,9 +168,12 @@ func (s *Service) drive(ctx context.Context, group int, job event.ReplayJob, log
 // runner resends what a walk finds.
 type runner struct {
 	walk
-	left  int // deliveries
-	woken bool
-	ahead ahead
+	counting *survey
+	passed   int // deliveries that the survey has counted in the stretches that were read
+	left     int // deliveries; 0 while that is unknown
+	pace     pace
+	woken    bool
+	ahead    ahead
 }
 
 // step is what a job does at once: first the dead letters, then the copies.
@@ -173,78 +193,135 @@ func (r *runner) run(ctx context.Context) error {
 	if err := cmp.Or(r.running(), r.begin(ctx)); err != nil {
 		return err
 	}
-	if err := r.release(ctx); err != nil {
-		return err
+	now, err := r.s.o.Outbox.Store(r.group).ReplayJob(r.job.Account, r.job.ID)
+	if err == nil {
+		r.left = now.Total - now.Replayed
+		err = r.release(ctx)
 	}
-	stretches, total, err := r.survey(ctx)
-	if err != nil {
-		return err
-	}
+	r.counting = r.survey(r.job.Filter.Walks())
 	last := step{Resend: outbox.Resend{Step: outbox.Step{Done: true}}}
-	if !r.job.Filter.Walks() { // its dead letters are replayed, and this is the tally of those that were gone
-		stretches, last.Step.Skipped = nil, total.skipped
-		last.Step.Skipped.Deleted = max(total.skipped.Deleted, r.job.Skipped.Deleted) // it may have dropped them
-	}
-	for _, x := range slices.Backward(stretches) {
-		r.left, total.deliveries = total.deliveries, total.deliveries-x.deliveries
-		found, err := r.read(ctx, x)
-		for err == nil && len(found) > 0 {
+	for found := []match(nil); err == nil; {
+		switch s := r.counting; {
+		case r.job.Filter.Walks() && len(s.ready)+len(found) > 0:
 			found, err = r.advance(ctx, found)
+		case !s.done():
+			err = s.next(ctx)
+		default:
+			if !r.job.Filter.Walks() { // its dead letters are replayed, and this is the tally of those that were gone
+				last.Step.Skipped = s.total.skipped
+				last.Step.Skipped.Deleted = max(s.total.skipped.Deleted, r.job.Skipped.Deleted) // it may have dropped them
+			}
+			r.left, last.Step.To = 0, r.at
+			return r.commit(ctx, &last)
 		}
-		if err != nil {
+	}
+	return err
+}
+
+// countFor lets the survey go on for a time, and sleeps for the rest of that once it is done.
+func (r *runner) countFor(ctx context.Context, d time.Duration) error {
+	end := time.Now().Add(d)
+	for more := true; more && !r.counting.done(); more = time.Now().Before(end) {
+		if err := r.counting.next(ctx); err != nil {
 			return err
 		}
 	}
-	r.left, last.Step.To = 0, r.at
-	return r.commit(ctx, &last)
+	r.slot.sleep(ctx, "", time.Until(end))
+	return context.Cause(ctx)
+}
+
+// topUp appends the matches of the stretches that are counted to found, until that has n.
+func (r *runner) topUp(ctx context.Context, found []match, n int) ([]match, error) {
+	s := r.counting
+	for ; len(found) < n && len(s.ready) > 0; s.ready = s.ready[1:] {
+		more, err := r.read(ctx, s.ready[0])
+		if err != nil {
+			return nil, err
+		}
+		found, r.passed = append(found, more...), r.passed+s.ready[0].deliveries
+	}
+	if s.done() {
+		r.left = s.total.deliveries - r.passed + deliveriesOf(found)
+	}
+	return found, nil
+}
+
+func deliveriesOf(found []match) (n int) {
+	for i := range found {
+		n += len(found[i].deliveryIDs)
+	}
+	return n
 }
 
 // advance makes one step, takes the time that the rate allows for it, and returns the
-// remaining matches.
+// remaining matches that it has read.
 func (r *runner) advance(ctx context.Context, found []match) (rest []match, err error) {
+	if found, err = r.topUp(ctx, found, 1); len(found) == 0 {
+		return nil, err
+	}
+	size, err := r.awaitTurn(ctx, found[0].batches)
 	began := time.Now()
-	if err := r.slot.acquire(ctx); err != nil {
+	if err == nil {
+		found, err = r.topUp(ctx, found, size)
+	}
+	if err := cmp.Or(err, r.slot.acquire(ctx)); err != nil {
 		return nil, err
 	}
 	x := step{dead: map[int][]string{}, waiting: map[outbox.LaneKey][]string{}, conflict: r.hasConflict(), wait: waitOrder}
 	x.Erasures = r.s.o.Outbox.ErasuresOf(r.job.Account)[r.group]
-	for rest = found; len(rest) > 0 && x.Step.Replayed < max(1, r.job.Rate/stepsPerSecond) && x.bytes < maxStepBytes; rest = rest[1:] {
-		if fits, err := r.fill(ctx, &x, &rest[0]); err != nil {
-			return nil, err
-		} else if !fits {
-			break
-		}
-		x.Step.To = rest[0].place
-		x.Step.Skipped.Add(rest[0].skipped)
-	}
-	switch {
+	switch rest, err = r.fillStep(ctx, &x, found, size); {
+	case err != nil:
+		return nil, err
 	case len(rest) == len(found):
-		r.slot.sleep(ctx, x.wait, walkInterval)
-		return found, context.Cause(ctx)
+		r.slot.reportWait(ctx, x.wait)
+		return found, r.countFor(ctx, walkInterval)
 	case len(x.Events) > 0 && r.s.o.Room(r.job.Account) != nil:
 		return found, r.awaitBacklog(ctx)
 	case len(x.Events) > 0 && x.Erasures != r.s.o.Outbox.ErasuresOf(r.job.Account)[r.group]:
 		return found, nil // even a command that is refused puts its payloads into the log
 	}
-	for _, m := range found[:len(found)-len(rest)] {
-		r.left -= len(m.deliveryIDs)
-	}
+	r.left -= deliveriesOf(found[:len(found)-len(rest)])
 	if err := r.commit(ctx, &x); err != nil {
 		return nil, err
 	}
-	r.slot.sleep(ctx, "", time.Duration(x.Step.Replayed)*time.Second/time.Duration(r.job.Rate)-time.Since(began))
+	took := time.Since(began)
+	pause := time.Duration(x.Step.Replayed)*time.Second/time.Duration(r.job.Rate) - took
+	if !r.counting.done() { // half of the time is for counting
+		pause = max(pause, took)
+	}
+	return rest, r.countFor(ctx, pause)
+}
+
+// fillStep adds the first matches to a step, until that has size deliveries, and returns the others.
+func (r *runner) fillStep(ctx context.Context, x *step, found []match, size int) (rest []match, err error) {
+	var records []event.Record // of the first of rest
+	n := firstRead
+	for rest = found; len(rest) > 0 && x.Step.Replayed < size && x.bytes < maxStepBytes; rest, records = rest[1:], records[1:] {
+		if len(records) == 0 {
+			if records, err = r.events(ctx, rest[:min(n, len(rest), size-x.Step.Replayed)]); err != nil {
+				return nil, err
+			}
+			n = min(2*n, walkPage)
+		}
+		if fits, err := r.fill(ctx, x, &rest[0], records[0]); !fits || err != nil {
+			return rest, err
+		}
+		x.Step.To = rest[0].place
+		x.Step.Skipped.Add(rest[0].skipped)
+	}
 	return rest, nil
 }
 
-// fill adds the deliveries of a match to a step. It reports false if they would overtake the deliveries of older
-// events.
-func (r *runner) fill(ctx context.Context, x *step, m *match) (fits bool, _ error) {
+// fill adds the deliveries of a match, whose event is rec, to a step. It reports false if they would overtake the
+// deliveries of older events.
+func (r *runner) fill(ctx context.Context, x *step, m *match, rec event.Record) (fits bool, err error) {
 	if len(m.deliveryIDs) == 0 {
 		return true, nil
 	}
-	rec, err := r.event(ctx, event.Ref{AcceptedAt: m.place.AcceptedAt, EventID: m.eventID})
-	if err != nil {
-		return false, err
+	if rec.Channel != "" && !rec.Erased && lacksPayload(&rec) {
+		if rec, err = r.event(ctx, m.ref()); err != nil {
+			return false, err
+		}
 	}
 	if rec.Channel == "" { // it has left the history since its page was read
 		for range m.deliveryIDs {

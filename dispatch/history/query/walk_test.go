@@ -14,6 +14,7 @@ import (
 	"example.com/belfry/dispatch/dispatchtest"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/index"
+	"example.com/belfry/dispatch/internal/timeline"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/model"
 )
@@ -31,7 +32,7 @@ func (h *nodeLog) Scan(_ string, f *event.Filter, after event.Ref, _ int) (event
 	all := event.Scan{Done: true}
 	for i := range h.records {
 		rec := &h.records[i]
-		if at := (event.Ref{AcceptedAt: rec.AcceptedAt, EventID: rec.ID}); at.After(after) && f.MatchesRecord(rec, rec.AcceptedAt) {
+		if at := (event.Ref{AcceptedAt: rec.AcceptedAt, EventID: rec.ID}); at.After(after) && f.MatchesRecord(rec, rec.AcceptedAt) && timeline.HasKeys(f, &rec.Event) {
 			all.Refs = append(all.Refs, at)
 		}
 	}

@@ -23,6 +23,7 @@ const (
 	waitSlot     = "many replays are running, and accounts take turns"
 	waitBacklog  = "too many deliveries are pending, or disk space is low"
 	waitOrder    = "an earlier event must be delivered first, to keep the order"
+	waitEndpoint = "the endpoint has yet to take the events that are queued for it"
 	waitConflict = "an earlier replay or recovery of the same events is still running"
 	waitNodes    = "part of the history is temporarily unavailable"
 	waitRetry    = "an error interrupted it, and it will be retried"
