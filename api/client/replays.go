@@ -122,7 +122,8 @@ type ReplayRequest struct {
 	// Filter selects dead letters or, with its Status, other deliveries. With its SubscriptionID
 	// the job is a catch-up.
 	Filter event.DeadFilter `json:"filter,omitzero"`
-	// Rate is the maximum number of deliveries per second, at most 10,000. Zero means 100.
+	// Rate is the maximum number of deliveries per second, at most 10,000. Zero means 100 or, for a
+	// catch-up, as fast as its endpoint takes them.
 	Rate int `json:"rate,omitempty"`
 	// All selects every dead letter of the account.
 	All bool `json:"all,omitempty"`
@@ -157,7 +158,7 @@ type RecoveryRequest struct {
 	SinceCreation bool `json:"sinceCreation,omitempty"`
 	// To leaves out the events that were accepted at or after it. Zero means now.
 	To time.Time `json:"to,omitzero"`
-	// Rate is the maximum number of events per second, at most 10,000. Zero means 100.
+	// Rate is the maximum number of events per second, at most 10,000. Zero means as fast as the endpoint takes them.
 	Rate int `json:"rate,omitempty"`
 }
 

@@ -9,7 +9,6 @@ const (
 	CursorHead         = cursorHead
 	MaxCursor          = maxCursor
 	MaxErasureBody     = maxErasureBody
-	MaxProfilePages    = maxProfilePages
 )
 
 type ResultsOut = resultsOut

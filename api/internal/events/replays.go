@@ -12,12 +12,7 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
-const (
-	replaysPath = "/events/1/replays"
-	// maxProfilePages is how many pages of dead letters are searched for a profile that does
-	// not exist. If there are more, its replay is accepted.
-	maxProfilePages = 100
-)
+const replaysPath = "/events/1/replays"
 
 // replayHandler serves replays.
 type replayHandler struct {
@@ -85,7 +80,7 @@ func (in *replayIn) check(c *model.Catalogue) error {
 
 func (in *replayIn) checkRate(v *model.Violations) {
 	if in.Rate == nil {
-		in.Rate = new(event.DefaultReplayRate)
+		in.Rate = new(in.Filter.DefaultRate())
 	}
 	if *in.Rate < 1 || *in.Rate > event.MaxReplayRate {
 		v.Add("rate", "must be a whole number between 1 and %d", event.MaxReplayRate)
@@ -146,27 +141,14 @@ func (h *replayHandler) checkReplayProfile(ctx context.Context, r *rest.Request,
 		return err
 	}
 	if !f.Walks() {
-		if may, err := mayHaveDeadLetters(ctx, h.archive, account, f.ProfileID); may || err != nil {
+		page, err := h.archive.DeadLetters(ctx, account, event.DeadFilter{ProfileID: f.ProfileID}, time.Time{}, 1)
+		if len(page.DeadLetters) > 0 || !page.Next.IsZero() || err != nil {
 			return err
 		}
 	}
 	var v model.Violations
 	v.Add("filter.profileId", "there is no profile %q: check the spelling", f.ProfileID)
 	return v.Err()
-}
-
-// mayHaveDeadLetters reports false if a profile is known to have none. An empty page does
-// not show that: it may have covered only the dead letters of other profiles.
-func mayHaveDeadLetters(ctx context.Context, archive rest.Archive, account, profileID string) (bool, error) {
-	var before time.Time
-	for range maxProfilePages {
-		page, err := archive.DeadLetters(ctx, account, event.DeadFilter{ProfileID: profileID}, before, 1)
-		if found := len(page.DeadLetters) > 0; found || err != nil || page.Next.IsZero() {
-			return found, err
-		}
-		before = page.Next
-	}
-	return true, nil
 }
 
 // readReplay reads a request to start or count a replay.

@@ -104,10 +104,8 @@ func TestReplays_unknownProfile(t *testing.T) {
 	}{
 		{`"profileId":"misspelt"`, 1, 400},
 		{`"profileId":"misspelt","status":"DEAD"`, 1, 400},
-		{`"profileId":"misspelt"`, events.MaxProfilePages, 400},
-		{`"profileId":"misspelt"`, events.MaxProfilePages + 1, 202},
+		{`"profileId":"misspelt"`, 2, 202}, // the search was cut off
 		{`"profileId":"deleted"`, 1, 202},
-		{`"profileId":"deleted"`, events.MaxProfilePages, 202},
 		{`"profileId":"deleted","status":"DELIVERED","from":"2026-01-01T00:00:00Z"`, 1, 400},
 	} {
 		archive.pages = tt.pages

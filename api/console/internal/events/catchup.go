@@ -2,7 +2,6 @@ package events
 
 import (
 	"net/http"
-	"strconv"
 	"time"
 
 	"example.com/belfry/api/client"
@@ -41,7 +40,6 @@ func countCatchUp(v *web.Visit) (*web.Answer, error) {
 	if f.Text("filter.from") == "" {
 		f.Set("filter.from", v.Now().UTC().Add(-catchUpSpan).Format(web.TimeLayout))
 	}
-	f.Set("rate", strconv.Itoa(event.DefaultReplayRate))
 	view, req := catchUpRequest(v, f)
 	if f.Failed() {
 		return v.Show(view).With(http.StatusUnprocessableEntity), nil

@@ -71,6 +71,8 @@ func replayRowOf(j event.ReplayJob) replayRow {
 	r := replayRow{ReplayJob: j, What: filterWords(j.Filter), Percent: 100, Running: j.State == event.ReplayRunning, Tone: "ok"}
 	r.Stopped, r.Waits, r.Lacks = format.Sentence(j.Reason), format.Sentence(j.WaitReason), lacksOf(&j.Filter, j.Coverage(), j.Skipped, j.MayRepeat)
 	switch {
+	case j.Counting:
+		r.Percent = 0
 	case j.Total > 0:
 		r.Percent = min(100, j.Replayed*100/j.Total)
 	case r.Running:
@@ -79,7 +81,7 @@ func replayRowOf(j event.ReplayJob) replayRow {
 	switch j.State {
 	case event.ReplayRunning:
 		r.Tone = "info"
-		if left := j.Total - j.Replayed; left > 0 && j.Rate > 0 && j.WaitReason == "" {
+		if left := j.Total - j.Replayed; left > 0 && j.Rate > 0 && !r.AtFullSpeed() && !j.Counting && j.WaitReason == "" {
 			r.Left = format.Duration(time.Duration(left) * time.Second / time.Duration(j.Rate))
 		}
 	case event.ReplayCancelled:
@@ -88,6 +90,9 @@ func replayRowOf(j event.ReplayJob) replayRow {
 	}
 	return r
 }
+
+// AtFullSpeed reports whether only its endpoint limits the job.
+func (r replayRow) AtFullSpeed() bool { return r.Filter.Matching() && r.Rate == event.MaxReplayRate }
 
 // filterWords describes a filter. It omits the times, which the browser shows in its own time zone.
 func filterWords(f event.DeadFilter) string {
@@ -265,7 +270,7 @@ func startReplay(v *web.Visit) (*web.Answer, error) {
 	if !v.Can(model.ScopeEventsRead) {
 		return v.Done(web.At("/new-replay"), "The replay %s has started.", job.ID), nil
 	}
-	if job.Total == 0 && job.Skipped.Total() == 0 {
+	if job.Total == 0 && !job.Counting && job.Skipped.Total() == 0 {
 		return v.Warn(web.At("/replays/{}", job.ID), "No matching deliveries found yet. If you expected some, check the status and the time range."), nil
 	}
 	return v.Done(web.At("/replays/{}", job.ID), "The replay has started."), nil

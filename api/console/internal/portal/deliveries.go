@@ -16,9 +16,6 @@ import (
 const (
 	// deliveriesShown is how many events one page of an endpoint's deliveries has.
 	deliveriesShown = 15
-	// maxSearches is how many searches may go into that page. One looks at only so many events, so
-	// it can find none of a quiet endpoint in a busy account.
-	maxSearches = 5
 	// maxFailedCounted is how many dead letters of an endpoint are looked at.
 	maxFailedCounted = 200
 )
@@ -148,28 +145,20 @@ func (d *deliveries) newestFailure(v *web.Visit) deliveryRow {
 
 // search fills the rows, and returns the cursor of older ones.
 func (d *deliveries) search(v *web.Visit, f event.Filter, cursor string) (string, error) {
-	found := 0
-	for range maxSearches {
-		list, err := v.API.SearchEvents(v.Ctx(), f, client.Part{Limit: deliveriesShown - found, Cursor: cursor})
-		if err != nil {
-			return "", err
-		}
-		if !d.History.Incomplete {
-			d.History = events.HistoryOf(list.Coverage, list.Unreachable)
-		}
-		for _, e := range list.Events {
-			// An event also lists its deliveries to other endpoints.
-			e.Deliveries = slices.DeleteFunc(e.Deliveries, func(s client.DeliverySummary) bool { return !f.MatchesDelivery(s.Status, s.ProfileID, nil) })
-			row := events.EventRowOf(e)
-			for _, s := range slices.Backward(row.Deliveries) {
-				d.Rows = append(d.Rows, deliveryRow{DeliverySummary: s, Event: row})
-			}
-		}
-		if found, cursor = found+len(list.Events), list.NextCursor; cursor == "" || found >= deliveriesShown {
-			break
+	list, err := v.API.SearchEvents(v.Ctx(), f, client.Part{Limit: deliveriesShown, Cursor: cursor})
+	if err != nil {
+		return "", err
+	}
+	d.History = events.HistoryOf(list.Coverage, list.Unreachable)
+	for _, e := range list.Events {
+		// An event also lists its deliveries to other endpoints.
+		e.Deliveries = slices.DeleteFunc(e.Deliveries, func(s client.DeliverySummary) bool { return !f.MatchesDelivery(s.Status, s.ProfileID, nil) })
+		row := events.EventRowOf(e)
+		for _, s := range slices.Backward(row.Deliveries) {
+			d.Rows = append(d.Rows, deliveryRow{DeliverySummary: s, Event: row})
 		}
 	}
-	return cursor, nil
+	return list.NextCursor, nil
 }
 
 func (d *deliveries) selectOne(v *web.Visit, eventID, deliveryID, attempt string) {

@@ -128,21 +128,14 @@ func TestEndpoint_deliveries(t *testing.T) {
 	}
 }
 
-// A search of a busy account may find nothing and go on.
-func TestEndpoint_searchesFurther(t *testing.T) {
+// A search that has run out of time may have found nothing.
+func TestEndpoint_searchCutOff(t *testing.T) {
 	t.Parallel()
-	for empty, want := range map[int]string{portal.MaxSearches - 1: "delivery=d-1", portal.MaxSearches: "Choose Older"} {
-		api := fakeapi.New()
-		working(api)
-		api.Set(searchRoute, func(r *http.Request) any {
-			if cursor := r.URL.Query().Get("cursor"); len(cursor) < empty {
-				return client.EventList{NextCursor: cursor + "x"}
-			}
-			return client.EventList{Events: []client.EventSummary{{Event: event.Event{ID: "evt_1"}, Deliveries: []client.DeliverySummary{{DeliveryID: "d-1", ProfileID: "live"}}}}}
-		})
-		if page := mainOf(t, api, "/endpoints/live"); !strings.Contains(page, want) {
-			t.Errorf("after %d empty pages the page lacks %q", empty, want)
-		}
+	api := fakeapi.New()
+	working(api)
+	api.Set(searchRoute, func(*http.Request) any { return client.EventList{NextCursor: "x"} })
+	if page := mainOf(t, api, "/endpoints/live"); !strings.Contains(page, "Choose Older") {
+		t.Errorf("the page does not offer to go on:\n%s", page)
 	}
 }
 

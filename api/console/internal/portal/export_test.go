@@ -3,6 +3,5 @@ package portal
 const (
 	FieldAttempted     = fieldAttempted
 	SubscriptionsShown = subscriptionsShown
-	MaxSearches        = maxSearches
 	MaxFailedCounted   = maxFailedCounted
 )

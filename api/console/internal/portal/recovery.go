@@ -30,6 +30,9 @@ func (j recoveryJob) Percent() int {
 	if j.State == event.ReplayDone {
 		return 100
 	}
+	if j.Counting {
+		return 0
+	}
 	return j.Replayed * 100 / max(j.Total, j.Replayed, 1)
 }
 

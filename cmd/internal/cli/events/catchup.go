@@ -26,6 +26,7 @@ func CatchUpCommand(o *cmdutil.Options) *cobra.Command {
 		Args:    cmdutil.ExactArgs(1, "the ID of a subscription"), ValidArgsFunction: objects.CompleteIDs(o, x.r, "subscription"),
 	}
 	run.register(x, cmd, catchUpFilters())
+	atFullSpeed(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		f, err := run.filter(o, cmd, catchUpFilters())
 		if err != nil {

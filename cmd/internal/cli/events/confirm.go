@@ -28,6 +28,11 @@ func (run *confirmedReplayRun) register(x *runner, cmd *cobra.Command, filters [
 	x.r.RegisterWithAccount(cmd, model.ScopeAdminEvents)
 }
 
+// atFullSpeed describes --rate for a job that keeps to the pace of its endpoint.
+func atFullSpeed(cmd *cobra.Command) {
+	cmd.Flags().Lookup("rate").Usage = "most events per second (default: as fast as the endpoint takes them)"
+}
+
 // filter returns the event filter that the flags give. It fails if --from is missing, or if confirmation is
 // needed and there is no terminal.
 func (run *confirmedReplayRun) filter(o *cmdutil.Options, cmd *cobra.Command, filters []objects.Option) (event.DeadFilter, error) {
@@ -52,21 +57,21 @@ func (run *confirmedReplayRun) canConfirm(o *cmdutil.Options) error {
 // startConfirmed counts what a replay would send, and starts it if the user agrees. to names the receiver.
 func (x *runner) startConfirmed(ctx context.Context, f *event.DeadFilter, run confirmedReplayRun, to string) error {
 	req := client.ReplayRequest{Filter: *f, Rate: run.rate}
-	if run.dry {
+	if run.dry || run.yes {
 		return x.startReplay(ctx, req, run.replayRun)
 	}
+	x.o.Progress("counting")
 	n, err := x.client.CountReplay(ctx, req)
+	x.o.Progress("")
 	if err != nil {
 		return err
 	}
+	if n.Count == 0 && !n.More {
+		return x.showCount(f, n)
+	}
 	run.warned = x.warnIfMayRepeat(n.MayRepeat)
-	if !run.yes {
-		if n.Count == 0 && !n.More {
-			return x.showCount(f, n)
-		}
-		if err := x.confirmSending(ctx, counted(f, n), incompleteError(f, n.Skipped, n.Coverage), to); err != nil {
-			return err
-		}
+	if err := x.confirmSending(ctx, counted(f, n), incompleteError(f, n.Skipped, n.Coverage), to); err != nil {
+		return err
 	}
 	return x.startReplay(ctx, req, run.replayRun)
 }

@@ -31,6 +31,7 @@ func RecoverEventsCommand(o *cmdutil.Options) *cobra.Command {
 		Args:    cmdutil.ExactArgs(1, "the ID of a profile"), ValidArgsFunction: objects.CompleteIDs(o, x.r, "profile"),
 	}
 	run.register(x, cmd, objects.TimeRange())
+	atFullSpeed(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		f, err := run.filter(o, cmd, objects.TimeRange())
 		if err != nil {
@@ -47,7 +48,12 @@ func RecoverEventsCommand(o *cmdutil.Options) *cobra.Command {
 
 func (x *runner) recoverEvents(ctx context.Context, f *event.DeadFilter, run confirmedReplayRun) error {
 	req := client.RecoveryRequest{From: f.From, To: f.To, Rate: run.rate}
+	if run.yes && !run.dry {
+		return x.startRecovery(ctx, f.ProfileID, req, run.replayRun)
+	}
+	x.o.Progress("counting")
 	n, err := x.client.CountRecovery(ctx, f.ProfileID, req)
+	x.o.Progress("")
 	if err != nil {
 		return err
 	}
@@ -56,19 +62,21 @@ func (x *runner) recoverEvents(ctx context.Context, f *event.DeadFilter, run con
 	if n.Earlier > 0 {
 		text += fmt.Sprintf("; %d more failed before --from", n.Earlier)
 	}
-	switch {
-	case run.dry, !run.yes && n.Count == 0 && !n.More:
+	if run.dry || n.Count == 0 && !n.More {
 		return cmp.Or(x.report(n, "%s", text), incomplete)
-	case !run.yes:
-		if err := x.confirmSending(ctx, text, incomplete, "profile "+f.ProfileID); err != nil {
-			return err
-		}
 	}
-	job, err := x.client.Recover(ctx, f.ProfileID, req)
+	if err := x.confirmSending(ctx, text, incomplete, "profile "+f.ProfileID); err != nil {
+		return err
+	}
+	return x.startRecovery(ctx, f.ProfileID, req, run.replayRun)
+}
+
+func (x *runner) startRecovery(ctx context.Context, profileID string, req client.RecoveryRequest, run replayRun) error {
+	job, err := x.client.Recover(ctx, profileID, req)
 	if err != nil {
 		return err
 	}
-	return x.followOrDetach(ctx, &job, run.replayRun)
+	return x.followOrDetach(ctx, &job, run)
 }
 
 // recoveryBreakdown returns, in parentheses, how many events of a recovery have failed, are waiting and

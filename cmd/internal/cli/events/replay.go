@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -150,10 +151,28 @@ func cancelReplayCommand(x *runner) *cobra.Command {
 	}
 }
 
+// logProgress is the time between two lines of progress in a file or a pipe.
+const logProgress = 5 * time.Second
+
+// progressOf says how far a replay is, as in "3 of 10 events", or "3 events" if its total is not known.
+func progressOf(job *event.ReplayJob) string {
+	if job.Counting {
+		return fmt.Sprint(job.Replayed, " ", replayed(&job.Filter))
+	}
+	return fmt.Sprint(job.Replayed, " of ", job.Total, " ", replayed(&job.Filter))
+}
+
+func stillCounting(job *event.ReplayJob) string {
+	if job.Counting && job.State == event.ReplayRunning {
+		return "; still counting the rest"
+	}
+	return ""
+}
+
 // follow waits for the end of a replay, and fails if that is not its success.
 func (x *runner) follow(ctx context.Context, id string, warned bool) error {
 	defer x.o.Progress("")
-	for told := ""; ; {
+	for told, logged := "", time.Now(); ; {
 		replay, err := x.client.Replay(ctx, id)
 		warned = warned || x.warnIfMayRepeat(replay.MayRepeat)
 		switch {
@@ -170,7 +189,11 @@ func (x *runner) follow(ctx context.Context, id string, warned bool) error {
 			_ = x.o.Note("the replay is waiting: %s", cmdutil.Escape(replay.WaitReason))
 			told = replay.WaitReason
 		}
-		x.o.Progress("%d of %d %s replayed", replay.Replayed, replay.Total, replayed(&replay.Filter))
+		x.o.Progress("%s replayed%s", progressOf(&replay), stillCounting(&replay))
+		if !x.o.StderrIsTerminal() && time.Since(logged) >= logProgress {
+			_ = x.o.Note("%s replayed%s", progressOf(&replay), stillCounting(&replay))
+			logged = time.Now()
+		}
 		job.Sleep(ctx, cmdutil.PollInterval) // the next round checks ctx
 	}
 }
@@ -180,7 +203,7 @@ func (x *runner) follow(ctx context.Context, id string, warned bool) error {
 func (x *runner) showOutcome(job *event.ReplayJob) error {
 	switch missing := job.Coverage().Besides(job.Skipped); {
 	case job.State == event.ReplayCancelled:
-		return errors.New(strings.TrimSuffix(fmt.Sprintf("the replay was cancelled after %d of %d %s: %s", job.Replayed, job.Total, replayed(&job.Filter), cmdutil.Escape(job.Reason)), ": "))
+		return errors.New(strings.TrimSuffix(fmt.Sprintf("the replay was cancelled after %s: %s", progressOf(job), cmdutil.Escape(job.Reason)), ": "))
 	case job.Incomplete && job.Gaps == nil:
 		return fmt.Errorf("%d deliveries are pending again, but a node was unreachable and its deliveries may be missing: run the command again when it is back", job.Replayed)
 	case job.Filter.Walks() && !job.Filter.Matching() && slices.ContainsFunc(missing.Gaps, func(g event.Gap) bool { return !g.Skips() }): // documented with exit code 1
@@ -233,10 +256,11 @@ func (x *runner) showReplay(job *event.ReplayJob) error {
 	if job.Filter.Recover {
 		are += recoveryBreakdown(job.Recovered)
 	}
+	are += stillCounting(job)
 	if job.WaitReason != "" {
 		are += "; it is waiting: " + cmdutil.Escape(job.WaitReason)
 	}
-	return x.report(job, "replay %s is %s: %d of %d %s are %s", job.ID, job.State, job.Replayed, job.Total, replayed(&job.Filter), are)
+	return x.report(job, "replay %s is %s: %s are %s", job.ID, job.State, progressOf(job), are)
 }
 
 // showCount prints the count of a dry run. It returns ErrIncomplete if the replay would leave events out.
