@@ -261,7 +261,7 @@ func crowdedPaths(n int) map[string]string {
 // What a page may take with 10,000 rows of each kind behind it: questions to
 // the API, bytes of its answers, and pieces of memory. None of them depends on
 // what else the machine does; decoding 10,000 rows once takes twice as many
-// pieces. BenchmarkPages has the time.
+// pieces.
 const (
 	pageRequests = 90
 	pageBytes    = 96 << 10
@@ -294,19 +294,6 @@ func TestNode_crowdedPages(t *testing.T) { //nolint:paralleltest // it counts wh
 		if requests > pageRequests || size > pageBytes || mallocs > pageMallocs {
 			t.Errorf("%s: %d requests, %d bytes, %d mallocs; at most %d, %d, %d", path, requests, size, mallocs, pageRequests, pageBytes, pageMallocs)
 		}
-	}
-}
-
-// BenchmarkPages measures the pages of TestNode_crowdedPages.
-func BenchmarkPages(b *testing.B) {
-	const n = 10_000
-	c := newCrowdedPages(b, n)
-	for path := range crowdedPaths(n) {
-		b.Run(strings.Trim(path, "/"), func(b *testing.B) {
-			for b.Loop() {
-				c.get(b, path)
-			}
-		})
 	}
 }
 
