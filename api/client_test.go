@@ -117,6 +117,9 @@ func clientConfig(t *testing.T, c *client.Client, m tried) {
 	if s := answerOf[client.SigningSecret](t, m, "SigningSecret")(c.SigningSecret(ctx, "prof-free")); !s.InUse || s.SecretKey.IsZero() || s.PreviousSecretKey.IsZero() {
 		t.Errorf("SigningSecret: %+v", s)
 	}
+	if s := answerOf[map[string]client.SigningSecret](t, m, "SigningSecrets")(c.SigningSecrets(ctx, []string{"prof-free", "none"})); len(s) != 1 || s["prof-free"].PreviousSecretKey.IsZero() {
+		t.Errorf("SigningSecrets: %+v", s)
+	}
 	if p := answerOf[client.Page[client.Security]](t, m, "SecuritySettings")(c.SecuritySettings(ctx, client.SecurityFilter{}, stale)); p.Paging.TotalResults != 3 || len(p.Results) != 1 {
 		t.Errorf("SecuritySettings: %+v", p)
 	}

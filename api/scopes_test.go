@@ -21,7 +21,7 @@ var opened = map[string]string{
 	"nodes": "nodes", "partitions": "partitions", "health": "health", "digests": "digests", "backup": "backup", "drain": "drain", "transfer": "leader", "master-keys": "master keys", "signing-secret": "signing secret", "join-tokens": "join tokens", "authority": "authority",
 	"channels": "catalogue", "defaults": "catalogue",
 	"renewal": "certificates", "renewal-test": "certificates",
-	"deleted-accounts": "account", "metrics": "metrics", "event-groups": "event groups",
+	"signing-secrets": "signing secrets", "deleted-accounts": "account", "metrics": "metrics", "event-groups": "event groups",
 }
 
 // The text of a scope names all that the routes open which it is enough for.

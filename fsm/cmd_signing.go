@@ -33,11 +33,19 @@ type (
 		Account   string `json:"account"`
 		ProfileID string `json:"profileId,omitempty"`
 	}
+	// AuditSignings is AuditSigning for several profiles, each with a record of its own. It needs
+	// feature level six.
+	AuditSignings struct {
+		Header
+		Account    string   `json:"account"`
+		ProfileIDs []string `json:"profileIds"`
+	}
 )
 
 func (RotateSigning) tag() tag { return tagRotateSigning }
 func (SupplySigning) tag() tag { return tagSupplySigning }
 func (AuditSigning) tag() tag  { return tagAuditSigning }
+func (AuditSignings) tag() tag { return tagAuditSignings }
 
 func (c RotateSigning) record() (account, action, object string) {
 	return signingRecord(c.Account, c.ProfileID, "rotate")
@@ -46,6 +54,9 @@ func (c RotateSigning) record() (account, action, object string) {
 func (c AuditSigning) record() (account, action, object string) {
 	return signingRecord(c.Account, c.ProfileID, "reveal")
 }
+
+// record leaves none: apply writes one for each profile.
+func (AuditSignings) record() (account, action, object string) { return "", "", "" }
 
 func signingRecord(account, profileID, verb string) (of, action, object string) {
 	if profileID == "" {
@@ -131,6 +142,22 @@ func (c AuditSigning) apply(t *txn) (any, error) {
 		return nil, notFound("profile", c.ProfileID)
 	}
 	return nil, t.account(c.Account)
+}
+
+// apply also records a profile that was deleted meanwhile, because its secret has been read.
+func (c AuditSignings) apply(t *txn) (any, error) {
+	if len(c.ProfileIDs) > model.MaxRevealedSecrets {
+		return nil, model.Invalid("profileIds", "must have at most %d items", model.MaxRevealedSecrets)
+	}
+	if err := t.account(c.Account); err != nil {
+		return nil, err
+	}
+	for _, id := range c.ProfileIDs {
+		t.audit(signingRecord(c.Account, id, "reveal"))
+		t.step++
+	}
+	t.step = 0
+	return nil, nil
 }
 
 // RotateSigning gives a profile, or with an empty id the account, the next signing secret: next, or a
@@ -240,6 +267,11 @@ func (t *txn) leavesHeaders(old, now model.Security) error {
 // id that of the account.
 func (w *Writer) AuditSigning(ctx context.Context, by model.Actor, account, profileID string) error {
 	return w.propose(ctx, AuditSigning{Header: w.head(by), Account: account, ProfileID: profileID}, nil)
+}
+
+// AuditSignings records in one commit that by saw the signing secrets of these profiles.
+func (w *Writer) AuditSignings(ctx context.Context, by model.Actor, account string, profileIDs []string) error {
+	return w.propose(ctx, AuditSignings{w.head(by), account, profileIDs}, nil)
 }
 
 // SigningOwner says what the signing secret of a profile, or with an empty id that

@@ -189,3 +189,20 @@ func TestWriter_suppliedSigningSecret(t *testing.T) {
 		t.Errorf("%s, %v", text, err)
 	}
 }
+
+func TestWriter_auditSignings(t *testing.T) {
+	t.Parallel()
+	w, l, _ := newWriter(t)
+	if err := w.AuditSignings(t.Context(), actor, "default", []string{"p", "q"}); err != nil {
+		t.Fatal(err)
+	}
+	page, err := l.s.ListAudit("default", 0, 2)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, id := range []string{"q", "p"} {
+		if r := page.Items[i]; r.Action != "profile.reveal" || r.Object != id || r.Actor != actor.Name {
+			t.Errorf("record %d is %+v", i, r)
+		}
+	}
+}

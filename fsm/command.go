@@ -94,6 +94,7 @@ const (
 	tagAuditReplay         tag = 100
 	tagRotateSigning       tag = 110
 	tagAuditSigning        tag = 111
+	tagAuditSignings       tag = 112
 	tagTogether            tag = 120
 	tagCreatePortalLink    tag = 130
 	tagUsePortalLink       tag = 131
@@ -159,6 +160,7 @@ var commands = map[tag]struct {
 	tagRotateSigning:       {decodeAs[RotateSigning], model.LevelTwo},
 	tagSupplySigning:       {decodeAs[SupplySigning], model.LevelThree},
 	tagAuditSigning:        {decodeAs[AuditSigning], model.LevelTwo},
+	tagAuditSignings:       {decodeAs[AuditSignings], model.LevelSix},
 	tagTogether:            {decodeAs[Together], model.LevelTwo},
 	tagCreatePortalLink:    {decodeAs[CreatePortalLink], model.LevelTwo},
 	tagUsePortalLink:       {decodeAs[UsePortalLink], model.LevelTwo},

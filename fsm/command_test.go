@@ -74,6 +74,7 @@ func examples() []Command {
 		RotateSigning{h, "a", "p", epoch},
 		SupplySigning{RotateSigning{h, "a", "p", epoch}, model.SuppliedSecret{Sealed: model.Sealed("s")}},
 		AuditSigning{h, "a", "p"},
+		AuditSignings{h, "a", []string{"p", "q"}},
 		SetAuthority{h, model.Authority{ID: "ca", Certificate: []byte("c"), Key: model.Sealed("k")}},
 		CreateJoinToken{h, "j", []byte("h")},
 		UseJoinToken{h, "j", []byte("h"), "n2", []byte("k")},

@@ -204,6 +204,9 @@ func (g *generator) next() Command {
 		if g.chance(2) {
 			return StopKeeping{h, a, g.id("p")}
 		}
+		if g.chance(2) {
+			return AuditSignings{h, a, []string{g.id("p"), g.id("p")}}
+		}
 		return AuditSigning{h, a, g.pick("", g.id("p"))}
 	case 51, 52:
 		return SupplySigning{RotateSigning{h, a, g.pick("", g.id("p"), g.id("p")), time.Time{}}, model.SuppliedSecret{Sealed: model.Sealed(g.id("secret"))}}

@@ -249,6 +249,14 @@ func (r *reference) runRest(c Command) model.Code {
 		return r.ofSigning(c.Account, c.ID)
 	case AuditSigning:
 		return r.ofSigning(c.Account, c.ProfileID)
+	case AuditSignings:
+		if r.level < model.LevelSix {
+			return model.CodeConflict
+		}
+		if code := r.ofSigning(c.Account, ""); code != "" {
+			return code
+		}
+		r.audit[c.Account] = min(r.audit[c.Account]+len(c.ProfileIDs), r.lim.audit)
 	case SetAuthority, CreateJoinToken, UseJoinToken, RevokeJoinToken:
 		return r.ofJoining(c)
 	case CreatePortalLink, UsePortalLink, RevokePortalLink:

@@ -99,6 +99,7 @@ func TestApply_needsLevel(t *testing.T) {
 		{five, "disableAfterDays", SetDefaults{h, model.ProfileDefaults{DisableAfterDays: 5}}},
 		{model.LevelSix, "disableAfterDays", SetDefaults{h, model.ProfileDefaults{NeverDisable: true}}},
 		{model.LevelSix, "", StopKeeping{h, "a", "p"}},
+		{model.LevelSix, "", AuditSignings{h, "a", []string{"p"}}},
 	} {
 		s := seededAt(t, tc.level-1)
 		mustDo(t, s, CreateSecurity{h, refreshing("o")})

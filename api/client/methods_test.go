@@ -207,6 +207,10 @@ func methods() map[string]method {
 			s, err := c.SigningSecret(ctx, "p/q")
 			return []any{s.SecretKey.Reveal(), s.PreviousSecretKey.Reveal(), s.PreviousSecretKeyValidUntil, s.InUse}, err
 		}, "GET /events/1/profiles/p%2Fq/signing-secret", "", `{"secretKey":"whsec_b","previousSecretKey":"whsec_a","previousSecretKeyValidUntil":"2026-11-23T10:00:00Z","inUse":true}`, []any{"whsec_b", "whsec_a", at, true}},
+		"SigningSecrets": {func(ctx context.Context, c *Client) (any, error) {
+			s, err := c.SigningSecrets(ctx, []string{"p", "none"})
+			return []any{len(s), s["p"].SecretKey.Reveal()}, err
+		}, "POST /events/1/signing-secrets", `{"profileIds":["p","none"]}`, `{"secrets":{"p":{"secretKey":"whsec_b","inUse":true}}}`, []any{1, "whsec_b"}},
 		"RotateSigningSecret": {func(ctx context.Context, c *Client) (any, error) { return alone(c.RotateSigningSecret(ctx, "p", at)) }, "POST /events/1/profiles/p/signing-secret/rotate", `{"previousSecretKeyValidUntil":"2026-11-23T10:00:00Z"}`, "", nil},
 		"ReplaceSigningSecret": {func(ctx context.Context, c *Client) (any, error) {
 			return alone(c.ReplaceSigningSecret(ctx, "p", Secret("next"), at))

@@ -50,7 +50,7 @@ func (c *Client) switchAccount(req *http.Request, path string) {
 		req.Header["Belfry-Account"] = c.as
 	case c.account == "":
 	// The search takes no accountId. For signing secrets, the header makes a refusal name the scope they need.
-	case strings.HasPrefix(path, "/search/"), strings.HasPrefix(path, eventRoutes+"profiles/") && strings.HasSuffix(strings.TrimSuffix(path, "/rotate"), "/signing-secret"):
+	case strings.HasPrefix(path, "/search/"), path == signingSecretsPath, strings.HasPrefix(path, eventRoutes+"profiles/") && strings.HasSuffix(strings.TrimSuffix(path, "/rotate"), "/signing-secret"):
 		req.Header.Set("Belfry-Account", c.account)
 	}
 }

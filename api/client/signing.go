@@ -7,6 +7,8 @@ import (
 	"example.com/belfry/fsm/model"
 )
 
+const signingSecretsPath = eventRoutes + "signing-secrets"
+
 // SigningSecret is the secret with which a receiver verifies the signatures of deliveries, such as
 // the webhook-signature header.
 type SigningSecret struct {
@@ -31,6 +33,23 @@ type SigningSecret struct {
 // It calls GET /events/1/profiles/{profileId}/signing-secret and requires the scope signing:reveal.
 func (c *Client) SigningSecret(ctx context.Context, profileID string) (SigningSecret, error) {
 	return c.signingSecret(ctx, path(eventProfilesPath, profileID, "signing-secret"))
+}
+
+// SigningSecrets returns the signing secrets of up to 1,000 profiles, by profile ID. Each secret is
+// recorded in the audit log. It omits a profile that does not exist or whose secret cannot be read;
+// [Client.SigningSecret] returns the reason. It fails with [model.CodeConflict] while the cluster
+// has nodes of release 0.5.
+//
+// It calls POST /events/1/signing-secrets and requires the scope signing:reveal.
+func (c *Client) SigningSecrets(ctx context.Context, profileIDs []string) (map[string]SigningSecret, error) {
+	out, err := post[struct {
+		Secrets map[string]signingAnswer `json:"secrets"`
+	}](ctx, c, signingSecretsPath, map[string]any{"profileIds": profileIDs})
+	secrets := map[string]SigningSecret{}
+	for id, s := range out.Secrets {
+		secrets[id] = s.secret()
+	}
+	return secrets, err
 }
 
 // RotateSigningSecret generates a new signing secret for a profile; read it with
@@ -74,16 +93,21 @@ func (c *Client) RotateAccountSigningSecret(ctx context.Context, account string,
 	return c.ReplaceAccountSigningSecret(ctx, account, model.Secret{}, previousUntil)
 }
 
+type signingAnswer struct {
+	SecretKey         string    `json:"secretKey"`
+	PreviousSecretKey string    `json:"previousSecretKey"`
+	PreviousUntil     time.Time `json:"previousSecretKeyValidUntil"`
+	InUse             bool      `json:"inUse"`
+	model.SigningScheme
+}
+
+func (a signingAnswer) secret() SigningSecret {
+	return SigningSecret{model.NewSecret(a.SecretKey), model.NewSecret(a.PreviousSecretKey), a.PreviousUntil, a.InUse, a.Scheme, a.Header}
+}
+
 func (c *Client) signingSecret(ctx context.Context, at string) (SigningSecret, error) {
-	type answer struct {
-		SecretKey         string    `json:"secretKey"`
-		PreviousSecretKey string    `json:"previousSecretKey"`
-		PreviousUntil     time.Time `json:"previousSecretKeyValidUntil"`
-		InUse             bool      `json:"inUse"`
-		model.SigningScheme
-	}
-	out, err := get[answer](ctx, c, at, nil)
-	return SigningSecret{model.NewSecret(out.SecretKey), model.NewSecret(out.PreviousSecretKey), out.PreviousUntil, out.InUse, out.Scheme, out.Header}, err
+	out, err := get[signingAnswer](ctx, c, at, nil)
+	return out.secret(), err
 }
 
 func (c *Client) rotateSigning(ctx context.Context, at string, next model.Secret, previousUntil time.Time) error {

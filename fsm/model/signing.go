@@ -57,3 +57,6 @@ func (p Profile) SigningOwner() SigningOwner {
 		Signature: p.Effective().Signature, Supplied: p.SigningSecret.Sealed, PreviousSupplied: p.PreviousSigningSecret,
 	}
 }
+
+// MaxRevealedSecrets is the number of profiles whose signing secrets one request can read.
+const MaxRevealedSecrets = 1000

@@ -3,6 +3,7 @@ package apitest
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"example.com/belfry/fsm/model"
@@ -33,6 +34,11 @@ func (f *FakeConfig) SigningSecrets(account, profileID string) (out model.Signin
 // AuditSigning implements rest.SigningSecrets.
 func (f *FakeConfig) AuditSigning(_ context.Context, by model.Actor, account, profileID string) error {
 	return f.change(by, account, "signing.reveal", profileID, func(model.Meta) error { return nil })
+}
+
+// AuditSignings implements rest.SigningSecrets, as one change.
+func (f *FakeConfig) AuditSignings(ctx context.Context, by model.Actor, account string, profileIDs []string) error {
+	return f.AuditSigning(ctx, by, account, strings.Join(profileIDs, ","))
 }
 
 // RotateSigning implements rest.SigningSecrets. It keeps no secret.

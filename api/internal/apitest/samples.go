@@ -199,6 +199,7 @@ func Samples() map[string]Sample {
 		"POST /events/1/profiles/{profileId}/test":                  {URL: "/events/1/profiles/prof-1/test", Body: `{"channel":"SMS","event":"DELIVERY"}`, Status: 200, Other: 404},
 		"GET /events/1/profiles/{profileId}/signing-secret":         {URL: "/events/1/profiles/prof-1/signing-secret", Status: 200, Other: 404},
 		"POST /events/1/profiles/{profileId}/signing-secret/rotate": {URL: "/events/1/profiles/prof-1/signing-secret/rotate", Body: `{}`, Status: 200, Other: 404},
+		"POST /events/1/signing-secrets":                            {Body: `{"profileIds":["prof-1"]}`, Status: 200, Other: 200},
 		"GET /events/1/stats/usage":                                 {URL: UsagePath, Status: 200, Other: 200},
 		"GET /events/1/stats/series":                                {URL: SeriesPath + "?window=1m&profileId=p", Status: 200, Other: 200},
 		"GET /events/1/profiles/{profileId}/poll":                   {URL: "/events/1/profiles/prof-1/poll", Status: 200, Other: 404},

@@ -164,6 +164,9 @@ type SigningSecrets interface {
 	SigningSecrets(account, profileID string) (model.SigningSecrets, error)
 	// AuditSigning returns when the record that by saw them is committed.
 	AuditSigning(ctx context.Context, by model.Actor, account, profileID string) error
+	// AuditSignings is AuditSigning for several profiles, in one commit. CodeConflict: the cluster
+	// has nodes of the previous release.
+	AuditSignings(ctx context.Context, by model.Actor, account string, profileIDs []string) error
 	// RotateSigning replaces the secret with next, or with a derived one if that is zero. The one
 	// before signs too until then; the zero time: not at all. CodeConflict: that is the case already.
 	RotateSigning(ctx context.Context, by model.Actor, account, profileID string, next model.SuppliedSecret, previousUntil time.Time) (model.Signing, error)

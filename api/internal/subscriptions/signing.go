@@ -2,6 +2,7 @@ package subscriptions
 
 import (
 	"errors"
+	"maps"
 	"net/http"
 	"slices"
 	"time"
@@ -14,6 +15,7 @@ import (
 const (
 	profileSigningPath = "/events/1/profiles/{profileId}/signing-secret"
 	accountSigningPath = "/accounts/1/accounts/{accountId}/signing-secret"
+	signingSecretsPath = "/events/1/signing-secrets"
 )
 
 // signingOverlap is for how long a secret signs on after it was replaced, unless the
@@ -31,6 +33,7 @@ func (h *signingHandler) routes() []rest.Route {
 	return []rest.Route{
 		{Method: http.MethodGet, Path: profileSigningPath, Scope: reveal, Linearize: true, Handle: h.showSigning},
 		{Method: http.MethodPost, Path: profileSigningPath + "/rotate", Scope: model.ScopeSubscriptionsManage, Handle: h.rotateSigning},
+		{Method: http.MethodPost, Path: signingSecretsPath, Scope: reveal, ReadOnly: true, Linearize: true, Handle: h.showSignings},
 		{Method: http.MethodGet, Path: accountSigningPath, Scope: reveal, Linearize: true, Handle: h.showSigning},
 		{Method: http.MethodPost, Path: accountSigningPath + "/rotate", Scope: model.ScopeAccountsManage, Handle: h.rotateSigning},
 	}
@@ -69,11 +72,52 @@ func (h *signingHandler) showSigning(r *rest.Request) error {
 	if err := h.secrets.AuditSigning(ctx, r.Caller.Actor, account, profileID); err != nil {
 		return err
 	}
-	out := signingOut{SecretKey: got.Secret.Reveal(), InUse: true, SigningScheme: got.Signature}
-	if !got.Previous.IsZero() && got.PreviousUntil.After(h.now()) {
-		out.PreviousSecretKey, out.PreviousUntil = got.Previous.Reveal(), &got.PreviousUntil
+	return r.JSON(http.StatusOK, h.shown(got))
+}
+
+// showSignings is showSigning for several profiles. It leaves out those that showSigning would refuse, so
+// that one of them does not fail the others.
+func (h *signingHandler) showSignings(r *rest.Request) error {
+	var in struct {
+		ProfileIDs []string `json:"profileIds"`
 	}
-	return r.JSON(http.StatusOK, out)
+	if err := r.Decode(&in); err != nil {
+		return err
+	}
+	if n := len(in.ProfileIDs); n == 0 || n > model.MaxRevealedSecrets {
+		return model.Invalid("profileIds", "must have between 1 and %d items", model.MaxRevealedSecrets)
+	}
+	var v model.Violations
+	for i, id := range in.ProfileIDs {
+		if msg := model.CheckID(id); msg != "" { // an empty one would stand for the account
+			v.Add(rest.ItemPath("profileIds", i), "%s", msg)
+		}
+	}
+	if err := v.Err(); err != nil {
+		return err
+	}
+	secrets := map[string]signingOut{}
+	for _, id := range in.ProfileIDs {
+		if got, err := h.secrets.SigningSecrets(r.Caller.Account, id); err == nil {
+			secrets[id] = h.shown(got)
+		}
+	}
+	if len(secrets) > 0 {
+		ctx, cancel := r.WriteContext()
+		defer cancel()
+		if err := h.secrets.AuditSignings(ctx, r.Caller.Actor, r.Caller.Account, slices.Sorted(maps.Keys(secrets))); err != nil {
+			return err
+		}
+	}
+	return r.JSON(http.StatusOK, map[string]any{"secrets": secrets})
+}
+
+func (h *signingHandler) shown(s model.SigningSecrets) signingOut {
+	out := signingOut{SecretKey: s.Secret.Reveal(), InUse: true, SigningScheme: s.Signature}
+	if !s.Previous.IsZero() && s.PreviousUntil.After(h.now()) {
+		out.PreviousSecretKey, out.PreviousUntil = s.Previous.Reveal(), &s.PreviousUntil
+	}
+	return out
 }
 
 // rotateSigning does not answer with the new secret: that is for those who may see it.

@@ -66,3 +66,34 @@ func TestSigning_needsItsRecord(t *testing.T) {
 		t.Error("the look left no record")
 	}
 }
+
+// INV api-reveal-audited: the secrets of several profiles take one commit, which names them all.
+func TestSigning_several(t *testing.T) {
+	t.Parallel()
+	const url = "/events/1/signing-secrets"
+	h := apitest.ContractHarness(t)
+	h.Must(t, "POST", signingURL+"/rotate", apitest.KeyManage, "", 200)
+	alone := func(id string) string {
+		return `"` + id + `":` + h.Must(t, "GET", strings.Replace(signingURL, "prof-free", id, 1), apitest.KeyReveal, "", 200)
+	}
+	want := `{"secrets":{` + alone("prof-1") + "," + alone("prof-free") + "}}"
+	ids := func(n int) string {
+		return `{"profileIds":["prof-free","none"` + strings.Repeat(`,"prof-1"`, n-2) + "]}"
+	}
+	before := h.Config.Changes()
+	if got := h.Must(t, "POST", url, apitest.KeyReveal, ids(model.MaxRevealedSecrets), 200); got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+	if got := h.Must(t, "POST", url, apitest.KeyReveal, `{"profileIds":["none"]}`, 200); got != `{"secrets":{}}` {
+		t.Errorf("an unknown profile: %s", got)
+	}
+	for _, body := range []string{ids(model.MaxRevealedSecrets + 1), `{}`, `{"profileIds":["prof-1",""]}`} {
+		apitest.Scenario{Method: "POST", URL: url, Key: apitest.KeyReveal, Body: body, Status: 400, Has: []string{"/profileIds"}, HasNot: []string{apitest.Canary}}.On(t, h)
+	}
+	apitest.Scenario{Method: "POST", URL: url, Key: apitest.KeyManage, Body: ids(3), Status: 403, HasNot: []string{apitest.Canary}}.On(t, h)
+	if got := h.Config.Changes() - before; got != 1 {
+		t.Errorf("%d commits, want 1", got)
+	}
+	h.Config.Fail = model.Errorf(model.CodeUnavailable, "there is no leader")
+	apitest.Scenario{Method: "POST", URL: url, Key: apitest.KeyReveal, Body: ids(3), Status: 503, HasNot: []string{apitest.Canary}}.On(t, h)
+}
