@@ -2,11 +2,13 @@ package configfile
 
 import (
 	"encoding/json"
+	"fmt"
 	"maps"
 	"reflect"
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/internal/strictjson"
@@ -20,6 +22,12 @@ const maxBody = 3 << 20
 // Part is a body of PUT /accounts/1/configuration.
 type Part struct {
 	Body map[string]any
+	// Kind is set if Body has only a batch of objects of that kind. Check is then the body for a dry run,
+	// which also has what the objects need of earlier parts.
+	Kind  string
+	Check map[string]any
+	// first is the index in the Set of the batch's first object.
+	first int
 	// places has the indexes in the Set of the body's channels; nil: they are the same.
 	places []channelPlace
 }
@@ -33,6 +41,12 @@ var channelPointer = regexp.MustCompile(`^/` + Channels + `/(\d+)(?:/events/(\d+
 
 // Pointer turns a JSON pointer into the part into one that Explain knows.
 func (p Part) Pointer(pointer string) string {
+	if rest, ok := strings.CutPrefix(pointer, "/"+p.Kind+"/"); ok {
+		place, _, _ := strings.Cut(rest, "/")
+		if i, err := strconv.Atoi(place); err == nil {
+			return "/" + p.Kind + "/" + strconv.Itoa(p.first+i) + rest[len(place):]
+		}
+	}
 	m := channelPointer.FindStringSubmatch(pointer)
 	if m == nil {
 		return pointer
@@ -88,6 +102,44 @@ func (s *Set) Parts(prune bool, stored func(channel string) (client.Channel, err
 		parts = append(parts, d.details()...)
 	}
 	return parts, nil
+}
+
+// Split is Parts for files whose objects do not fit into one request. The first parts have everything else.
+// The objects follow in batches, after those that they refer to and otherwise in the order of the files.
+func (s *Set) Split(stored func(channel string) (client.Channel, error)) ([]Part, error) {
+	rest := Set{objects: s.objects, named: map[string]bool{Channels: s.named[Channels]}}
+	parts, err := rest.Parts(false, stored)
+	if err != nil {
+		return nil, err
+	}
+	planned := Planned{}
+	for _, kind := range Kinds() {
+		objects, err := s.distinct(kind)
+		if err != nil {
+			return nil, err
+		}
+		for first := 0; first < len(objects); {
+			check, n := planned.Batch(kind, objects[first:])
+			maps.Copy(check, parts[0].Body)
+			parts = append(parts, Part{Body: map[string]any{kind: check[kind]}, Kind: kind, Check: check, first: first})
+			first += n
+		}
+		planned.Add(kind, objects...)
+	}
+	return parts, nil
+}
+
+// distinct returns the objects of a kind. It rejects duplicates, which a node sees only within one request.
+func (s *Set) distinct(kind string) (objects []map[string]any, _ error) {
+	places := map[string]int{}
+	for i, o := range s.objects[kind] {
+		key := fmt.Sprint(o.wire["channel"], " ", o.wire[idMember[kind]])
+		if first, twice := places[key]; twice && o.wire[idMember[kind]] != nil {
+			return nil, model.Invalid(fmt.Sprintf("/%s/%d/%s", kind, i, idMember[kind]), "is a duplicate of %s[%d]", kind, first)
+		}
+		objects, places[key] = append(objects, o.wire), i
+	}
+	return objects, nil
 }
 
 func jsonSize(v any) int {
@@ -195,7 +247,7 @@ func (d channelDiff) details() (parts []Part) {
 			}
 		}
 		c, places := channelDiff{channel: map[string]any{"name": d.channel["name"], "merge": true}, changed: rest[:n]}.whole()
-		parts, rest = append(parts, Part{map[string]any{Channels: []any{c}}, []channelPlace{{d.index, places}}}), rest[n:]
+		parts, rest = append(parts, Part{Body: map[string]any{Channels: []any{c}}, places: []channelPlace{{d.index, places}}}), rest[n:]
 	}
 	return parts
 }

@@ -66,8 +66,9 @@ func ApplyCommand(o *cmdutil.Options) *cobra.Command {
 		Use:   "apply",
 		Short: "Apply configuration files",
 		Long: "Create and update authentication settings, certificates, profiles and subscriptions to match the\n" +
-			"files. Either all changes are applied or none. Objects that are not in the files are kept, unless\n" +
-			"you pass --prune. Use \"belfry export\" to create a first file.\n\n" +
+			"files. Either all changes are applied or none, unless they are too large for one request. Objects\n" +
+			"that are not in the files are kept, unless you pass --prune. Use \"belfry export\" to create a first\n" +
+			"file.\n\n" +
 			"Files can also have the platform's channels and defaults. Changing them requires the admin:accounts\n" +
 			"scope, and --prune never deletes a channel.",
 		Example: "  belfry apply --file shop.yaml\n" +
@@ -150,6 +151,9 @@ func applySet(ctx context.Context, o *cmdutil.Options, r *cmdutil.Remote, c *cli
 			return cmdutil.ErrNotConfirmed
 		}
 	}
+	if p.splitsObjects() {
+		fmt.Fprintln(o.Stderr, "belfry: note: the files are too large for one change and are applied in parts: if a part fails, the earlier ones stay, and running the command again continues")
+	}
 	if changes, err = p.apply(ctx); err != nil {
 		return err
 	}
@@ -227,7 +231,7 @@ func placed(set *configfile.Set, err error) error {
 	e, ok := errors.AsType[*model.Error](err)
 	switch {
 	case ok && e.Code == model.CodeTooLarge:
-		return fmt.Errorf("%w; apply the files in several parts, without --prune", err)
+		return fmt.Errorf("%w; without --prune, large files are applied in parts", err)
 	case !ok || len(e.Violations()) == 0:
 		return withoutReferences(set, err)
 	}

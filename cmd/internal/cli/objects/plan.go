@@ -18,53 +18,84 @@ import (
 // maxPlannedNames is how many event types or channels a line of a plan names.
 const maxPlannedNames = 8
 
-// plan is what applying files would change. It takes one request, unless their channels are
+// plan is what applying files would change. It takes one request, unless their channels or objects are
 // larger than that.
 type plan struct {
 	c       *client.Client
 	parts   []configfile.Part
 	tag     string // of the first part's changes
 	changes []client.ConfigurationChange
-	later   []client.ConfigurationChange // what the other parts change
+	later   []client.ConfigurationChange // what the other parts change of channels
 }
 
-// newPlan has the node check every part, so that a mistake in any of them stores nothing.
-func newPlan(ctx context.Context, c *client.Client, set *configfile.Set, prune bool) (p *plan, err error) {
-	p = &plan{c: c}
-	p.parts, err = set.Parts(prune, func(name string) (client.Channel, error) {
-		stored, err := c.Catalogue().Channel(ctx, name, client.Read{})
+// newPlan splits the objects only if the node cannot apply them together. With prune it does not, because a
+// part would delete the objects of the others.
+func newPlan(ctx context.Context, c *client.Client, set *configfile.Set, prune bool) (*plan, error) {
+	stored := func(name string) (client.Channel, error) {
+		channel, err := c.Catalogue().Channel(ctx, name, client.Read{})
 		if model.CodeOf(err) == model.CodeNotFound {
 			err = nil
 		}
-		return stored, err
-	})
+		return channel, err
+	}
+	parts, err := set.Parts(prune, stored)
 	if err != nil {
 		return nil, err
 	}
-	p.changes, err = c.CompareConfiguration(client.KeepETag(ctx, &p.tag), p.parts[0].Body)
-	if err != nil {
-		return nil, inFiles(p.parts[0], err)
+	p, err := planParts(ctx, c, parts)
+	if prune || model.CodeOf(err) != model.CodeTooLarge {
+		return p, err
 	}
-	for _, part := range p.parts[1:] {
-		changes, err := c.CompareConfiguration(ctx, part.Body)
-		if err != nil {
-			return nil, inFiles(part, err)
+	if parts, err = set.Split(stored); err != nil {
+		return nil, err
+	}
+	return planParts(ctx, c, parts)
+}
+
+// planParts has the node check every part, so that a mistake in any of them stores nothing.
+func planParts(ctx context.Context, c *client.Client, parts []configfile.Part) (p *plan, err error) {
+	p = &plan{c: c, parts: parts}
+	p.changes, err = c.CompareConfiguration(client.KeepETag(ctx, &p.tag), parts[0].Body)
+	if err != nil {
+		return nil, inFiles(parts[0], err)
+	}
+	for _, part := range parts[1:] {
+		body := part.Body
+		if part.Kind != "" {
+			body = part.Check
 		}
-		p.later = append(p.later, changes...)
+		changes, err := c.CompareConfiguration(ctx, body)
+		switch {
+		case err != nil:
+			return nil, inFiles(part, err)
+		case part.Kind == "":
+			p.later = append(p.later, changes...)
+		default:
+			p.changes = append(p.changes, slices.DeleteFunc(changes, func(c client.ConfigurationChange) bool { return c.Kind != part.Kind })...)
+		}
 	}
 	p.changes = p.withLater(p.changes)
 	return p, nil
 }
 
-// apply makes exactly the planned changes.
+// splitsObjects reports whether the objects are applied in several requests.
+func (p *plan) splitsObjects() bool { return p.parts[len(p.parts)-1].Kind != "" }
+
+// apply makes the planned changes, and of the first part exactly those.
 func (p *plan) apply(ctx context.Context) ([]client.ConfigurationChange, error) {
 	changes, err := p.c.ApplyConfiguration(client.IfMatch(ctx, p.tag), p.parts[0].Body)
 	if err != nil {
 		return nil, inFiles(p.parts[0], err)
 	}
 	for _, part := range p.parts[1:] {
-		if _, err := p.c.ApplyConfiguration(ctx, part.Body); err != nil {
+		more, err := p.c.ApplyConfiguration(ctx, part.Body)
+		switch {
+		case err != nil && p.splitsObjects():
+			return nil, inFiles(part, err)
+		case err != nil:
 			return nil, fmt.Errorf("the files were applied except for the descriptions, examples and schemas of some event types; run the command again: %s", cmdutil.WithFields(err).Error())
+		case part.Kind != "":
+			changes = append(changes, more...)
 		}
 	}
 	return p.withLater(changes), nil

@@ -143,3 +143,24 @@ subscriptions: [{channel: MINE, subscriptionId: former, events: [], profile: {pr
 	to.run("delete subscription former --yes", 0)
 	to.importFrom(from, "--exact", 0)
 }
+
+// Files that are larger than a request are checked whole, and applied in parts.
+//
+//test:long
+func TestMoving_largeFile(t *testing.T) {
+	t.Parallel()
+	to := newShell(t)
+	var file strings.Builder
+	file.WriteString("channels: [{name: MINE, events: [x]}]\nprofiles:\n")
+	for i := range 1100 {
+		fmt.Fprintf(&file, "  - {profileId: p%d, delivery: PULL, headers: {A: &long%[1]d %s, B: *long%[1]d, C: *long%[1]d, D: *long%[1]d}}\n", i, strings.Repeat("x", 1000))
+	}
+	file.WriteString("subscriptions:\n  - {channel: MINE, subscriptionId: s, events: [x], profile: {profileId: p1099}}\n")
+	to.write("f.yaml", file.String()+"  - {channel: MINE, subscriptionId: t, events: [x], profile: {profileId: none}}")
+	to.run("apply --file ~/f.yaml", 1, "f.yaml:1105: subscription")
+	to.run("export", 0, "!p0", "!MINE")
+	to.write("f.yaml", file.String())
+	to.run("apply --file ~/f.yaml", 0, "applied in parts", "1102 to create")
+	to.run("diff --file ~/f.yaml", 0, "no differences")
+	to.run("apply --prune --yes --file ~/f.yaml", 1, "without --prune")
+}
