@@ -177,7 +177,7 @@ func (c *catalogues) declare(ctx context.Context, change model.ChannelChange) (r
 	}
 	for _, events := range batchEventTypes(change.Events) {
 		u := client.ChannelUpdate{Description: change.Description, Hidden: change.Hidden, Archived: change.Archived, BuiltIn: change.BuiltIn, Events: events}
-		if err := c.to.write(ctx, http.MethodPatch, "/catalogue/1/channels/"+change.Name, u); isRejection(err) {
+		if err := c.to.write(ctx, http.MethodPatch, "/catalogue/1/channels/"+change.Name, u, nil); isRejection(err) {
 			return errorText(err), nil
 		} else if err != nil {
 			return "", err

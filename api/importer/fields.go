@@ -63,6 +63,8 @@ const (
 	fieldGroup       = "subscriptionGroupId"
 	fieldKeywords    = "keywords"
 	fieldAllAccounts = "allAccounts"
+	// fieldAllowArchived exists only in a configuration.
+	fieldAllowArchived = "allowArchived"
 )
 
 var security = &kind{

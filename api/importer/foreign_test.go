@@ -105,7 +105,7 @@ func TestImport_wayBack(t *testing.T) {
 	}
 }
 
-// A dry run has belfry check each object with those that it needs, and counts quotas.
+// A dry run has belfry check the objects with those that they need, and counts quotas.
 func TestImport_dryRun(t *testing.T) {
 	t.Parallel()
 	from, to := newContractServer(t, fromTestKey), belfryServer(t, toTestKey)
@@ -124,6 +124,8 @@ func TestImport_dryRun(t *testing.T) {
 			if last = string(b); strings.Contains(last, "bad") {
 				w.WriteHeader(http.StatusBadRequest)
 				_, _ = io.WriteString(w, `{"errors":[{"pointer":"/profiles/0/webhook","detail":"is required"}]}`)
+			} else {
+				_, _ = io.WriteString(w, `{"changes":[]}`)
 			}
 		default:
 			return false

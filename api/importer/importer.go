@@ -9,8 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -18,6 +16,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/api/configfile"
 	"example.com/belfry/fsm/model"
 )
 
@@ -27,8 +26,10 @@ type Options struct {
 	From, To       *client.Client
 	FromURL, ToURL string
 	// Rate is the maximum number of requests per second to a server other than belfry.
-	Rate    int
-	Secrets Secrets
+	Rate int
+	// SlowSource applies Rate to the source of an import into belfry even if that source is belfry too.
+	SlowSource bool
+	Secrets    Secrets
 	// Overwrite updates objects that differ, and DryRun only reports.
 	Overwrite, DryRun bool
 	// AcceptUnknown imports subscriptions without the fields and events that belfry does not know.
@@ -45,7 +46,7 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	m := &importer{
 		from:    &server{c: o.From, limiter: rate.NewLimiter(rate.Limit(o.Rate), 1), sleep: o.Sleep, maxObjects: maxObjects},
 		to:      &server{c: o.To, limiter: rate.NewLimiter(rate.Inf, 1), sleep: o.Sleep, maxObjects: maxObjects},
-		secrets: o.Secrets, overwrite: o.Overwrite, dryRun: o.DryRun, acceptUnknown: o.AcceptUnknown,
+		secrets: o.Secrets, overwrite: o.Overwrite, dryRun: o.DryRun, acceptUnknown: o.AcceptUnknown, slowSource: o.SlowSource,
 		report: newReport(o.FromURL, o.ToURL, o.DryRun),
 	}
 	m.to.warn, m.report.exact = m.report.warnOnce, o.Exact
@@ -63,10 +64,11 @@ type importer struct {
 	secrets           Secrets
 	overwrite, dryRun bool
 	acceptUnknown     bool
+	slowSource        bool
 	report            *Report
 	// fromBelfry: the source returns a mask for every secret that it has.
 	fromBelfry bool
-	validator  validator
+	writer     writer
 	catalogues catalogues
 	router     router
 	signer     signer
@@ -83,6 +85,9 @@ type importer struct {
 // run copies objects before those that refer to them.
 func (m *importer) run(ctx context.Context) error {
 	m.lists, m.hmac, m.used = map[*kind]*list{}, map[string]bool{}, map[*kind]map[string]bool{certificates: {}, security: {}}
+	if err := m.detectServers(ctx); err != nil {
+		return err
+	}
 	lists := map[*kind][]map[string]any{}
 	for _, k := range []*kind{certificates, security, profiles} {
 		list, err := m.from.all(ctx, k.path, k.id)
@@ -90,14 +95,11 @@ func (m *importer) run(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := m.detectServers(ctx); err != nil {
-		return err
-	}
 	m.catalogues = catalogues{from: m.from, to: m.to, report: m.report, planned: map[string]any{}}
 	if err := m.catalogues.copy(ctx, m.fromBelfry); err != nil {
 		return err
 	}
-	m.validator.channels = m.catalogues.planned
+	m.writer.channels = m.catalogues.planned
 	m.signer = signer{from: m.from, to: m.to, warnings: map[string][]string{}}
 	for _, s := range lists[security] {
 		m.hmac[security.idOf(s)] = s["type"] == string(model.CredentialsHMAC)
@@ -108,9 +110,9 @@ func (m *importer) run(ctx context.Context) error {
 			id, _ := fields[profiles.id].(string)
 			m.temporary[id] = true
 		}
-		for k, name := range references[profiles] {
-			id, _ := fields[name].(string)
-			m.used[k][id] = true
+		for k, used := range m.used {
+			id, _ := fields[configfile.ReferenceField(profiles.list, k.list)].(string)
+			used[id] = true
 		}
 	}
 	for _, k := range []*kind{certificates, security, profiles} {
@@ -133,34 +135,33 @@ func (m *importer) run(ctx context.Context) error {
 
 // detectServers finds out which of the servers are belfry.
 func (m *importer) detectServers(ctx context.Context) error {
-	// A refusal comes up again when the subscriptions are read.
-	if err := m.from.identify(ctx); err != nil && model.CodeOf(err) != model.CodeForbidden {
-		return fmt.Errorf("cannot tell whether the source server is belfry: %w", err)
+	err := m.from.identify(ctx)
+	if e, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
+		return fmt.Errorf("cannot read from the source server: %s; pass its CA certificate with --from-ca FILE", e.Error())
+	}
+	if err != nil && model.CodeOf(err) != model.CodeForbidden { // a refusal comes up again when the lists are read
+		return fmt.Errorf("cannot read from the source server: %w", err)
 	}
 	if err := m.to.identify(ctx); err != nil {
 		return err
 	}
 	m.fromBelfry = m.from.isBelfry()
-	m.report.Foreign, m.temporary, m.validator.to = !m.to.isBelfry(), map[string]bool{}, m.to
+	m.report.Foreign, m.temporary = !m.to.isBelfry(), map[string]bool{}
+	m.writer = writer{to: m.to, router: &m.router, dryRun: m.dryRun, planned: configfile.Planned{}}
+	if m.report.Foreign {
+		m.to.limiter = m.from.limiter
+	}
+	if m.fromBelfry && (m.report.Foreign || !m.slowSource) { // belfry says when requests come too fast
+		m.from.limiter = rate.NewLimiter(rate.Inf, 1)
+	}
 	switch {
 	case m.report.Foreign:
-		m.to.limiter = m.from.limiter
-		if m.fromBelfry { // --rate is for servers that are not belfry
-			m.from.limiter = rate.NewLimiter(rate.Inf, 1)
-		}
-		m.validator.unavailable = "only belfry can validate changes without applying them"
+		m.writer.unchecked = "only belfry can validate changes without applying them"
+		return nil
 	case m.to.me.Routing == "": // it would drop groups and keywords, and send every event to all that match
 		return errors.New("the target runs release 0.3 or older: upgrade it first")
-	case m.dryRun:
-		return m.validator.begin(ctx)
 	}
-	return nil
-}
-
-// references are the fields by which objects name others.
-var references = map[*kind]map[*kind]string{
-	profiles:      {certificates: "clientCertificateId", security: "security.authId"},
-	subscriptions: {profiles: "profile.profileId"},
+	return m.writer.readQuotas(ctx)
 }
 
 func (m *importer) refuseAll(k *kind, channel string, source []map[string]any, reason string) {
@@ -180,16 +181,14 @@ func (m *importer) readable(list []map[string]any, err error, what string) ([]ma
 		m.report.Unread = append(m.report.Unread, UnreadList{what, errorText(err)})
 		return nil, nil
 	}
-	if e, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
-		return nil, fmt.Errorf("cannot read %s from the source server: %s; pass its CA certificate with --from-ca FILE", what, e.Error())
-	}
 	return nil, fmt.Errorf("cannot read %s from the source server: %w", what, err)
 }
 
-// importObject creates one object, or compares it with the existing one.
+// decide compares one object with the existing one, and returns what to do with it. It returns nil for an
+// object that is left out.
 //
 // INV cli-import-whole: nothing is created without a secret or a reference that it needs.
-func (m *importer) importObject(ctx context.Context, l *list, it Object, source map[string]any) (err error) {
+func (m *importer) decide(l *list, it Object, source map[string]any) *change {
 	k, target := l.kind, l.current[it.ID]
 	wanted, unknown := k.flatten(source)
 	if wanted["disabledReason"] != nil {
@@ -225,9 +224,7 @@ func (m *importer) importObject(ctx context.Context, l *list, it Object, source 
 	case subscriptions:
 		unsupported = m.unsupportedReason(unknown)
 	case profiles:
-		if otherSecret, err = m.copySigning(ctx, it.ID, wanted, current); err != nil {
-			return fmt.Errorf("cannot read its signing secret: %w", err)
-		}
+		otherSecret = m.copySigning(it.ID, wanted, current)
 	}
 	it.Fields = m.reveal(k, it.ID, wanted, current)
 	secret := m.secrets[k][it.ID] != nil || slices.ContainsFunc(slices.Collect(maps.Keys(wanted)), func(name string) bool {
@@ -245,7 +242,7 @@ func (m *importer) importObject(ctx context.Context, l *list, it Object, source 
 		if it.State, it.Reason = m.blocked(k, wanted); it.State != "" {
 			break
 		}
-		return m.write(ctx, l, it, StateCreated, wanted, nil)
+		return m.pendingChange(l, it, StateCreated, wanted, nil)
 	case len(it.Fields) > 0:
 		it.State, it.Reason = StateDifferent, "the source server does not return this secret"
 	default:
@@ -262,15 +259,14 @@ func (m *importer) importObject(ctx context.Context, l *list, it Object, source 
 		case m.overwrite && len(it.Fields) > 0 && len(masks) > 0:
 			it.State, it.Reason = StateDifferent, "the target might store the mask as the secret: add "+strings.Join(masks, ", ")+" to the --secrets file"
 		case m.overwrite && (len(it.Fields) > 0 || secret) && k != certificates && len(masks) == 0:
-			return m.write(ctx, l, it, StateOverwritten, wanted, current)
+			return m.pendingChange(l, it, StateOverwritten, wanted, current)
 		case len(it.Fields) > 0:
 			it.State = StateDifferent
 		default:
 			it.State = StateUnchanged
 		}
 	}
-	m.report.add(k, it)
-	return nil
+	return &change{Object: it}
 }
 
 // deliveryExtensions are the fields that only belfry has and that change which events a receiver gets, or
@@ -324,47 +320,22 @@ func unknownEvents(all *model.Catalogue, channel string, fields map[string]any) 
 // blocked reports a reference to an object that the target does not have.
 func (m *importer) blocked(k *kind, fields map[string]any) (state, reason string) {
 	for _, other := range []*kind{certificates, security, profiles} {
-		if id, _ := fields[references[k][other]].(string); id != "" && !m.lists[other].has(id) {
+		if id, _ := fields[configfile.ReferenceField(k.list, other.list)].(string); id != "" && !m.lists[other].has(id) {
 			return StateBlocked, fmt.Sprintf("%s %s does not exist on the target", other.name, id)
 		}
 	}
 	return "", ""
 }
 
-// write creates or overwrites an object. A rejection goes into the report; other errors end the import.
-func (m *importer) write(ctx context.Context, l *list, it Object, done string, wanted, current map[string]any) (err error) {
-	k, path := l.kind, l.path+l.channel
-	if it.State, it.Reason = m.router.checkWritable(l, it.ID); it.State != "" {
-		m.report.add(k, it)
-		return nil
+// pendingChange returns the change that creates or overwrites an object, which then has the state done.
+func (m *importer) pendingChange(l *list, it Object, done string, wanted, current map[string]any) *change {
+	it.State, l.written[it.ID] = done, wanted
+	c := &change{Object: it, wanted: wanted, current: current, whole: l.whole(wanted, current), pending: true}
+	if l.kind == subscriptions {
+		if m.catalogues.needsAllowArchived(parseSubscription(l.channel, c.whole)) {
+			c.whole[fieldAllowArchived] = true
+		}
+		c.whole["channel"] = l.channel
 	}
-	it.State = done
-	whole := k.whole(wanted, current)
-	archived := k == subscriptions && m.catalogues.needsAllowArchived(parseSubscription(l.channel, whole))
-	if archived {
-		whole["channel"], whole["allowArchived"] = l.channel, true
-	}
-	switch {
-	case m.dryRun:
-		it.Reason, err = m.validator.check(ctx, k, it, whole)
-		m.report.Unchecked = m.validator.unavailable
-	case archived:
-		err = m.to.write(ctx, http.MethodPut, configurationPath, map[string]any{k.list: []any{whole}})
-	case done == StateCreated:
-		err = m.to.write(ctx, http.MethodPost, path, k.body(wanted))
-	default:
-		err = m.to.write(ctx, http.MethodPut, path+"/"+url.PathEscape(it.ID), k.change(wanted, current))
-	}
-	if isRejection(err) {
-		it.Reason = errorText(err)
-	} else if err != nil {
-		return err
-	}
-	if it.Reason != "" {
-		it.State = StateRefused
-	} else {
-		l.written[it.ID] = wanted
-	}
-	m.report.add(k, it)
-	return nil
+	return c
 }

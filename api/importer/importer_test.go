@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"example.com/belfry/api/client"
+	"example.com/belfry/api/configfile"
 	"example.com/belfry/fsm/model"
 )
 
@@ -36,8 +37,10 @@ type contractServer struct {
 	before func(w http.ResponseWriter, r *http.Request) bool
 	// session is the answer of belfry about the key. Other servers have none.
 	session string
-	// changes are the requests that were no GET.
+	// changes are the requests that were no GET. A configuration counts as those that it stands for.
 	changes []string
+	// pages are the numbers of objects in the configurations that were applied.
+	pages []int
 }
 
 func newContractServer(tb testing.TB, key string) *contractServer {
@@ -92,6 +95,8 @@ func (s *contractServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.WriteString(w, s.session)
 	case s.session != "" && r.URL.Path == "/accounts/1/accounts/acme/quotas":
 		_, _ = io.WriteString(w, "{}")
+	case s.session != "" && r.URL.Path == configurationPath:
+		s.configure(w, r)
 	case !ok:
 		refuse(w, http.StatusBadRequest, "BAD_REQUEST", "Bad request")
 	case r.Method == http.MethodGet:
@@ -106,6 +111,42 @@ func (s *contractServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.change(path, id, o)
 		_, _ = io.WriteString(w, "{}")
 	}
+}
+
+// configure applies a configuration as belfry does, all or nothing. It rejects the objects that have
+// "invalid" in their ID or name.
+func (s *contractServer) configure(w http.ResponseWriter, r *http.Request) {
+	var body map[string][]map[string]any
+	_ = json.NewDecoder(r.Body).Decode(&body)
+	var faults, changes []map[string]string
+	var steps []func()
+	for _, k := range []*kind{certificates, security, profiles, subscriptions} {
+		for i, o := range body[k.list] {
+			channel, _ := o["channel"].(string)
+			delete(o, "channel")
+			id, path, method, action := k.idOf(o), k.path+channel, http.MethodPost, "create"
+			if slices.ContainsFunc(s.lists[path], func(old map[string]any) bool { return old[k.id] == id }) {
+				method, action = http.MethodPut, "update"
+			}
+			if strings.Contains(fmt.Sprint(id, o["name"]), "invalid") && len(faults) < model.MaxViolations {
+				faults = append(faults, map[string]string{"pointer": fmt.Sprintf("/%s/%d/name", k.list, i), "detail": "is wrong in " + id})
+			}
+			changes = append(changes, map[string]string{"action": action, "id": id})
+			steps = append(steps, func() {
+				s.changes = append(s.changes, method+" "+path)
+				s.change(path, id, o)
+			})
+		}
+	}
+	if len(faults) > 0 {
+		w.WriteHeader(http.StatusBadRequest)
+	} else if !r.URL.Query().Has("dryRun") {
+		s.pages = append(s.pages, len(steps))
+		for _, step := range steps {
+			step()
+		}
+	}
+	_ = json.NewEncoder(w).Encode(map[string]any{"errors": faults, "changes": changes})
 }
 
 func (s *contractServer) change(path, id string, o map[string]any) {
@@ -309,24 +350,24 @@ func TestImport_continues(t *testing.T) {
 	from, to := newContractServer(t, fromTestKey), belfryServer(t, toTestKey)
 	from.channels("SMS")
 	from.add(t, profiles.path, `{"profileId":"p","webhook":{"notifyUrl":"https://x.example"}}`)
-	for i := range 250 {
+	for i := range configfile.MaxBatch + 250 {
 		from.add(t, subscriptions.path+"SMS", fmt.Sprintf(`{"subscriptionId":"s%d","events":[],"profile":{"profileId":"p"}}`, i))
 	}
 	to.before = func(w http.ResponseWriter, r *http.Request) bool {
-		if r.Method == http.MethodPost && len(to.changes) == 130 {
+		if r.Method == http.MethodPut && len(to.pages) == 1 {
 			w.WriteHeader(http.StatusBadGateway)
 			return true
 		}
 		return false
 	}
-	if r := move(t, from, to, "ended early"); r.Counts[3].Created != 129 {
+	if r := move(t, from, to, "ended early"); r.Counts[3].Created != configfile.MaxBatch {
 		t.Errorf("%+v", r.Counts)
 	}
 	to.before = func(http.ResponseWriter, *http.Request) bool { return false }
-	if r := move(t, from, to, ""); r.Counts[3].Created != 121 || r.Counts[3].Unchanged != 129 || len(to.changes) != 251 {
+	if r := move(t, from, to, ""); r.Counts[3].Created != 250 || r.Counts[3].Unchanged != configfile.MaxBatch || len(to.changes) != configfile.MaxBatch+251 {
 		t.Errorf("%d changes, %+v", len(to.changes), r.Counts)
 	}
-	if first := to.lists[subscriptions.path+"SMS"][0]["subscriptionId"]; first != "s249" {
+	if first := to.lists[subscriptions.path+"SMS"][0]["subscriptionId"]; first != "s1249" {
 		t.Errorf("the newest is %v", first)
 	}
 }

@@ -2,10 +2,10 @@ package importer
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 
+	"example.com/belfry/api/configfile"
 	"example.com/belfry/fsm/model"
 )
 
@@ -16,7 +16,7 @@ type list struct {
 	channel string
 	// source and target have the newest first. source is nil if it was not read.
 	source, target []map[string]any
-	// current has the objects of target, and written the fields that this run has sent, by id.
+	// current has the objects of target, and written the fields that this run has sent or is about to, by id.
 	current, written map[string]map[string]any
 }
 
@@ -53,17 +53,41 @@ func (l *list) has(id string) bool { return l.current[id] != nil || l.written[id
 // copyList imports the source's objects for which chosen returns true, oldest first. chosen is told whether
 // the object exists on the target.
 func (m *importer) copyList(ctx context.Context, l *list, chosen func(exists bool) bool) error {
-	for _, it := range slices.Backward(l.source) {
-		id := l.idOf(it)
-		if !chosen(l.current[id] != nil) {
-			continue
-		}
-		unused := m.used[l.kind] != nil && !m.used[l.kind][id]
-		if err := m.importObject(ctx, l, Object{Kind: l.name, Channel: l.channel, ID: id, Unused: unused}, it); err != nil {
-			return fmt.Errorf("%s %s: %w", l.name, id, err)
+	objects := slices.DeleteFunc(slices.Clone(l.source), func(it map[string]any) bool { return !chosen(l.current[l.idOf(it)] != nil) })
+	slices.Reverse(objects)
+	for page := range slices.Chunk(objects, configfile.MaxBatch) {
+		if err := m.copyPage(ctx, l, page); err != nil {
+			return err
 		}
 	}
 	return nil
+}
+
+// copyPage imports some objects of a list. After an error, the report has those that are done.
+func (m *importer) copyPage(ctx context.Context, l *list, page []map[string]any) error {
+	if l.kind == profiles {
+		if err := m.readSigning(ctx, l, page); err != nil {
+			return err
+		}
+	}
+	var changes []*change
+	for _, it := range page {
+		id := l.idOf(it)
+		unused := m.used[l.kind] != nil && !m.used[l.kind][id]
+		if c := m.decide(l, Object{Kind: l.name, Channel: l.channel, ID: id, Unused: unused}, it); c != nil {
+			changes = append(changes, c)
+		}
+	}
+	err := m.writer.write(ctx, l, changes)
+	if m.dryRun && len(l.written) > 0 {
+		m.report.Unchecked = m.writer.unchecked
+	}
+	for _, c := range changes {
+		if !c.pending {
+			m.report.add(l.kind, c.Object)
+		}
+	}
+	return err
 }
 
 // finishList reports the objects that only the target has. It also reads written subscriptions back, because

@@ -160,7 +160,7 @@ const (
 )
 
 func (r *Report) warnOnce(text string) {
-	if len(r.Warnings) >= maxWarnings {
+	if len(r.Warnings) >= maxWarnings || strings.HasPrefix(text, "there are more warnings") { // or than a response holds
 		text = moreWarnings
 	}
 	if !slices.Contains(r.Warnings, text) {

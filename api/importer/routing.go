@@ -208,7 +208,7 @@ func (r *router) recordOverlap(o routing.Overlap, problem string) {
 // apply sets the planned routing mode on the target, except in a dry run, and adds the plan to the report.
 func (r *router) apply(ctx context.Context, report *Report) error {
 	if r.result.After != r.target && !report.DryRun {
-		if err := r.to.write(ctx, http.MethodPut, configurationPath, map[string]any{"routing": r.result.After}); err != nil {
+		if err := r.to.write(ctx, http.MethodPut, configurationPath, map[string]any{"routing": r.result.After}, nil); err != nil {
 			return fmt.Errorf("cannot set the account's routing to %s: %w", r.result.After, err)
 		}
 	}
@@ -228,10 +228,7 @@ func (r *router) checkWritable(l *list, id string) (state, reason string) {
 		return "", ""
 	}
 	for ; ch.scanned < ch.index[id]; ch.scanned++ {
-		// Age matters only in a group that competes on both servers.
-		if s := &ch.subs[ch.scanned]; !l.has(s.ID) && (s.GroupID != ungrouped || ch.competeOnSource == ch.competeOnTarget) {
-			ch.missing.Add(ch.scanned)
-		}
+		ch.noteIfMissing(l, ch.scanned)
 	}
 	for o := range ch.missing.ContestsIf(ch.index[id], mayTie) {
 		if older, second := ch.idsInOrder(o); second == id && r.conflictReason(ch, o) == "" && isTie(o) {
@@ -239,4 +236,18 @@ func (r *router) checkWritable(l *list, id string) (state, reason string) {
 		}
 	}
 	return "", ""
+}
+
+// noteRefused tells the router that a subscription is not written after all.
+func (r *router) noteRefused(l *list, id string) {
+	if ch := r.checked[l.channel]; ch != nil && ch.index[id] < ch.scanned {
+		ch.noteIfMissing(l, ch.index[id])
+	}
+}
+
+func (ch *checkedChannel) noteIfMissing(l *list, i int) {
+	// Age matters only in a group that competes on both servers.
+	if s := &ch.subs[i]; !l.has(s.ID) && (s.GroupID != ungrouped || ch.competeOnSource == ch.competeOnTarget) {
+		ch.missing.Add(i)
+	}
 }

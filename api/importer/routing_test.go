@@ -1,9 +1,11 @@
 package importer
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
 	"strings"
 	"testing"
@@ -35,8 +37,10 @@ func routed(tb testing.TB, what string, subs ...string) *contractServer {
 		me.Scopes = []model.Scope{model.ScopeAdminAccounts}
 	}
 	s.before = func(w http.ResponseWriter, r *http.Request) bool {
-		if r.URL.String() == configurationPath {
-			_ = json.NewDecoder(r.Body).Decode(&me)
+		body, _ := io.ReadAll(r.Body)
+		r.Body = io.NopCloser(bytes.NewReader(body))
+		if bytes.HasPrefix(body, []byte(`{"routing":`)) {
+			_ = json.Unmarshal(body, &me)
 			s.changes = append(s.changes, string(me.Routing))
 		} else if r.URL.Path != "/auth/1/session" {
 			return false
@@ -84,6 +88,7 @@ func TestImport_routing(t *testing.T) {
 		"which is restored first":     {routed(t, "other", "all", audit), routed(t, "ALL", "all", "audit"), "PUT BEST", "", overwrite},
 		"a tie in the wrong order":    {routed(t, "other", "a", "b"), routed(t, "BEST", "b"), "", "delete b on the target", nil},
 		"a tie waits for the older":   {routed(t, "other", `a "x":1`, "b"), routed(t, "BEST"), "", "missing 2", nil},
+		"and for one in its own page": {routed(t, "other", `a "name":"invalid"`, "b", "c", audit, "z"+shop), routed(t, "BEST"), "POST POST", "missing 3", nil},
 		"from release 0.3":            {routed(t, "old", "all", shop), routed(t, "BEST"), "ALL POST POST", "", nil},
 		"from ALL without the scope":  {routed(t, "ALL", "all", shop), routed(t, "BEST?"), "", "--routing ALL", nil},
 		"ALL would widen others":      {routed(t, "ALL", shop, "my"+shop), routed(t, "BEST", bank, "my"+bank), "", "ALL would change", nil},

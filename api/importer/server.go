@@ -166,13 +166,13 @@ func retryAfter(err error, other time.Duration) time.Duration {
 }
 
 // write makes one change, and retries only if the server certainly did not apply it.
-func (r *server) write(ctx context.Context, method, path string, body any) error {
+func (r *server) write(ctx context.Context, method, path string, body, out any) error {
 	for n := 1; ; n++ {
 		if err := r.limiter.Wait(ctx); err != nil {
 			return err
 		}
 		var warnings []string
-		err := r.c.Do(client.KeepWarnings(ctx, &warnings), method, path, body, nil)
+		err := r.c.Do(client.KeepWarnings(ctx, &warnings), method, path, body, out)
 		for _, text := range warnings {
 			r.warn(text)
 		}

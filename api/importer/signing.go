@@ -2,8 +2,12 @@ package importer
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
+	"time"
+
+	"golang.org/x/time/rate"
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/fsm/model"
@@ -18,12 +22,48 @@ const (
 // signer copies the signing secrets of profiles from belfry to belfry.
 type signer struct {
 	from, to *server
+	// want and has are the secrets of the current page on the source and on the target, by profile ID.
+	want, has map[string]client.SigningSecret
 	// warnings maps the format of a warning to the IDs of the profiles that it applies to. The IDs replace
 	// its %s.
 	warnings map[string][]string
 }
 
 func (r *server) revealsSigning() bool { return model.ScopeSigningReveal.Allows(r.me.Scopes) }
+
+// SigningSecrets reads the signing secrets of profiles from a belfry of any release, by profile ID. It omits
+// the profiles for which the server has none. sleep waits before a request is retried.
+func SigningSecrets(ctx context.Context, c *client.Client, ids []string, sleep func(context.Context, time.Duration) error) (map[string]client.SigningSecret, error) {
+	r := server{c: c, limiter: rate.NewLimiter(rate.Inf, 1), sleep: sleep, responded: true}
+	return r.signingSecrets(ctx, ids)
+}
+
+// signingSecrets reads secrets by the page. It asks singly for those that it does not get that way: an
+// earlier release has no pages, and a page does not say why it lacks a secret.
+func (r *server) signingSecrets(ctx context.Context, ids []string) (map[string]client.SigningSecret, error) {
+	secrets := map[string]client.SigningSecret{}
+	for page := range slices.Chunk(ids, model.MaxRevealedSecrets) {
+		err := r.read(ctx, func() error {
+			got, err := r.c.SigningSecrets(ctx, page)
+			maps.Copy(secrets, got)
+			return err
+		})
+		if r.retryable(err) {
+			return nil, fmt.Errorf("cannot read the signing secrets: %w", err)
+		}
+	}
+	for _, id := range ids {
+		if _, has := secrets[id]; has {
+			continue
+		}
+		if s, err := r.signingSecret(ctx, id); err == nil {
+			secrets[id] = s
+		} else if !isUnknownPath(err) {
+			return nil, fmt.Errorf("cannot read the signing secret of profile %s: %w", id, err)
+		}
+	}
+	return secrets, nil
+}
 
 // signingSecret reads the signing secret of a profile, or of the account if profile is empty.
 func (r *server) signingSecret(ctx context.Context, profile string) (s client.SigningSecret, _ error) {
@@ -38,21 +78,38 @@ func (r *server) signingSecret(ctx context.Context, profile string) (s client.Si
 	return s, err
 }
 
-// copySecret reads a profile's signing secret from the source and adds it to wanted, the fields to write,
-// unless the target already has it. It reports whether the target is known to have a different secret. A
-// secret that cannot be copied causes a warning.
-func (s *signer) copySecret(ctx context.Context, id string, wanted map[string]any, exists bool) (differs bool, _ error) {
+// readSigning reads the secrets that copySigning needs for a page of profiles, and no others.
+func (m *importer) readSigning(ctx context.Context, l *list, page []map[string]any) (err error) {
+	if !m.fromBelfry || m.report.Foreign || !m.from.revealsSigning() {
+		return nil
+	}
+	var ids []string
+	for _, it := range page {
+		if id := l.idOf(it); m.secrets[profiles][id][fieldSecret] == nil {
+			ids = append(ids, id)
+		}
+	}
+	if m.signer.want, err = m.from.signingSecrets(ctx, ids); err != nil || !m.to.revealsSigning() {
+		return err
+	}
+	ids = slices.DeleteFunc(ids, func(id string) bool { return l.current[id] == nil || m.signer.want[id].SecretKey.IsZero() })
+	m.signer.has, err = m.to.signingSecrets(ctx, ids)
+	return err
+}
+
+// copySecret adds a profile's signing secret on the source to wanted, the fields to write, unless the target
+// already has it. It reports whether the target is known to have a different secret. A secret that cannot be
+// copied causes a warning.
+func (s *signer) copySecret(id string, wanted map[string]any, exists bool) (differs bool) {
 	warn := func(text string) { s.warnings[text] = append(s.warnings[text], id) }
 	if !s.from.revealsSigning() {
 		warn("the signing secrets of profiles %s were not copied, so signatures will differ: import with --overwrite and a source key that has signing:reveal")
-		return false, nil
+		return false
 	}
-	want, err := s.from.signingSecret(ctx, id)
-	if isUnknownPath(err) {
+	want, returned := s.want[id]
+	if !returned {
 		warn("the source returns no signing secrets for profiles %s, so signatures will differ")
-		return false, nil
-	} else if err != nil {
-		return false, err
+		return false
 	}
 	if !want.PreviousSecretKey.IsZero() {
 		warn("the previous signing secrets of profiles %s are still valid and were not copied: move their receivers to the current ones")
@@ -60,14 +117,13 @@ func (s *signer) copySecret(ctx context.Context, id string, wanted map[string]an
 	if exists && !s.to.revealsSigning() {
 		warn("the signing secrets of profiles %s were not compared and may differ: use a target key that has signing:reveal, or --overwrite")
 	} else if exists {
-		has, err := s.to.signingSecret(ctx, id)
-		if differs = has.SecretKey != want.SecretKey; err != nil || !differs {
+		if differs = s.has[id].SecretKey != want.SecretKey; !differs {
 			delete(wanted, fieldSecret) // one server may have generated what the other was given
-			return false, err
+			return false
 		}
 	}
 	wanted[fieldSecret] = want.SecretKey.Reveal()
-	return differs, nil
+	return differs
 }
 
 // finish adds the collected warnings to the report. It compares the account's signing secret but does not
@@ -99,7 +155,7 @@ func keepFormStyle(wanted map[string]any) {
 
 // copySigning adds the signing settings and the secret to wanted, so that the profile signs on the target
 // as it does on the source. It reports whether the target has a different secret.
-func (m *importer) copySigning(ctx context.Context, id string, wanted, current map[string]any) (differs bool, _ error) {
+func (m *importer) copySigning(id string, wanted, current map[string]any) (differs bool) {
 	auth, _ := wanted["security.authId"].(string)
 	builtIn, d := client.Profile{}.Explicit(), m.catalogues.defaults
 	pin := func(name, value string, otherwise bool) {
@@ -110,7 +166,7 @@ func (m *importer) copySigning(ctx context.Context, id string, wanted, current m
 	isNew := len(current) == 0
 	pin(fieldScheme, builtIn.Signing.Scheme, isNew && d.Signing != nil && (m.fromBelfry || m.hmac[auth]))
 	if !m.fromBelfry || m.report.Foreign {
-		return false, nil
+		return false
 	}
 	pin(fieldScheme, builtIn.Signing.Scheme, current[fieldScheme] != nil)
 	if !isNew && current[fieldScheme] == nil {
@@ -119,7 +175,7 @@ func (m *importer) copySigning(ctx context.Context, id string, wanted, current m
 	pin("headerPrefix", builtIn.HeaderPrefix, isNew && d.HeaderPrefix != "")
 	keepFormStyle(wanted)
 	if m.secrets[profiles][id][fieldSecret] != nil {
-		return false, nil
+		return false
 	}
-	return m.signer.copySecret(ctx, id, wanted, !isNew)
+	return m.signer.copySecret(id, wanted, !isNew)
 }

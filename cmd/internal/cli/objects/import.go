@@ -31,6 +31,7 @@ type importFlags struct {
 	from, fromKeyFile, fromCA, secrets string
 
 	rate                                    int
+	rateGiven                               bool
 	overwrite, dryRun, acceptUnknown, exact bool
 }
 
@@ -63,7 +64,10 @@ func ImportCommand(o *cmdutil.Options) *cobra.Command {
 		Example: "  belfry import --from https://old.example --from-key-file old.key --dry-run\n" +
 			"  belfry import --from https://old.example --from-key-file old.key --secrets secrets.yaml",
 		Args: cmdutil.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return runImport(cmd.Context(), o, &r, x) },
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			x.rateGiven = cmd.Flags().Changed("rate")
+			return runImport(cmd.Context(), o, &r, x)
+		},
 	}
 	f := cmd.Flags()
 	f.SortFlags = false
@@ -75,7 +79,7 @@ func ImportCommand(o *cmdutil.Options) *cobra.Command {
 	f.BoolVar(&x.acceptUnknown, "accept-unknown", false, "import subscriptions without the fields and events that belfry does not know")
 	f.BoolVar(&x.exact, "exact", false, "fail if a subscription, filter or disabled profile is only on the target")
 	f.BoolVar(&x.dryRun, "dry-run", false, "show what would be done without changing anything")
-	f.IntVar(&x.rate, "rate", defaultImportRate, "send at most `N` requests per second to the source server")
+	f.IntVar(&x.rate, "rate", defaultImportRate, "send at most `N` requests per second to the source server; the default does not apply to belfry")
 	r.Register(f)
 	return cmd
 }
@@ -113,14 +117,7 @@ func runImport(ctx context.Context, o *cmdutil.Options, r *cmdutil.Remote, x imp
 	}
 	report, broken := importer.Run(ctx, importer.Options{
 		From: from, To: to, FromURL: x.from, ToURL: url, Rate: x.rate, Secrets: secrets, Overwrite: x.overwrite, DryRun: x.dryRun, AcceptUnknown: x.acceptUnknown, Exact: x.exact,
-		Sleep: func(ctx context.Context, d time.Duration) error {
-			o.Progress("the server is busy: continuing in %s", d)
-			defer o.Progress("")
-			if !job.Sleep(ctx, d) {
-				return ctx.Err()
-			}
-			return nil
-		},
+		SlowSource: x.rateGiven, Sleep: busySleep(o),
 	})
 	if err := r.Print(o, report, func(w *tabwriter.Writer) { writeImportReport(w, report) }); err != nil {
 		return err
@@ -132,6 +129,18 @@ func runImport(ctx context.Context, o *cmdutil.Options, r *cmdutil.Remote, x imp
 		return errors.New(cmdutil.Escape(err.Error())) // it has IDs from the source
 	}
 	return nil
+}
+
+// busySleep returns a function that waits for a busy server, and says so meanwhile.
+func busySleep(o *cmdutil.Options) func(context.Context, time.Duration) error {
+	return func(ctx context.Context, d time.Duration) error {
+		o.Progress("the server is busy: continuing in %s", d)
+		defer o.Progress("")
+		if !job.Sleep(ctx, d) {
+			return ctx.Err()
+		}
+		return nil
+	}
 }
 
 // importTarget returns the client that the import writes with. The target must be belfry, unless the import

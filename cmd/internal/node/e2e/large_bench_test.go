@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -11,6 +12,7 @@ import (
 
 	"example.com/belfry/api/client"
 	"example.com/belfry/api/configfile"
+	"example.com/belfry/api/importer"
 	"example.com/belfry/cmd/internal/node/nodetest"
 	"example.com/belfry/fsm/model"
 )
@@ -65,26 +67,49 @@ func manySubscriptions(first, n int) string {
 	return `{"profiles":[{"profileId":"p","delivery":"PULL"}],"subscriptions":[` + strings.Join(subs, ",") + `]}`
 }
 
-// BenchmarkLargeImport creates subscriptions one by one, as an import does. With routing BEST, each is
-// compared with others for warnings.
+// BenchmarkLargeImport imports endpoints, each a profile with its signing secret and a subscription, from
+// one node into another. With routing BEST, subscriptions are compared with others for warnings.
 func BenchmarkLargeImport(b *testing.B) {
 	for _, mode := range []model.Routing{model.RoutingAll, model.RoutingBest} {
-		for _, n := range []int{2_000, 20_000} {
+		for _, n := range []int{1_000, 10_000} {
 			b.Run(fmt.Sprint(mode, "/", n), func(b *testing.B) {
-				c := nodetest.NewCluster(b, 1)
-				c.Must(c.Nodes[0], http.MethodPut, "/accounts/1/configuration", `{"routing":"`+string(mode)+`","profiles":[{"profileId":"p","delivery":"PULL"}]}`)
-				made, begin := 0, nodetest.CPUTime()
-				for b.Loop() {
-					for range n {
-						made++
-						c.Must(c.Nodes[0], http.MethodPost, "/subscriptions/1/subscription/SMS", fmt.Sprintf(
-							`{"subscriptionId":"s%[1]d","events":["DELIVERY"],"criteria":[{"applicationId":"app","entityId":"e%[1]d"}],"profile":{"profileId":"p"}}`, made))
-					}
+				from := nodetest.NewCluster(b, 1)
+				for first := 0; first < n; first += configfile.MaxBatch {
+					from.Must(from.Nodes[0], http.MethodPut, "/accounts/1/configuration", manyEndpoints(mode, first, configfile.MaxBatch))
 				}
-				b.ReportMetric(float64((nodetest.CPUTime()-begin).Microseconds())/float64(made), "cpu-µs/subscription")
+				var used time.Duration
+				for b.Loop() {
+					to := nodetest.NewCluster(b, 1)
+					begin := nodetest.CPUTime()
+					r, err := importer.Run(b.Context(), importer.Options{From: adminClient(b, from), To: adminClient(b, to), Rate: 5})
+					if err := cmp.Or(err, r.Err()); err != nil {
+						b.Fatal(err)
+					}
+					used += nodetest.CPUTime() - begin
+				}
+				b.ReportMetric(float64(used.Microseconds())/float64(b.N*n), "cpu-µs/endpoint")
 			})
 		}
 	}
+}
+
+func adminClient(tb testing.TB, c *nodetest.Cluster) *client.Client {
+	tb.Helper()
+	admin, err := client.New(client.Options{BaseURLs: []string{"http://" + c.Nodes[0].APIAddr()}, Key: client.Secret(nodetest.AdminKey)})
+	if err != nil {
+		tb.Fatal(err)
+	}
+	tb.Cleanup(admin.CloseIdle)
+	return admin
+}
+
+func manyEndpoints(mode model.Routing, first, n int) string {
+	var profiles, subs []string
+	for i := first; i < first+n; i++ {
+		profiles = append(profiles, fmt.Sprintf(`{"profileId":"p%d","delivery":"PULL"}`, i))
+		subs = append(subs, fmt.Sprintf(`{"channel":"SMS","subscriptionId":"s%[1]d","events":["DELIVERY"],"criteria":[{"applicationId":"app","entityId":"e%[1]d"}],"profile":{"profileId":"p%[1]d"}}`, i))
+	}
+	return fmt.Sprintf(`{"routing":%q,"profiles":[%s],"subscriptions":[%s]}`, mode, strings.Join(profiles, ","), strings.Join(subs, ","))
 }
 
 // BenchmarkLargeExport writes the file of an account with routing ALL and no overlap, which has to

@@ -144,6 +144,31 @@ subscriptions: [{channel: MINE, subscriptionId: former, events: [], profile: {pr
 	to.importFrom(from, "--exact", 0)
 }
 
+// The node's own rejections name the objects of a page, and every secret that is read has its record.
+func TestMoving_inPages(t *testing.T) {
+	t.Parallel()
+	from, to := newShell(t), newShell(t)
+	from.apply(`profiles: [{profileId: p, delivery: PULL}, {profileId: q, delivery: PULL}, {profileId: r, delivery: PULL}]
+subscriptions:
+  - {channel: BELFRY, subscriptionId: first, events: [], profile: {profileId: p}}
+  - {channel: BELFRY, subscriptionId: everybody, events: [], allAccounts: true, profile: {profileId: q}}
+  - {channel: BELFRY, subscriptionId: last, events: [], profile: {profileId: r}}`, 0)
+	shop := to.customer("shop")
+	shop.importFrom(from, "", 1, "objects missing 1", "the subscription everybody has allAccounts")
+	shop.run("get subscriptions", 0, "first", "last", "!everybody")
+	var log struct {
+		Results []struct{ Action, Object, RequestID string }
+	}
+	if err := from.client().Do(t.Context(), http.MethodGet, "/accounts/1/accounts/default/audit?size=3", nil, &log); err != nil {
+		t.Fatal(err)
+	}
+	for i, id := range []string{"r", "q", "p"} {
+		if r := log.Results[i]; r.Action != "profile.reveal" || r.Object != id || r.RequestID != log.Results[0].RequestID {
+			t.Errorf("record %d is %+v", i, r)
+		}
+	}
+}
+
 // Files that are larger than a request are checked whole, and applied in parts.
 //
 //test:long
