@@ -6,9 +6,11 @@ import (
 	"math"
 	"slices"
 
+	"example.com/belfry/dispatch/codec"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/history/internal/segment"
 	"example.com/belfry/dispatch/internal/timeline"
+	"example.com/belfry/fsm/model"
 )
 
 const (
@@ -25,11 +27,18 @@ const (
 func (l *Log) Scan(account string, f *event.Filter, after event.Ref, limit int) (out event.Scan, err error) {
 	w := walk{account: account, filter: f, after: after, most: MaxScan}
 	w.keys = append(timeline.EventKeysOf(f), timeline.DeliveryKeysOf(f)...)
+	w.texts = textsOf(f)
 	if f.DeliveryID != "" {
 		w.values = []uint32{event.ValueHash([]byte(f.DeliveryID))}
 	}
 	if f.Status != "" && !l.opts.unmatched {
 		w.mask |= tagStatus
+		for i := 0; i < len(w.keys) && failed(f.Status); i++ {
+			w.keys[i] = slices.Clone(w.keys[i])
+			for k, key := range w.keys[i] {
+				w.keys[i][k] = withStatus(key, f.Status)
+			}
+		}
 		w.keys = append(w.keys, []uint32{timeline.StatusKey(f.Status)})
 	}
 	if f.ProfileID != "" {
@@ -51,6 +60,16 @@ func (l *Log) Scan(account string, f *event.Filter, after event.Ref, limit int) 
 	})
 	out.Done = out.Upto == event.Ref{}
 	return out, unlessClosed(err)
+}
+
+// textsOf returns what the head of every record that fits f contains.
+func textsOf(f *event.Filter) (texts [][]byte) {
+	for _, member := range []string{f.Channel, f.Name, f.ApplicationID, f.EntityID, f.User, f.OrderingKey, f.ProfileID, f.SubscriptionID} {
+		if member != "" {
+			texts = append(texts, codec.AppendString(nil, member))
+		}
+	}
+	return append(texts, []byte(model.ResourceKey(f.Resource)))
 }
 
 // scanID implements Scan for a filter with an event id. The result is unsorted and may have duplicates.
@@ -85,6 +104,9 @@ func (r *reading) fits(f *event.Filter, c *found) bool {
 			addEntry(&rec, &all[i].stored)
 		}
 	}
+	if len(rec.Deliveries) == 1 && rec.Deliveries[0].Status.Final() && rec.Deliveries[0].Status != e.Status {
+		c.part.supersede(c.place)
+	}
 	return slices.ContainsFunc(rec.Deliveries, func(d event.Delivery) bool { return f.MatchesDelivery(d.Status, d.ProfileID, d.SubscriptionIDs) })
 }
 
@@ -97,6 +119,7 @@ type walk struct {
 	values   []uint32   // hashes of which a record's block must have one; nil: any block
 	unfolded []uint32   // unless nil, replaces values for an index without foldedValue
 	keys     event.Keys // that the block must have too, in an index with keyedValue
+	texts    [][]byte   // that a record's head must contain; looking for them costs a tenth of decoding it
 	mask     uint16     // the bits of a record's tag that must equal the filter's
 	most     int        // limit of records to read; those with the same timestamp as the last are read too
 }
@@ -129,7 +152,7 @@ func (w *walk) run(r *reading, fits func(*found) bool, take func([]event.Hit) bo
 func (w *walk) read(r *reading, picks []pick, more bool, fits func(*found) bool, take func([]event.Hit) bool) (upto event.Ref, goOn bool) {
 	var hits []event.Hit
 	for i, p := range picks {
-		if c, ok := r.get(p.part, p.Place); ok && (w.account == event.AnyAccount || c.event.Account == w.account) {
+		if c, ok := r.get(p.part, p.Place, w.texts...); ok && (w.account == event.AnyAccount || c.event.Account == w.account) {
 			hit := event.Hit{Account: c.event.Account, Ref: event.Ref{AcceptedAt: c.entry.AcceptedAt, EventID: c.event.ID}}
 			if hit.After(w.after) && fits(&c) {
 				hits = append(hits, hit)
@@ -206,8 +229,9 @@ func (w *walk) picks(r *reading) (picks []pick, more bool) {
 				continue
 			}
 		}
+		skipsSuperseded := w.mask&tagStatus != 0 && p.superseded != nil
 		r.ok(p.Rows(account, from, to, func(row segment.Row) int64 {
-			if row.Tag&w.mask == tag && (places == nil || places.Has(row.Place)) {
+			if row.Tag&w.mask == tag && (places == nil || places.Has(row.Place)) && (!skipsSuperseded || !p.superseded.Has(row.Place)) {
 				if picks = append(picks, pick{row, p}); len(picks) > crowded {
 					cut()
 					crowded = 2 * len(picks)

@@ -159,6 +159,47 @@ func TestScan_byIndex(t *testing.T) {
 	}
 }
 
+// The failures of one entity are not looked for among those of others in the same blocks.
+func TestScan_failuresOfOthers(t *testing.T) {
+	t.Parallel()
+	l := open(t, Options{})
+	for i := range 2*MaxScan + 4 {
+		note(l, "a", fmt.Sprint("e", i), i, func(ev *event.Event, e *Entry) {
+			ev.EntityID, e.Status = "shop", event.StatusDelivered
+			if i%2 == 0 {
+				ev.EntityID, e.Status = fmt.Sprint("bank", min(i, 1)), event.StatusDead
+			}
+		})
+	}
+	for entity, want := range map[string]int{"shop": 0, "bank0": 1} {
+		if refs, scans := all(t, l, "a", event.Filter{EntityID: entity, Status: event.StatusDead}, 10); len(refs) != want || scans != 1 {
+			t.Errorf("%s: %v in %d scans", entity, refs, scans)
+		}
+	}
+}
+
+// Dead letters that were delivered since are read once, and found again if they die again.
+func TestScan_superseded(t *testing.T) {
+	t.Parallel()
+	l, dead := open(t, Options{}), event.Filter{Status: event.StatusDead}
+	end := func(i, attempt int, status event.Status) {
+		note(l, "a", fmt.Sprint("e", i), i, func(_ *event.Event, e *Entry) {
+			e.Status, e.Attempt.Attempt, e.NextAt = status, attempt, epoch.Add(time.Duration(attempt)*time.Hour)
+		})
+	}
+	for i := range MaxScan + 1 {
+		end(i, 1, event.StatusDead)
+		end(i, 2, event.StatusDelivered)
+	}
+	for _, want := range []int{2, 1} {
+		if refs, scans := all(t, l, "a", dead, 10); len(refs) != 0 || scans != want {
+			t.Errorf("%v in %d scans, want none in %d", refs, scans, want)
+		}
+	}
+	end(7, 3, event.StatusDead)
+	wantIDs(t, l, "a", dead, "e7")
+}
+
 // The index of release 0.5 has no keys, so its records are read.
 func TestScan_indexWithoutKeys(t *testing.T) {
 	t.Parallel()

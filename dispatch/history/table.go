@@ -35,9 +35,21 @@ type part struct {
 	verified time.Time
 	retained time.Time // when expired payloads were last removed from it
 
+	// superseded has the records whose deliveries are known to have ended with another status since, such as dead
+	// letters that were recovered. It may be nil. Only a read uses it, and reads take turns.
+	superseded *segment.Places
+
 	// The table's mu guards these.
 	from    int64
 	counted bool // in uses
+}
+
+// supersede spares later scans for its status a record. If its delivery gets that status again, a new record says so.
+func (p *part) supersede(place int) {
+	if p.superseded == nil {
+		p.superseded = new(segment.Places)
+	}
+	p.superseded.Add(place)
 }
 
 // marked reports whether the index has foldedValue or keyedValue. The index of an unsealed segment has all that
