@@ -4,13 +4,16 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
 
 	"example.com/belfry/dispatch/event"
+	"example.com/belfry/dispatch/internal/timeline"
 	"example.com/belfry/dispatch/outbox/internal/boltrow"
 	"example.com/belfry/dispatch/outbox/internal/dense"
+	"example.com/belfry/dispatch/outbox/internal/eventindex"
 	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
 )
@@ -40,12 +43,25 @@ func (set *Set) Covered(ctx context.Context, group int, xs []*event.Erasure, fou
 		if done[x.Account] {
 			continue
 		}
-		done[x.Account] = true
-		if err := c.account(ctx, x.Account, found); err != nil {
+		done[x.Account], c.indexed = true, c.s.matchKeys(namedBy(xs, x.Account))
+		if err := cmp.Or(c.account(ctx, x.Account, found), c.indexed.Err()); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// namedBy returns the keys of the events that an account's erasures select, if all name an event. That includes
+// its notices, which may quote one.
+func namedBy(xs []*event.Erasure, account string) event.Keys {
+	group := timeline.EventKeysOf(&event.Filter{Channel: event.ChannelOperator})[0]
+	for _, x := range xs {
+		if x.Account == account && x.EventID == "" {
+			return nil
+		}
+		group = append(group, event.ValueHash([]byte(x.EventID)), event.ValueHash([]byte(strings.TrimSpace(x.EventID))))
+	}
+	return event.Keys{group}
 }
 
 // covering is one Covered under way.
@@ -53,6 +69,7 @@ type covering struct {
 	s         *Store
 	selection *event.Selection
 	turns     *model.Turns
+	indexed   *eventindex.Matches
 	next, end uint64 // sequence numbers of the events that are left
 }
 
@@ -145,6 +162,9 @@ func (c *covering) read(seqs []uint64) (read []scannedEvent, err error) {
 	err = c.s.view(func(tx *bolt.Tx) error {
 		for size := 0; len(seqs) > 0 && size < coveredBytes; seqs = seqs[1:] {
 			c.next = seqs[0] + 1
+			if !c.indexed.Has(seqs[0]) {
+				continue
+			}
 			v, err := boltrow.Get(tx.Bucket(bucketEvents), seqKey(seqs[0]))
 			if v == nil && err == nil {
 				continue // its deliveries have ended meanwhile

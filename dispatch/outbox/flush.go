@@ -184,16 +184,14 @@ func (st *state) committed(b *flushBatch) {
 	for _, r := range b.rows {
 		if r.flags&(gone|evictable) == 0 {
 			r.flags |= evictable
-			st.evictQ.push(r)
+			st.evictQ.Push(r)
 		}
 	}
-	for st.evictQ.len() > 0 && st.evictQ.first().flags&gone != 0 {
-		st.evictQ.pop()
+	for st.evictQ.Len() > 0 && st.evictQ.First().flags&gone != 0 {
+		st.evictQ.Pop()
 	}
-	if n := st.evictQ.len(); n > 2*len(st.rows)+1024 {
-		st.evictQ.items = slices.DeleteFunc(append(make([]*row, 0, n), st.evictQ.items[st.evictQ.head:]...),
-			func(r *row) bool { return r.flags&gone != 0 })
-		st.evictQ.head = 0
+	if st.evictQ.Len() > 2*len(st.rows)+1024 {
+		st.evictQ.DeleteFunc(func(r *row) bool { return r.flags&gone != 0 })
 	}
 }
 

@@ -144,6 +144,10 @@ func (s *Store) match(f *event.Filter) *eventindex.Matches {
 	if f.EventID != "" {
 		keys = slices.Insert(keys, 0, []uint32{event.ValueHash([]byte(f.EventID))})
 	}
+	return s.matchKeys(keys)
+}
+
+func (s *Store) matchKeys(keys event.Keys) *eventindex.Matches {
 	s.mu.Lock()
 	x := s.index
 	s.mu.Unlock()

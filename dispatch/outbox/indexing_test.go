@@ -172,6 +172,32 @@ func TestStore_runIndex(t *testing.T) {
 	})
 }
 
+// An erasure by id finds through the index an event, a CloudEvent that was posted with the id, and notices that quote them.
+func TestSet_Covered_byIndex(t *testing.T) {
+	t.Parallel()
+	set, ds := openSet(t, Options{}, 1)
+	acceptMany(ds[0], 0, 3, nil)
+	acceptMany(ds[0], 3, 4, func(e *AcceptedEvent) { e.Event.CloudEventID = "e1" })
+	acceptMany(ds[0], 4, 5, func(e *AcceptedEvent) {
+		e.Event.Channel, e.Event.Payload = event.ChannelOperator, []byte(`{"url":"https://a.example/1"}`)
+	})
+	acceptMany(ds[0], 5, 6, nil)
+	indexAll(t, ds[0].s)
+	x, err := event.NewErasure("acme", testEpoch.Add(time.Hour), "e1", "")
+	var found []string
+	if err == nil {
+		err = set.Covered(t.Context(), 0, []*event.Erasure{x}, func(events []CoveredEvent) error {
+			for _, e := range events {
+				found = append(found, ids(e.Deliveries)...)
+			}
+			return nil
+		})
+	}
+	if err != nil || !slices.Equal(found, []string{"d-e1", "d-e3", "d-e4"}) {
+		t.Errorf("%q, %v", found, err)
+	}
+}
+
 func TestSet_Queued(t *testing.T) {
 	t.Parallel()
 	set, ds := openSet(t, Options{}, 1)

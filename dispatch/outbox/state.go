@@ -120,27 +120,6 @@ type eventHot struct {
 	backdated   bool // it was accepted while the clocks were set back
 }
 
-// fifoQueue is a queue of pointers that releases memory as it drains.
-type fifoQueue[T any] struct {
-	items []*T
-	head  int
-}
-
-func (q *fifoQueue[T]) push(v *T) { q.items = append(q.items, v) }
-func (q *fifoQueue[T]) len() int  { return len(q.items) - q.head }
-func (q *fifoQueue[T]) first() *T { return q.items[q.head] }
-
-func (q *fifoQueue[T]) pop() *T {
-	v := q.items[q.head]
-	q.items[q.head] = nil
-	q.head++
-	if q.head > 64 && q.head > len(q.items)/2 {
-		q.items = append(make([]*T, 0, q.len()), q.items[q.head:]...)
-		q.head = 0
-	}
-	return v
-}
-
 type laneName struct{ account, destination string }
 
 // state is the logical content of the outbox at one index, and what of it is
@@ -191,7 +170,7 @@ type state struct {
 	dirtySenders  bool
 	dirtyBytes    int
 
-	evictQ fifoQueue[row]
+	evictQ dense.Queue[row]
 
 	watched   [model.Partitions]bool
 	freshList []*lane
@@ -281,10 +260,10 @@ func (st *state) dropEventHot(e *eventRow) {
 // evict frees the heavy parts of rows that are on disk, oldest flush first,
 // until hotBytes is at most target.
 func (st *state) evict(target int) {
-	for n := st.evictQ.len(); n > 0 && st.hotBytes > target; n-- {
-		r := st.evictQ.pop()
+	for n := st.evictQ.Len(); n > 0 && st.hotBytes > target; n-- {
+		r := st.evictQ.Pop()
 		if r.flags&dirty != 0 && r.flags&gone == 0 {
-			st.evictQ.push(r)
+			st.evictQ.Push(r)
 			continue
 		}
 		r.flags &^= evictable

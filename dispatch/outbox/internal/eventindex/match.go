@@ -20,16 +20,20 @@ type Matches struct {
 	file *os.File
 	runs []*run
 	next uint64
-	read map[int]*hits // by run; the open one is the last
+	hits []*hits // by run, nil until it is read; the open one is the last
+	last int     // the run that was asked about last
 	buf  []byte
 	err  error
 }
 
 // hits are the matching events of a run.
 type hits struct {
-	numbers [RunEvents / 64]uint64 // a bit for each
-	seqs    []uint64               // nil if there is none
+	numbers *numbers
+	seqs    []uint64 // of all its events; nil if none matches
 }
+
+// numbers has a bit for each event of a run.
+type numbers [RunEvents / 64]uint64
 
 // Match looks for the events that have one key of each group. Without groups, all match.
 func (x *Index) Match(keys event.Keys) *Matches {
@@ -38,10 +42,10 @@ func (x *Index) Match(keys event.Keys) *Matches {
 	}
 	x.mu.RLock()
 	defer x.mu.RUnlock()
-	m := &Matches{x: x, keys: keys, file: x.file, runs: slices.Clip(x.runs), next: x.next, read: map[int]*hits{}}
+	m := &Matches{x: x, keys: keys, file: x.file, runs: slices.Clip(x.runs), next: x.next, hits: make([]*hits, len(x.runs), len(x.runs)+1)}
 	if len(x.seqs) > 0 {
 		m.runs = append(m.runs, &run{first: x.seqs[0]})
-		m.read[len(m.runs)-1] = m.find(func(bucket int) []byte { return x.buckets[bucket] }, func() []uint64 { return x.seqs })
+		m.hits = append(m.hits, m.find(func(bucket int) []byte { return x.buckets[bucket] }, func() []uint64 { return x.seqs }))
 	}
 	return m
 }
@@ -50,45 +54,43 @@ func (x *Index) Match(keys event.Keys) *Matches {
 func (m *Matches) Err() error { return m.err }
 
 func (m *Matches) find(entriesOf func(bucket int) []byte, seqs func() []uint64) *hits {
-	var h, none hits
+	var all numbers
 	for i, group := range m.keys {
-		var has hits
+		var has numbers
 		for _, key := range group {
 			bucket, want := m.x.split(key)
 			for b := entriesOf(bucket); len(b) >= entryBytes; b = b[entryBytes:] {
 				if number := binary.LittleEndian.Uint32(b) ^ want; number < RunEvents {
-					has.numbers[number/64] |= 1 << (number % 64)
+					has[number/64] |= 1 << (number % 64)
 				}
 			}
 		}
-		for k := 0; i > 0 && k < len(has.numbers); k++ {
-			has.numbers[k] &= h.numbers[k]
+		for k := 0; i > 0 && k < len(has); k++ {
+			has[k] &= all[k]
 		}
-		if h = has; h.numbers == none.numbers {
-			return nil
+		if all = has; all == (numbers{}) {
+			return &hits{}
 		}
 	}
-	return &hits{h.numbers, seqs()}
+	return &hits{new(all), seqs()}
 }
 
-// hitsOf returns those of the i-th run, or nil.
+// hitsOf returns those of the i-th run.
 func (m *Matches) hitsOf(i int) *hits {
-	h, ok := m.read[i]
-	if !ok {
+	if m.hits[i] == nil {
 		r := m.runs[i]
-		h = m.find(func(bucket int) []byte { return m.bytes(r, r.starts[bucket], r.starts[bucket+1]) }, func() []uint64 {
+		m.hits[i] = m.find(func(bucket int) []byte { return m.bytes(r, r.starts[bucket], r.starts[bucket+1]) }, func() []uint64 {
 			seqs := make([]uint64, 0, r.starts[0]/seqBytes)
 			for b := range slices.Chunk(m.bytes(r, 0, r.starts[0]), seqBytes) {
 				seqs = append(seqs, binary.LittleEndian.Uint64(b))
 			}
 			return seqs
 		})
-		m.read[i] = h
+		if m.err != nil {
+			m.hits[i] = &hits{}
+		}
 	}
-	if m.err != nil {
-		return nil
-	}
-	return h
+	return m.hits[i]
 }
 
 // bytes reads a part of a run. The result is valid until the next call.
@@ -102,7 +104,10 @@ func (m *Matches) bytes(r *run, from, to uint32) []byte {
 
 // runOf returns the run of an indexed sequence number, or -1 if that is before the first.
 func (m *Matches) runOf(seq uint64) int {
-	return sort.Search(len(m.runs), func(i int) bool { return m.runs[i].first > seq }) - 1
+	if i := m.last; i < 0 || i+1 >= len(m.runs) || seq < m.runs[i].first || seq >= m.runs[i+1].first {
+		m.last = sort.Search(len(m.runs), func(i int) bool { return m.runs[i].first > seq }) - 1
+	}
+	return m.last
 }
 
 // Has reports whether a sequence number matches.
@@ -130,9 +135,6 @@ func (m *Matches) AtMost(seq uint64) uint64 {
 
 // atMost is AtMost within the run of seq.
 func (h *hits) atMost(seq uint64) uint64 {
-	if h == nil {
-		return 0
-	}
 	after, _ := slices.BinarySearch(h.seqs, seq+1)
 	for n := after - 1; n >= 0; n -= n%64 + 1 {
 		if word := h.numbers[n/64] << (63 - n%64); word != 0 {
