@@ -299,16 +299,15 @@ func TestReplayJob_delivered(t *testing.T) {
 		k.post(3)
 		from, ids := time.Now(), slices.Concat(k.post(250), k.post(200))
 		k.startJob(event.DeadFilter{Status: event.StatusDelivered, From: from})
-		// Pages of 200 leave 51 events to begin with, so one step has a single event.
-		if job := k.lead(1950 * time.Millisecond); job.Replayed != 101 || job.Total != 450 {
+		if job := k.lead(1950 * time.Millisecond); job.Replayed != 100 || job.Total != 450 {
 			k.t.Errorf("after two seconds at 50 a second: %+v", job)
 		}
 		k.full = errors.New("full")
-		if job := k.lead(time.Minute); job.Replayed != 101 {
+		if job := k.lead(time.Minute); job.Replayed != 100 {
 			k.t.Errorf("without buffer: %+v", job)
 		}
 		k.full, k.absent = nil, []string{"n2"}
-		if job := k.lead(9 * time.Second); job.Replayed != 101 || job.Incomplete {
+		if job := k.lead(9 * time.Second); job.Replayed != 100 || job.Incomplete {
 			k.t.Errorf("it did not wait for a node: %+v", job)
 		}
 		if job := k.lead(time.Minute); job.Replayed != 450 || job.State != event.ReplayDone || !job.Incomplete {

@@ -29,7 +29,7 @@ func TestRecovery_scopesAndAudit(t *testing.T) {
 		h.Must(t, "POST", recoveryPath+"/count", key, recoveryBody, tc.count)
 		h.Must(t, "POST", recoveryPath, key, recoveryBody, tc.start)
 	}
-	if got := h.Must(t, "GET", apitest.ReplaysPath, apitest.KeyFull, "", 200); len(archive.Jobs[apitest.Acme]) != 1 || !strings.Contains(got, `"filter":{"profileId":"p","from":"2026-11-23T10:00:00Z","recover":true},"rate":100`) {
+	if got := h.Must(t, "GET", apitest.ReplaysPath, apitest.KeyFull, "", 200); len(archive.Jobs[apitest.Acme]) != 1 || !strings.Contains(got, `"filter":{"profileId":"p","from":"2026-11-23T10:00:00Z","recover":true},"rate":10000,`) {
 		t.Errorf("started %s", got)
 	}
 	if len(trail.Records) != 1 || !strings.Contains(trail.Records[0], "acme profile.recover p") {

@@ -1,6 +1,7 @@
 package events_test
 
 import (
+	"fmt"
 	"context"
 	"encoding/json"
 	"strconv"
@@ -169,8 +170,11 @@ func TestReplays_refused(t *testing.T) {
 func TestDocument_replays(t *testing.T) {
 	t.Parallel()
 	rate := apitest.SchemaOf(t, "ReplayRequest").Properties["rate"].Value
-	if int(*rate.Min) != 1 || int(*rate.Max) != event.MaxReplayRate || rate.Default != float64(event.DefaultReplayRate) || *apitest.SchemaOf(t, "ReplayList").Properties["replays"].Value.MaxItems != event.MaxReplays {
-		t.Errorf("rate: %v to %v, default %v", *rate.Min, *rate.Max, rate.Default)
+	if int(*rate.Min) != 1 || int(*rate.Max) != event.MaxReplayRate || !strings.HasSuffix(rate.Description, fmt.Sprint(" ", event.DefaultReplayRate, ".")) || *apitest.SchemaOf(t, "ReplayList").Properties["replays"].Value.MaxItems != event.MaxReplays {
+		t.Errorf("rate: %v to %v, %s", *rate.Min, *rate.Max, rate.Description)
+	}
+	if rate := apitest.SchemaOf(t, "RecoveryRequest").Properties["rate"].Value; rate.Default != float64(event.MaxReplayRate) {
+		t.Errorf("the default rate of a recovery is %v", rate.Default)
 	}
 	if limit := ParameterSchema(t, "QLimit"); int(*limit.Max) != rest.MaxSearch || limit.Default != float64(rest.DefaultSearch) {
 		t.Errorf("limit: at most %v, default %v", *limit.Max, limit.Default)

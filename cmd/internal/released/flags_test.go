@@ -99,5 +99,8 @@ func serves(now, before string) bool {
 	if n[4] == "auto" && slices.Contains([]string{"--max-account-backlog", "--max-backlog", "--dead-letter-bytes", "--max-dead-letters", "--attempt-log-bytes", "--unmatched-bytes"}, n[1]) {
 		b[4] = n[4] // likewise
 	}
+	if n[1] == "--rate" && n[4] == "" && slices.Contains([]string{"belfry recover-events", "belfry catch-up"}, n[0]) {
+		b[4] = n[4] // likewise
+	}
 	return slices.Equal(n, b)
 }

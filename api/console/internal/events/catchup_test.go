@@ -57,13 +57,13 @@ func catchUpFixtures() []consoletest.Fixture {
 // What is started is what was counted.
 func TestCatchUp(t *testing.T) {
 	t.Parallel()
-	const path, want = "/subscriptions/SMS/s/catch-up", `{"filter":{"channel":"SMS","from":"2026-11-25T12:00:00Z","subscriptionId":"s"},"rate":100}`
+	const path, want = "/subscriptions/SMS/s/catch-up", `{"filter":{"channel":"SMS","from":"2026-11-25T12:00:00Z","subscriptionId":"s"}}`
 	api := fakeapi.New()
 	api.Set("POST /events/1/replays/count", event.ReplayCount{Count: 1})
 	api.Set("POST /events/1/replays", event.ReplayJob{ID: "r"})
 	c := consoletest.New(t, api)
 	consoletest.Get(t, c, path+"?filter.from=2026-11-25T12:00:30Z")
-	w := consoletest.Post(t, c, path, url.Values{"filter.from": {"2026-11-25T12:00"}, "rate": {"100"}})
+	w := consoletest.Post(t, c, path, url.Values{"filter.from": {"2026-11-25T12:00"}, "rate": {""}})
 	if calls := api.Seen("POST /events/1/replays"); len(calls) != 2 || calls[0].Body != want || calls[1].Body != want || calls[0].Path != calls[1].Path+"/count" {
 		t.Errorf("it asked %+v", calls)
 	}

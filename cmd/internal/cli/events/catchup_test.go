@@ -21,7 +21,7 @@ func TestCatchUp(t *testing.T) {
 		again   = "resend --status ANY --from 2026-01-01T00:00:00Z"
 		period  = `{"filter":{"from":"2026-01-01T00:00:00Z","status":"ANY"}}`
 		counts  = "/events/1/replays/count" + period
-		resend  = counts + "/events/1/replays" + period
+		resend  = "/events/1/replays" + period
 		resent  = `,"filter":{"subscriptionId":"","status":"ANY"}`
 		skipped = `,"skipped":{"retention":20,"erased":1},"incomplete":true,"gaps":[{"reason":"RETENTION"}]`
 		gap     = `,"incomplete":true,"gaps":[{"reason":"UNMATCHED_EXPIRED","to":"2026-01-02T00:00:00Z"}]`
@@ -39,21 +39,23 @@ func TestCatchUp(t *testing.T) {
 		{catchUp, "no\n", gap, cli.ExitFailed, count, "warning: the result may be incomplete: events without deliveries from before"},
 		{catchUp, "yes\n", `,"count":0`, cli.ExitOK, count, "0 events would be sent"},
 		{catchUp, "yes\n", "", cli.ExitOK, count + start, "2 of 2 events are queued"},
-		{catchUp + " --yes", "", gap, cli.ExitIncomplete, count + start, "are no longer kept"},
-		{catchUp + " --yes", "", `,"state":"CANCELLED","reason":"the subscription was deleted"`, cli.ExitFailed, count + start, "2 of 2 events: the subscription was deleted"},
+		{catchUp + " --yes", "", gap, cli.ExitIncomplete, start, "are no longer kept"},
+		{catchUp + " --yes", "", `,"state":"CANCELLED","reason":"the subscription was deleted"`, cli.ExitFailed, start, "2 of 2 events: the subscription was deleted"},
 		{catchUp + " --dry-run", "", skipped, cli.ExitIncomplete, count, "21 events skipped (20 past the payload retention, 1 erased)\n"},
 		{catchUp, "no\n", skipped, cli.ExitFailed, count, "warning: the result may be incomplete: 21 events skipped"},
-		{catchUp + " --yes", "", `,"skipped":{"erased":1}`, cli.ExitIncomplete, count + start, "1 event skipped (1 erased)"},
-		{catchUp + " --yes", "", `,"mayRepeat":true`, cli.ExitOK, count + start, "receivers may get them twice\nreplay r is DONE"},
+		{catchUp + " --yes", "", `,"skipped":{"erased":1}`, cli.ExitIncomplete, start, "1 event skipped (1 erased)"},
+		{catchUp + " --yes", "", `,"mayRepeat":true`, cli.ExitOK, start, "receivers may get them twice\nreplay r is DONE"},
 		{catchUp, "no\n", `,"mayRepeat":true`, cli.ExitFailed, count, "receivers may get them twice\n2 events would be sent"},
 		{again + " --yes", "", resent + skipped, cli.ExitIncomplete, resend, "21 deliveries skipped"},
 		{again + " --yes", "", resent + `,"incomplete":true,"gaps":[{"reason":"ERASED"}]`, cli.ExitIncomplete, resend, "were erased"},
 		{again + " --yes", "", resent + `,"skipped":{"notKept":2}` + gap, cli.ExitFailed, resend, "2 deliveries skipped (2 not kept); events without"},
 		{"replay start --all --dry-run", "", `,"skipped":{"notKept":2}`, cli.ExitIncomplete, `/events/1/replays/count{"all":true}`, `2 dead letters skipped (2 not kept); "belfry resend"`},
 		{again + " --yes --detach", "", `,"state":"RUNNING","waitReason":"the account is disabled"`, cli.ExitOK, resend, "it is waiting: the account is disabled"},
+		{again + " --yes --detach", "", `,"state":"RUNNING","counting":true`, cli.ExitOK, resend, "RUNNING: 2 events are queued; still counting the rest"},
+		{again + " --yes", "", `,"state":"CANCELLED","counting":true`, cli.ExitFailed, resend, "cancelled after 2 events\n"},
 		{again + " --dry-run", "", "", cli.ExitOK, counts, "2 deliveries would be sent"},
 		{again, "no\n", resent, cli.ExitFailed, counts, "2 deliveries would be sent\nSend them to the profiles of the whole account at"},
-		{again, "yes\n", resent, cli.ExitOK, resend, "2 of 2 deliveries are pending again"},
+		{again, "yes\n", resent, cli.ExitOK, counts + resend, "2 of 2 deliveries are pending again"},
 		{again, "yes\n", `,"count":0`, cli.ExitOK, counts, "0 deliveries would be sent"},
 		{"resend d-1 --dry-run", "", "", cli.ExitUsage, "", "--dry-run requires filters"},
 		{"replay start d-1 --dry-run", "", "", cli.ExitUsage, "", "--dry-run requires filters"},

@@ -33,9 +33,9 @@ func TestRecoverEvents(t *testing.T) {
 		{command, "no\n", `,"skipped":{"erased":1}`, cli.ExitFailed, count, "1 event skipped (1 erased)\nSend them to the profile p at"},
 		{command, "yes\n", `,"count":0`, cli.ExitOK, count, "0 events would be sent"},
 		{command, "yes\n", "", cli.ExitOK, count + start, "6 of 6 events are queued (3 failed, 2 waiting, 1 never sent)"},
-		{command + " --yes", "", gap, cli.ExitIncomplete, count + start, "has expired"},
-		{command + " --yes", "", `,"mayRepeat":true`, cli.ExitOK, count + start, "receivers may get them twice\nreplay r is DONE"},
-		{command + " --yes", "", `,"state":"CANCELLED","reason":"the endpoint was deleted"`, cli.ExitFailed, count + start, "6 of 6 events: the endpoint was deleted"},
+		{command + " --yes", "", gap, cli.ExitIncomplete, start, "has expired"},
+		{command + " --yes", "", `,"mayRepeat":true`, cli.ExitOK, start, "receivers may get them twice\nreplay r is DONE"},
+		{command + " --yes", "", `,"state":"CANCELLED","reason":"the endpoint was deleted"`, cli.ExitFailed, start, "6 of 6 events: the endpoint was deleted"},
 	} {
 		var posted, out clitest.Buffer
 		srv := clitest.NodeServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
