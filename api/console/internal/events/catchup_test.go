@@ -32,6 +32,12 @@ func catchUpFixtures() []consoletest.Fixture {
 		f.Set("GET /events/1/replays/r-4", j)
 		f.Set("GET /events/1/replays", map[string]any{"replays": []event.ReplayJob{j}})
 	}
+	counting := func(f *fakeapi.API) {
+		j := replayOf("r-5", "orders", event.ReplayRunning)
+		j.Filter.SubscriptionID, j.Rate, j.Total, j.Counting = "reports", event.MaxReplayRate, j.Replayed, true
+		f.Set("GET /events/1/replays/r-5", j)
+		f.Set("GET /events/1/replays", map[string]any{"replays": []event.ReplayJob{j}})
+	}
 	unmatched := func(f *fakeapi.API) {
 		f.Set("GET /events/1/events/lonely", event.Record{
 			Event: event.Event{ID: "lonely", Channel: "SMS", Name: "DELIVERY", Payload: []byte(`{}`)}, AcceptedAt: gap.To,
@@ -49,6 +55,8 @@ func catchUpFixtures() []consoletest.Fixture {
 		{Screen: screen, Path: path, Kind: "skipped", API: counts(lacking, outlived), Want: []string{"21 events are skipped", "20 past the payload retention, 1 erased", "twice", "Send 5 events"}, Not: []string{"incomplete"}},
 		{Screen: "/new-replay", Path: "/new-replay?filter.profileId=orders", Kind: "skipped", API: counts(lacking), Want: []string{"21 deliveries are skipped", "Start replay anyway"}},
 		{Screen: "/replays/{id}", Path: "/replays/r-4", Kind: "waiting", API: waiting, Want: []string{"Too many deliveries are pending", "31 not kept", "only the history has", "twice"}, Not: []string{" left."}},
+		{Screen: "/replays/{id}", Path: "/replays/r-5", Kind: "counting", API: counting, Want: []string{"</strong> queued, still counting the rest.", "As fast as the endpoint"}, Not: []string{"100 % done"}},
+		{Screen: "/replays", Path: "/replays", Kind: "counting", API: counting, Want: []string{", still counting", ">Full<"}, Not: []string{"100 % done"}},
 		{Screen: "/replays", Path: "/replays", Kind: "waiting", API: waiting, Want: []string{"Too many deliveries are pending", "31 skipped"}},
 		{Screen: "/replays/{id}", Path: "/replays/r-3", Kind: "catch-up", API: stopped, Want: []string{"subscription reports", "The subscription was deleted.", "are no longer kept", "new delivery"}},
 	}

@@ -87,7 +87,14 @@ func recoveryFixtures() []consoletest.Fixture {
 	}
 	waiting, done, partly := job(event.ReplayRunning), job(event.ReplayDone), job(event.ReplayDone)
 	waiting.WaitReason, partly.Skipped.Retention = "too many deliveries are pending", 2
+	uncounted := job(event.ReplayRunning)
+	uncounted.Total, uncounted.Counting = uncounted.Replayed, true
 	return []consoletest.Fixture{
+		ask("running", func(f *fakeapi.API) {
+			repaired(nil)(f)
+			f.Set("GET /events/1/replays", map[string]any{"replays": []event.ReplayJob{uncounted}})
+		}, "4 events queued, still counting the rest."),
+		watch("counting", repaired(nil), uncounted, "</strong> events queued for delivery, still counting the rest", "0 % queued"),
 		ask("one", repaired(nil), `count-failed">3<`, `count-waiting">7<`, `count-never-sent">2<`, `count-lost">1<`, "1 erased", "may not have been for this endpoint", "Recover 12 events"),
 		ask("disabled", repaired(disabledFor(time.Hour)), "Enable and recover 12 events"),
 		ask("paused", repaired(paused), "Resume and recover 12 events"),
