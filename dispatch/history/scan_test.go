@@ -147,8 +147,18 @@ func TestScan_byIndex(t *testing.T) {
 	}
 	for range 2 {
 		for _, f := range []event.Filter{
-			{Channel: "EMAIL"}, {Name: "BOUNCE"}, {Channel: "EMAIL", Name: "BOUNCE"}, {Resource: "4915550100001"}, {ApplicationID: "1"}, {EntityID: "2"},
-			{User: "3"}, {OrderingKey: "4"}, {ProfileID: "quiet"}, {SubscriptionID: "two"}, {Status: event.StatusDropped}, {Keys: &event.Keys{timeline.MatchedBefore(8)}},
+			{Channel: "EMAIL"},
+			{Name: "BOUNCE"},
+			{Channel: "EMAIL", Name: "BOUNCE"},
+			{Resource: "4915550100001"},
+			{ApplicationID: "1"},
+			{EntityID: "2"},
+			{User: "3"},
+			{OrderingKey: "4"},
+			{ProfileID: "quiet"},
+			{SubscriptionID: "two"},
+			{Status: event.StatusDropped},
+			{Keys: &event.Keys{timeline.MatchedBefore(8)}},
 		} {
 			if refs, scans := all(t, l, "a", f, 10); len(refs) != 1 || refs[0].EventID != "rare" || scans != 1 {
 				t.Errorf("%+v: %v in %d scans", f, refs, scans)

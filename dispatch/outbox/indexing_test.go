@@ -59,8 +59,16 @@ func TestScan_byIndex(t *testing.T) {
 		}
 		indexAll(t, d.s)
 		for _, f := range []event.Filter{
-			{Search: "M-0"}, {Search: "0100001"}, {Channel: "EMAIL"}, {Name: "BOUNCE"}, {EntityID: "shop"}, {Resource: "4915550100001"},
-			{ProfileID: "quiet"}, {SubscriptionID: "rare"}, {Status: event.StatusRetrying}, {Status: event.StatusDead, EntityID: "shop"},
+			{Search: "M-0"},
+			{Search: "0100001"},
+			{Channel: "EMAIL"},
+			{Name: "BOUNCE"},
+			{EntityID: "shop"},
+			{Resource: "4915550100001"},
+			{ProfileID: "quiet"},
+			{SubscriptionID: "rare"},
+			{Status: event.StatusRetrying},
+			{Status: event.StatusDead, EntityID: "shop"},
 		} {
 			if x, err := d.s.Scan("acme", &f, event.Ref{}, 10); err != nil || !x.Done || len(x.Refs) != 1 || x.Refs[0].EventID != "e0" {
 				t.Errorf("flushed %t, %+v: %+v, %v", flushed, f, x, err)

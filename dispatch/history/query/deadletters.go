@@ -32,7 +32,7 @@ func (s *Service) DeadLetters(ctx context.Context, account string, f event.DeadF
 			}
 		}
 		page.Next = part.Next
-		more = !page.Next.IsZero() && len(page.DeadLetters) < limit && ctx.Err() == nil && time.Now().Before(end)
+		more = !page.Next.IsZero() && len(page.DeadLetters) < limit && inTime(ctx, end)
 	}
 	if !current {
 		page.Add(event.Gap{Reason: event.GapUnreachable, To: s.o.Now().UTC()})

@@ -88,10 +88,14 @@ func (q *inquiry) fullPage(ctx context.Context, x scanQuery) (page event.Page, _
 		}
 		page.Records, page.Next = append(page.Records, more.Records...), more.Next
 		x.After, x.Limit = more.Next, x.Limit-len(more.Records)
-		if x.After == (event.Ref{}) || x.Limit <= 0 || ctx.Err() != nil || !time.Now().Before(end) {
+		if x.After == (event.Ref{}) || x.Limit <= 0 || !inTime(ctx, end) {
 			return page, nil
 		}
 	}
+}
+
+func inTime(ctx context.Context, end time.Time) bool {
+	return ctx.Err() == nil && time.Now().Before(end)
 }
 
 // search returns the next events that fit x, as far as every source has looked. With sources, which must be

@@ -23,7 +23,7 @@ func TestIndex_Match(t *testing.T) {
 	dir, r := t.TempDir(), rand.New(rand.NewPCG(1, 1))
 	x := New(dir)
 	defer x.Close()
-	keysAt := make([][]uint32, 10) // by sequence number
+	keysAt := [][]uint32{nil, nil, nil} // by sequence number
 	for range 2*RunEvents + 100 {
 		keys := []uint32{r.Uint32N(2), 10 + r.Uint32N(20), 100 + r.Uint32N(5000)}
 		add(t, x, uint64(len(keysAt)), keys...)
