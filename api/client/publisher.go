@@ -35,7 +35,8 @@ var ErrClosed = errors.New("client: the publisher is closed")
 
 // PublisherOptions configures a [Publisher]. The zero value uses the defaults.
 type PublisherOptions struct {
-	// Delay is the time that the first event of a batch waits for more events. The default is 5 ms.
+	// Delay is the longest time that an event waits for more events to share its request. The default
+	// is 5 ms. A lone call of [Publisher.Publish] does not wait.
 	Delay time.Duration
 	// MaxBatch is the maximum number of events in one request. The default and upper limit is
 	// 1,000.
@@ -68,6 +69,11 @@ type Publisher struct {
 	ctx    context.Context
 	cancel context.CancelFunc
 	ended  chan struct{}
+
+	// Callers that were just answered tend to call again at once. The next request waits briefly for them,
+	// or they would take turns in two small ones. Only run uses these fields.
+	expected      int
+	expectedUntil time.Time
 }
 
 // queued is an event on its way.
@@ -75,6 +81,8 @@ type queued struct {
 	raw   []byte
 	until time.Time // when it is given up
 	done  func(Receipt, error)
+	// awaited reports whether a call of Publish waits for the event.
+	awaited bool
 	// unknown is the error of a request with the event that may have been applied.
 	unknown error
 }
@@ -115,7 +123,7 @@ func (p *Publisher) Publish(ctx context.Context, e Event) (Receipt, error) {
 		err     error
 	}
 	got := make(chan answer, 1)
-	if err := p.Queue(ctx, e, func(r Receipt, err error) { got <- answer{r, err} }); err != nil {
+	if err := p.add(ctx, e, queued{awaited: true, done: func(r Receipt, err error) { got <- answer{r, err} }}); err != nil {
 		return Receipt{}, err
 	}
 	select {
@@ -132,6 +140,11 @@ func (p *Publisher) Publish(ctx context.Context, e Event) (Receipt, error) {
 // If Queue returns nil, done is later called exactly once, with the event's receipt or an error. It
 // must return quickly and must not call the Publisher.
 func (p *Publisher) Queue(ctx context.Context, e Event, done func(Receipt, error)) error {
+	return p.add(ctx, e, queued{done: done})
+}
+
+// add completes q with an event, and queues it.
+func (p *Publisher) add(ctx context.Context, e Event, q queued) error {
 	if e.EventID == "" {
 		e.EventID = uuid.Must(uuid.NewV7()).String() // fails only without randomness, which never happens
 	}
@@ -150,8 +163,9 @@ func (p *Publisher) Queue(ctx context.Context, e Event, done func(Receipt, error
 	if p.bytes.Acquire(ctx, weight(raw)) != nil {
 		return noRoom(ctx)
 	}
+	q.raw, q.until = raw, time.Now().Add(p.o.RetryFor)
 	select {
-	case p.queue <- queued{raw: raw, until: time.Now().Add(p.o.RetryFor), done: done}:
+	case p.queue <- q:
 		return nil
 	case <-ctx.Done():
 		p.bytes.Release(weight(raw))
@@ -207,12 +221,19 @@ func (p *Publisher) run() {
 	}
 }
 
-// gather adds to a batch what comes within the delay. rest did not fit.
+// gather adds to a batch what comes within the delay. If a caller waits for the batch, it adds only what is
+// queued or expected. rest did not fit.
 func (p *Publisher) gather(batch []queued) (_, rest []queued) {
-	size := len(batch[0].raw)
+	size, awaited := len(batch[0].raw), batch[0].awaited
 	enough := time.NewTimer(p.o.Delay)
 	defer enough.Stop()
 	for len(batch) < p.o.MaxBatch {
+		if awaited && len(p.queue) == 0 {
+			if len(batch) >= p.expected {
+				break
+			}
+			enough.Reset(time.Until(p.expectedUntil))
+		}
 		select {
 		case q, ok := <-p.queue:
 			if !ok {
@@ -221,7 +242,7 @@ func (p *Publisher) gather(batch []queued) (_, rest []queued) {
 			if size += len(q.raw); size > maxRequestBytes {
 				return batch, []queued{q}
 			}
-			batch = append(batch, q)
+			batch, awaited = append(batch, q), awaited || q.awaited
 		case <-enough.C:
 			return batch, nil
 		}
@@ -232,7 +253,9 @@ func (p *Publisher) gather(batch []queued) (_, rest []queued) {
 // post sends a batch until each of its events has a receipt or an error.
 func (p *Publisher) post(batch []queued) {
 	for round := 1; len(batch) > 0; round++ {
+		began := time.Now()
 		receipts, err := p.send(batch)
+		p.expected, p.expectedUntil = len(batch)+len(p.queue), time.Now().Add(min(p.o.Delay, time.Since(began)))
 		if err == nil {
 			for i, q := range batch {
 				p.settle(q, receipts[i], nil)

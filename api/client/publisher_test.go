@@ -194,11 +194,56 @@ func TestPublisher_rejected(t *testing.T) {
 	})
 }
 
+const roundTrip = 20 * time.Millisecond
+
+func slowly(int, string, []string) reply {
+	time.Sleep(roundTrip)
+	return reply{}
+}
+
+// A lone call is sent at once, also some time after a crowd. Callers that call again when they are answered share one request.
+func TestPublisher_delay(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const calls = 10
+		p, n, _ := newPublisher(t, PublisherOptions{}, slowly)
+		caller := func() {
+			for range calls {
+				if _, err := p.Publish(t.Context(), Event{}); err != nil {
+					t.Error(err)
+				}
+				time.Sleep(DefaultDelay / 2)
+			}
+		}
+		alone := func() {
+			began := time.Now()
+			caller()
+			if took, want := time.Since(began), calls*(roundTrip+DefaultDelay/2); took != want {
+				t.Errorf("a lone caller took %s, want %s", took, want)
+			}
+		}
+		alone()
+		var crowd sync.WaitGroup
+		for range 50 {
+			crowd.Go(caller)
+		}
+		crowd.Wait()
+		if got := n.requests - calls; got > calls+1 {
+			t.Errorf("%d requests for %d calls of each caller", got, calls)
+		}
+		time.Sleep(DefaultDelay)
+		alone()
+		if err := p.Close(t.Context()); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
 // TestPublisher_waits: one call is one event with an id of its own, and its receipt.
 func TestPublisher_waits(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		p, n, _ := newPublisher(t, PublisherOptions{}, nil)
+		p, n, _ := newPublisher(t, PublisherOptions{}, slowly)
 		var wg sync.WaitGroup
 		for range 100 {
 			wg.Go(func() {
@@ -208,7 +253,7 @@ func TestPublisher_waits(t *testing.T) {
 			})
 		}
 		wg.Wait()
-		if len(n.taken) != 100 || n.requests != 1 {
+		if len(n.taken) != 100 || n.requests > 2 { // the first does not wait for the others
 			t.Errorf("%d events in %d requests", len(n.taken), n.requests)
 		}
 		if _, err := p.Publish(t.Context(), Event{Payload: func() {}}); err == nil || !strings.Contains(err.Error(), "encode the event") {
