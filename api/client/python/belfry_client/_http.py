@@ -14,6 +14,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from ._errors import BelfryError
+from ._pool import Pool
 
 CONNECT_TIMEOUT = 5.0
 MAX_RESPONSE_BYTES = 16 << 20
@@ -36,7 +37,7 @@ Check = Callable[[dict[str, Any]], bool]
 
 
 class Node:
-    """The address of a node. Each request has its own connection, so threads and forks share nothing."""
+    """The address of a node. A request has its connection to itself, so threads and forks can share a Node."""
 
     def __init__(self, url: str, key: str, timeout: float, tls: ssl.SSLContext) -> None:
         try:
@@ -52,6 +53,7 @@ class Node:
         self._tls = tls if parts.scheme == "https" else None
         self._key = key
         self._timeout = timeout
+        self._pool = Pool()
 
     def post(self, path: str, body: bytes, expected: Check) -> dict[str, Any]:
         """Return the body of a node's success, or raise BelfryError."""
@@ -69,34 +71,45 @@ class Node:
         what = "a redirect, which is not followed" if 300 <= status < 400 else "not a response of belfry"
         raise BelfryError(code, "", f"{self._url} returned {status}, {what}: check the URL and any proxy", wait)
 
-    def _exchange(self, path: str, body: bytes) -> tuple[http.client.HTTPResponse, bytes]:
-        end, limit = time.monotonic() + self._timeout, min(CONNECT_TIMEOUT, self._timeout)
+    def _connect(self) -> http.client.HTTPConnection:
+        limit = min(CONNECT_TIMEOUT, self._timeout)
         connection = (
             http.client.HTTPSConnection(self._host, self._port, timeout=limit, context=self._tls)
             if self._tls
             else http.client.HTTPConnection(self._host, self._port, timeout=limit)
         )
-        with contextlib.closing(connection):
-            try:
-                connection.connect()
-            except OSError as error:
-                raise BelfryError("unavailable", "", f"cannot connect to {self._url}: {error}") from error
-            connection.sock.settimeout(self._timeout)
-            # A socket's timeout starts again with each byte, so it cannot end a response that trickles.
-            watchdog = threading.Timer(end - time.monotonic(), _cut, [connection.sock])
+        try:
+            connection.connect()
+        except OSError as error:
+            connection.close()
+            raise BelfryError("unavailable", "", f"cannot connect to {self._url}: {error}") from error
+        return connection
+
+    def _exchange(self, path: str, body: bytes) -> tuple[http.client.HTTPResponse, bytes]:
+        end = time.monotonic() + self._timeout
+        connection, reusable = self._pool.take() or self._connect(), False
+        connection.sock.settimeout(self._timeout)
+        # A socket's timeout starts again with each byte, so it cannot end a response that trickles.
+        watchdog = threading.Timer(end - time.monotonic(), _cut, [connection.sock])
+        try:
             watchdog.start()
-            try:
-                headers = {"Authorization": "App " + self._key, "Content-Type": "application/json"}
-                with contextlib.suppress(OSError):  # a server may refuse a large body before it has read it
-                    connection.request("POST", self._prefix + path, body, headers)
-                with connection.getresponse() as response:
-                    return response, response.read(MAX_RESPONSE_BYTES)
-            except (OSError, http.client.HTTPException) as error:
-                cause = "timeout" if time.monotonic() >= end else type(error).__name__
-                reason = f"no response from {self._url} ({cause}): the request may or may not have been applied"
-                raise BelfryError("unknown_outcome", "", reason) from None  # the cause can quote what was sent
-            finally:
-                watchdog.cancel()
+            headers = {"Authorization": "App " + self._key, "Content-Type": "application/json"}
+            with contextlib.suppress(OSError):  # a server may refuse a large body before it has read it
+                connection.request("POST", self._prefix + path, body, headers)
+            with connection.getresponse() as response:
+                data = response.read(MAX_RESPONSE_BYTES)
+                reusable = response.status < 300 and response.isclosed()  # both bodies were read to their end
+                return response, data
+        except (OSError, http.client.HTTPException) as error:
+            cause = "timeout" if time.monotonic() >= end else type(error).__name__
+            reason = f"no response from {self._url} ({cause}): the request may or may not have been applied"
+            raise BelfryError("unknown_outcome", "", reason) from None  # the cause can quote what was sent
+        finally:
+            watchdog.cancel()
+            if reusable and time.monotonic() < end:  # later, the watchdog may be about to cut it
+                self._pool.give(connection)
+            else:
+                connection.close()
 
 
 def _cut(sock: socket.socket) -> None:

@@ -1,11 +1,17 @@
-"""What only a caller in Python can do. No test needs a server."""
+"""What only a caller in Python can do. No test needs a node."""
 
 import datetime
 import math
 import os
 import pickle
+import socket
+import threading
+import time
 import unittest
+import warnings
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from unittest import mock
 
 from belfry_client import BelfryError, Client, Event
@@ -78,6 +84,75 @@ class ClientTest(unittest.TestCase):
         error = self._refusal(self.client.publish, {"event": "e", "payload": {"card": "4242-4242"}})
         self.assertEqual(vars(pickle.loads(pickle.dumps(error))), vars(error))
         self.assertNotIn("4242-4242", f"{error} {error!r} {error.failures}")
+
+
+class ConnectionTest(unittest.TestCase):
+    """Counts the connections that reach a stand-in for a node."""
+
+    def setUp(self) -> None:
+        """Start the stand-in, which answers when as many requests as the barrier's parties have come."""
+        self.connections: list[socket.socket] = []
+        self.together = threading.Barrier(1)
+        test = self
+
+        class Handler(BaseHTTPRequestHandler):
+            protocol_version = "HTTP/1.1"
+
+            def setup(self) -> None:
+                super().setup()
+                test.connections.append(self.connection)
+
+            def do_POST(self) -> None:
+                self.rfile.read(int(self.headers["Content-Length"]))
+                test.together.wait(30)
+                body = b'{"accountId": "acme", "createdAt": ""}'
+                self.wfile.write(b"HTTP/1.1 201 Created\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
+
+        server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        server.socket.listen(128)
+        threading.Thread(target=server.serve_forever, args=[0.01]).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        self.client = Client(f"http://127.0.0.1:{server.server_port}", KEY, retry_for=0)
+
+    def _call(self, connections: int) -> None:
+        self.assertTrue(self.client.create_customer("acme"))
+        self.assertEqual(len(self.connections), connections)
+
+    def test_idle(self) -> None:
+        """A connection is used again for 5 seconds."""
+        now = float(int(time.monotonic()))
+        for later, connections in [(0, 1), (5, 1), (10.1, 2)]:
+            with mock.patch("time.monotonic", return_value=now + later):
+                self._call(connections)
+
+    def test_closed(self) -> None:
+        """A connection that the server has closed costs no try."""
+        self._call(1)
+        self.connections[0].shutdown(socket.SHUT_RDWR)
+        self._call(2)
+
+    def test_fork(self) -> None:
+        """A child opens a connection of its own, and leaves its parent's intact."""
+        self._call(1)
+        with warnings.catch_warnings():
+            warnings.simplefilter("ignore", DeprecationWarning)  # about the threads of the stand-in
+            child = os.fork()
+        if child == 0:
+            try:
+                self.client.create_customer("acme")
+            finally:
+                os._exit(0)
+        os.waitpid(child, 0)
+        self._call(2)
+
+    def test_limit(self) -> None:
+        """Of 65 connections, 64 are kept."""
+        for calls, connections in [(64, 64), (65, 65), (65, 66)]:
+            self.together = threading.Barrier(calls)
+            with ThreadPoolExecutor(calls) as threads, mock.patch("time.monotonic", return_value=0):
+                self.assertTrue(all(threads.map(self.client.create_customer, ["acme"] * calls)))
+            self.assertEqual(len(self.connections), connections)
 
 
 if __name__ == "__main__":
