@@ -456,8 +456,10 @@ func TestPublish_concurrent(t *testing.T) {
 			t.Errorf("event %s: accepted %d times, %d deliveries, %v", id, times, len(pending), err)
 		}
 	}
-	if d.p.held != (load{}) || d.p.lines[0].waiting != (load{}) || len(d.p.lines[0].queue)+len(d.p.of) != 0 {
-		t.Errorf("in the end %+v are held, %+v wait", d.p.held, d.p.lines[0].waiting)
+	for _, l := range []line{d.p.lines[0].express, d.p.lines[0].main} {
+		if d.p.held != (load{}) || l.waiting != (load{}) || len(l.queue)+len(d.p.of) != 0 {
+			t.Errorf("in the end %+v are held, %+v wait", d.p.held, l.waiting)
+		}
 	}
 }
 

@@ -59,8 +59,13 @@ func (p *Publisher) enqueue(parts []*proposal) error {
 		return err
 	}
 	p.keep(size, hs)
+	express := p.overtakes(size, hs)
 	for _, s := range parts {
-		l := &p.lines[s.eventGroup]
+		l := &p.lines[s.eventGroup].main
+		if express {
+			l = &p.lines[s.eventGroup].express
+		}
+		s.line = l
 		l.queue = append(l.queue, s)
 		l.waiting.add(s)
 		if len(l.queue) == 1 || len(l.queue) == l.expected || p.full(l) {
@@ -79,7 +84,7 @@ var errStopping = unavailable("this node is stopping")
 func (p *Publisher) withdraw(s *proposal) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	l := &p.lines[s.eventGroup]
+	l := s.line
 	i := slices.Index(l.queue, s)
 	if i < 0 {
 		return false
@@ -90,9 +95,20 @@ func (p *Publisher) withdraw(s *proposal) bool {
 	return true
 }
 
+// groupsIn returns how many groups a load fills.
+func (p *Publisher) groupsIn(size load) int {
+	return max(size.events/p.opts.MaxGroupEvents, size.bytes/MaxGroupBytes)
+}
+
 // full reports whether the queue fills a group.
-func (p *Publisher) full(l *line) bool {
-	return l.waiting.events >= p.opts.MaxGroupEvents || l.waiting.bytes >= MaxGroupBytes
+func (p *Publisher) full(l *line) bool { return p.groupsIn(l.waiting) > 0 }
+
+// weight returns how many of MaxGroups a group takes. A large request takes several, because the express line
+// waits in the log for all that is in flight. Two always fit, so that one is written while the other is applied.
+func (p *Publisher) weight(group []*proposal) int {
+	var first load // only a request that is alone exceeds a group
+	first.add(group[0])
+	return max(1, min(p.groupsIn(first), p.opts.MaxGroups/2))
 }
 
 // Run groups requests and proposes them until ctx ends. Then it waits for the
@@ -105,27 +121,29 @@ func (p *Publisher) full(l *line) bool {
 func (p *Publisher) Run(ctx context.Context) error {
 	var lines sync.WaitGroup
 	for i := range p.lines {
-		lines.Go(func() { p.serve(ctx, &p.lines[i]) })
+		lines.Go(func() { p.serve(ctx, &p.lines[i].express) })
+		lines.Go(func() { p.serve(ctx, &p.lines[i].main) })
 	}
 	lines.Wait()
 	return nil
 }
 
-// serve is Run for one event group.
+// serve is Run for one line.
 func (p *Publisher) serve(ctx context.Context, l *line) {
 	// Groups in flight outlive ctx: other nodes may have them already.
 	proposeCtx := context.WithoutCancel(ctx)
-	landed := make(chan struct{}, p.opts.MaxGroups)
+	landed := make(chan int, p.opts.MaxGroups)
 	var flights sync.WaitGroup
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
 	for onWay := 0; ctx.Err() == nil; {
 		group, wait := p.next(l, onWay)
 		if group != nil {
-			onWay++
+			weight := p.weight(group)
+			onWay += weight
 			flights.Go(func() {
 				late := p.propose(proposeCtx, group)
-				landed <- struct{}{}
+				landed <- weight
 				if late != nil {
 					awaitLate(ctx, late)
 				}
@@ -140,8 +158,8 @@ func (p *Publisher) serve(ctx context.Context, l *line) {
 		select {
 		case <-ctx.Done():
 		case <-l.more:
-		case <-landed:
-			onWay--
+		case weight := <-landed:
+			onWay -= weight
 		case <-timer.C:
 		}
 	}
@@ -247,7 +265,7 @@ func (p *Publisher) propose(ctx context.Context, group []*proposal) (late *outbo
 	err = p.outcome(err)
 
 	p.mu.Lock()
-	l := &p.lines[eventGroup]
+	l := group[0].line
 	l.expected, l.until = len(l.queue)+len(group), time.Now().Add(min(groupDelay, time.Since(began)))
 	for _, s := range group {
 		p.release(s)

@@ -1,6 +1,8 @@
 package publish
 
 import (
+	"slices"
+
 	"example.com/belfry/dispatch/internal/flow"
 	"example.com/belfry/fsm/model"
 )
@@ -71,4 +73,13 @@ func (p *Publisher) release(s *proposal) {
 		p.of[h.account] = own
 	}
 	p.metrics.queued.Set(float64(p.held.events))
+}
+
+// overtakes reports whether a request that was just counted takes the express line: what is in progress fills a
+// group, but neither the request does, nor the part of one of its accounts.
+//
+// INV publish-express: an account that has little in progress does not queue behind one that has much.
+func (p *Publisher) overtakes(size load, hs []holder) bool {
+	much := func(h holder) bool { return p.groupsIn(p.of[h.account]) > 0 }
+	return p.groupsIn(p.held) > 0 && p.groupsIn(size) == 0 && !slices.ContainsFunc(hs, much)
 }

@@ -97,7 +97,7 @@ type Options struct {
 
 	IdempotencyWindow time.Duration // 0: DefaultIdempotencyWindow
 	MaxGroupEvents    int           // 0: DefaultMaxGroupEvents; a larger request travels alone
-	MaxGroups         int           // in flight at a time to one event group; 0: DefaultMaxGroups
+	MaxGroups         int           // in flight at a time from one line; 0: DefaultMaxGroups
 	MaxQueuedEvents   int           // accepted but not answered yet; 0: DefaultMaxQueuedEvents
 	MaxQueuedBytes    int           // accepted but not answered yet; 0: DefaultMaxQueuedBytes
 
@@ -153,7 +153,7 @@ type Publisher struct {
 
 	mu      sync.Mutex
 	stopped bool
-	lines   [model.MaxEventGroups]line
+	lines   [model.MaxEventGroups]struct{ main, express line }
 	held    load            // of the lines and of the groups in flight
 	of      map[string]load // held, by account
 }
@@ -185,6 +185,7 @@ func (l *load) sub(s *proposal) {
 // proposal is the part of a request that needs the decision of an event group.
 type proposal struct {
 	eventGroup  int
+	line        *line // once it is enqueued
 	events      []outbox.AcceptedEvent
 	at          []int // their indexes in the request
 	bytes       int
@@ -224,7 +225,8 @@ func New(o Options) (*Publisher, error) {
 	}
 	p.recorder = report.Recorder{History: o.History, Figures: o.Figures, Ended: p.reportDead}
 	for i := range p.lines {
-		p.lines[i].more = make(chan struct{}, 1)
+		p.lines[i].express.more = make(chan struct{}, 1)
+		p.lines[i].main.more = make(chan struct{}, 1)
 	}
 	return p, nil
 }
