@@ -17,7 +17,7 @@ func TestGate_fanOut(t *testing.T) {
 			t.Fatal(err)
 		}
 		n.pending.Add(subscriptions)
-		n.Leave(1, subscriptions)
+		n.Leave("wide", 1, subscriptions)
 		small := n.flood("small", 50, 1, time.Minute)
 		n.clients.Wait()
 		if small.refused.Load() > 0 {

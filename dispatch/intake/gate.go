@@ -12,6 +12,9 @@
 //     the debt is down to a quarter. The debt is dropped when processors are idle or nothing
 //     finishes: the deliveries are then waiting for something else, such as their receivers.
 //
+// Posts that wait take turns by account. One large post closes the gate for a while, so those of
+// accounts that use little overtake.
+//
 // INV intake-only-processors: a post waits only while the processors are busy, or for the few
 // samples needed to detect that they are not.
 package intake
@@ -100,6 +103,7 @@ type Gate struct {
 	repaid       int    // outcomes while posts waited for the debt
 	repaidAt     time.Time
 	queue        queue
+	usage        usage
 	refusedAt    time.Time
 	spare        bool // the last samples found a processor idle
 	stopped      bool
@@ -110,6 +114,7 @@ func New(o Options) *Gate { return newGate(o, runtimeProcessors()) }
 
 func newGate(o Options, cpu processors) *Gate {
 	g := &Gate{outcomes: o.Outcomes, cpu: cpu, wake: make(chan struct{}, 1), queue: queue{accounts: map[string]*account{}}}
+	g.usage.of = map[string]int{}
 	g.nextRound(cpu.count())
 	with := promauto.With(o.Registerer)
 	g.refused = with.NewCounter(prometheus.CounterOpts{
@@ -149,8 +154,8 @@ func (g *Gate) overloaded() bool {
 func (g *Gate) Enter(ctx context.Context, account string, bytes int) error {
 	g.mu.Lock()
 	g.pay()
-	if g.stopped || g.queue.len == 0 && g.open() {
-		g.start(cost(bytes))
+	if g.stopped || g.queue.len == 0 && g.open() || g.usage.overtakes(account, cost(bytes)) {
+		g.start(account, cost(bytes))
 		g.mu.Unlock()
 		return nil
 	}
@@ -184,12 +189,13 @@ func (g *Gate) Enter(ctx context.Context, account string, bytes int) error {
 	return g.refuse()
 }
 
-// Leave ends a post that has entered with this size, and has made so many deliveries.
-func (g *Gate) Leave(bytes, deliveries int) {
+// Leave ends a post that has entered with this account and size, and has made so many deliveries.
+func (g *Gate) Leave(account string, bytes, deliveries int) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.inside -= cost(bytes)
 	g.debt += deliveries
+	g.usage.add(account, deliveries, g.burst)
 	g.pay()
 	// One post with a large fan-out must not close the gate for longer than the others can wait.
 	g.debt = min(g.debt, g.allowed()+g.burst/2)
@@ -221,7 +227,8 @@ func (g *Gate) allowed() int { return max(g.burst/standingPart, g.burst-g.repaid
 // watched reports whether the debt, or what is in progress, may close the gate.
 func (g *Gate) watched() bool { return g.debt >= g.allowed()/2 || g.crowded() }
 
-func (g *Gate) start(cost int) {
+func (g *Gate) start(account string, cost int) {
+	g.usage.add(account, cost, g.burst)
 	g.inside += cost
 	if g.room -= cost; g.room <= g.round/2 || g.crowded() { // early, so that a few connections never wait
 		g.signal()
@@ -251,7 +258,7 @@ func (g *Gate) nextRound(processors int) {
 func (g *Gate) admit() {
 	for g.pay(); g.queue.len > 0 && (g.stopped || g.open()); {
 		w := g.queue.next()
-		g.start(w.cost)
+		g.start(w.account.name, w.cost)
 		close(w.admitted)
 	}
 }

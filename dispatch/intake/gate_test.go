@@ -76,7 +76,7 @@ func (n *node) post(account string, events int, c *tally) {
 	time.Sleep(5 * time.Millisecond) // the commit
 	n.pending.Add(int64(events))
 	c.accepted.Add(int64(events))
-	n.Leave(events<<10, events)
+	n.Leave(account, events<<10, events)
 }
 
 // flood posts at a rate, without waiting for answers.

@@ -13,7 +13,7 @@ type idle struct{}
 
 func (idle) CheckURL(string) error                    { return nil }
 func (idle) Enter(context.Context, string, int) error { return nil }
-func (idle) Leave(int, int)                           {}
+func (idle) Leave(string, int, int)                   {}
 func (idle) Health(string, int) (event.Health, error) { return event.Health{}, nil }
 func (idle) Refused(string, string, string)           {}
 func (idle) Load() ([]rest.SignOut, error)            { return nil, nil }

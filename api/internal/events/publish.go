@@ -56,13 +56,34 @@ func (h *eventHandler) routes() []rest.Route {
 type intakeTurn struct {
 	intake            rest.Intake
 	entered           bool
+	account           string
 	bytes, deliveries int
 }
 
-func (t *intakeTurn) enter(r *rest.Request, bytes int) error {
-	err := t.intake.Enter(r.Context(), r.Caller.Account, bytes)
-	t.entered, t.bytes = err == nil, bytes
+func (t *intakeTurn) enter(r *rest.Request, account string, bytes int) error {
+	if err := r.CountBodyFor(account); err != nil {
+		return err
+	}
+	err := t.intake.Enter(r.Context(), account, bytes)
+	t.entered, t.account, t.bytes = err == nil, account, bytes
 	return err
+}
+
+// accountInTurn returns the account whose turn a post takes: the one that most of it is for, or else the caller's.
+//
+// INV api-own-turns: a post counts only for an account that exists, and that its caller may post for.
+func accountInTurn(r *rest.Request, in *submission, body []byte) string {
+	if r.Named.Selects || !r.ReachesAllAccounts() {
+		return r.Caller.Account
+	}
+	named := r.HTTP.Header.Get(rest.HeaderCloudAccount)
+	if !in.Binary {
+		named = event.MainAccount(body, in.Form)
+	}
+	if named != "" && r.HasAccount(named) {
+		return named
+	}
+	return r.Caller.Account
 }
 
 func (t *intakeTurn) count(receipts []event.Receipt) {
@@ -75,7 +96,7 @@ func (t *intakeTurn) count(receipts []event.Receipt) {
 
 func (t *intakeTurn) leave() {
 	if t.entered {
-		t.intake.Leave(t.bytes, t.deliveries)
+		t.intake.Leave(t.account, t.bytes, t.deliveries)
 	}
 }
 
@@ -172,7 +193,7 @@ func (h *eventHandler) read(r *rest.Request, turn *intakeTurn) (submission, erro
 	}()
 	b, err := r.ReadBody(buf)
 	if err == nil { // only now: its size is known, and a client that is still sending would miss the refusal
-		err = turn.enter(r, len(b))
+		err = turn.enter(r, accountInTurn(r, &in, b), len(b))
 	}
 	if err != nil {
 		return in, err

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -371,16 +373,19 @@ func TestGetEvent(t *testing.T) {
 
 // fakeIntake records what it is told, and refuses with err.
 type fakeIntake struct {
-	err   error
-	calls []string
+	err      error
+	calls    []string
+	accounts []string
 }
 
-func (f *fakeIntake) Enter(_ context.Context, _ string, bytes int) error {
+func (f *fakeIntake) Enter(_ context.Context, account string, bytes int) error {
+	f.accounts = append(f.accounts, account)
 	f.calls = append(f.calls, fmt.Sprintf("enter %d", bytes))
 	return f.err
 }
 
-func (f *fakeIntake) Leave(bytes, deliveries int) {
+func (f *fakeIntake) Leave(account string, bytes, deliveries int) {
+	f.accounts = append(f.accounts, account)
 	f.calls = append(f.calls, fmt.Sprintf("leave %d %d", bytes, deliveries))
 }
 
@@ -399,5 +404,47 @@ func TestPublish_intake(t *testing.T) {
 	want := []string{fmt.Sprintf("enter %d", len(apitest.SmallestEvent)), fmt.Sprintf("leave %d 0", len(apitest.SmallestEvent)), "enter 1", "leave 1 0", "enter 2"}
 	if diff := cmp.Diff(want, intake.calls); diff != "" {
 		t.Error(diff)
+	}
+}
+
+// INV api-own-turns.
+func TestPublish_turns(t *testing.T) {
+	t.Parallel()
+	const service = "service-key-of-acme-tests"
+	const plain, cloud = `{"accountId":"other","channel":"SMS","event":"DELIVERY","payload":{}}`, `{"specversion":"1.0","id":"e","source":"s","type":"SMS.DELIVERY","accountid":"other","data":{}}`
+	binary := map[string]string{"Ce-Id": "e", "Ce-Specversion": "1.0", "Ce-Accountid": apitest.Other}
+	intake := &fakeIntake{}
+	h, _ := apitest.EventsHarness(t, func(o *api.Options) { o.Intake = intake })
+	h.AddKey(t, service, model.Key{Account: apitest.Acme, Scopes: []model.Scope{model.ScopeEventsWrite, model.ScopeAdminEvents}})
+	for name, tc := range map[string]struct {
+		media, query, body string
+		header             map[string]string
+		want               string
+	}{
+		"single":         {media: apitest.TypeJSON, body: plain, want: apitest.Other},
+		"mixed":          {media: apitest.TypeJSON, body: "[" + apitest.SmallestEvent + "," + plain + "," + plain + "]", want: apitest.Other},
+		"lenient":        {media: apitest.TypeNDJSON, query: "?handling=lenient", body: plain + "\n" + plain, want: apitest.Other},
+		"cloud":          {media: apitest.TypeCloudEvent, body: cloud, want: apitest.Other},
+		"cloud batch":    {media: apitest.TypeCloudBatch, body: "[" + cloud + "]", want: apitest.Other},
+		"binary":         {media: apitest.TypeJSON, body: "{}", header: binary, want: apitest.Other},
+		"lenient binary": {media: apitest.TypeJSON, query: "?handling=lenient", body: "{}", header: binary, want: apitest.Other},
+		"header":         {media: apitest.TypeJSON, body: apitest.SmallestEvent, header: map[string]string{rest.HeaderAccount: apitest.Other}, want: apitest.Other},
+		"disagreeing":    {media: apitest.TypeJSON, body: plain, header: map[string]string{rest.HeaderAccount: apitest.Acme}, want: apitest.Acme},
+		"unknown":        {media: apitest.TypeJSON, body: `{"accountId":"none"}`, want: apitest.Acme},
+		"none":           {media: apitest.TypeJSON, body: apitest.SmallestEvent, want: apitest.Acme},
+	} {
+		header := map[string]string{"Content-Type": tc.media}
+		maps.Copy(header, tc.header)
+		turns := func(key string) []string {
+			intake.accounts = nil
+			h.Do(t, apitest.Scenario{Method: "POST", URL: apitest.EventsPath + tc.query, Key: key, Body: tc.body, Header: header, OffSpec: true})
+			return intake.accounts
+		}
+		if got := turns(service); !slices.Equal(got, []string{tc.want, tc.want}) {
+			t.Errorf("%s: entered and left as %q, want %s", name, got, tc.want)
+		}
+		if got := turns(apitest.KeyFull); slices.Contains(got, apitest.Other) {
+			t.Errorf("%s: a key without admin:events entered and left as %q", name, got)
+		}
 	}
 }

@@ -18,8 +18,8 @@ import (
 const (
 	HeaderAccount = "Belfry-Account"
 	ParamAccount  = "accountId"
-	// headerCloudAccount is the attribute accountid of a CloudEvent in binary mode.
-	headerCloudAccount = "Ce-Accountid"
+	// HeaderCloudAccount is the attribute accountid of a CloudEvent in binary mode.
+	HeaderCloudAccount = "Ce-Accountid"
 )
 
 // AccountSource says how a route takes its account. Without a name it is that of the credentials.
@@ -99,8 +99,8 @@ func (r *Request) accountNames() []accountName {
 	for name, ids := range r.HTTP.Header {
 		switch {
 		case name == HeaderAccount || !strings.Contains(name, "ccount") && !strings.HasPrefix(name, "Belfry"):
-		case name == headerCloudAccount && r.Post.Lenient && binaryMode(r.HTTP.Header): // checked with its event
-		case name == headerCloudAccount && way == ByEvent:
+		case name == HeaderCloudAccount && r.Post.Lenient && binaryMode(r.HTTP.Header): // checked with its event
+		case name == HeaderCloudAccount && way == ByEvent:
 			for _, id := range ids {
 				if id != "" && (r.ReachesAllAccounts() || r.IsOurAccount(id)) { // as in a body
 					others = append(others, accountName{field: "accountid", ID: id, Selects: true})
@@ -108,7 +108,7 @@ func (r *Request) accountNames() []accountName {
 			}
 		case !meansAccount(name):
 		// Gateways add headers such as X-Account-Id for accounts of their own.
-		case strings.Contains(folded(name), "belfry") || name == headerCloudAccount || r.ReachesAllAccounts() && r.HasAccount(ids[0]):
+		case strings.Contains(folded(name), "belfry") || name == HeaderCloudAccount || r.ReachesAllAccounts() && r.HasAccount(ids[0]):
 			add(name, ids, false)
 		}
 	}

@@ -32,13 +32,32 @@ func (c *countedBody) Read(p []byte) (int, error) {
 			c.key = fairshare.Network(c.r.Caller.Remote).String()
 		}
 	}
-	if !c.r.router.bodies.Take(c.key, int64(n)) {
+	if err := c.take(int64(n)); err != nil {
+		return 0, err
+	}
+	return n, err
+}
+
+func (c *countedBody) take(n int64) error {
+	if !c.r.router.bodies.Take(c.key, n) {
 		e := model.Errorf(model.CodeLimit, "the account has too much request data in flight on this server: try again shortly, or send smaller requests")
 		e.RetryAfter = 1
-		return 0, e
+		return e
 	}
-	c.n += int64(n)
-	return n, err
+	c.n += n
+	return nil
+}
+
+// CountBodyFor moves the body that was read into the room of the account that it turned out to be for. It
+// refuses with CodeLimit if that is full.
+func (r *Request) CountBodyFor(account string) error {
+	c, n := &r.counted, r.counted.n
+	if n == 0 || c.key == account {
+		return nil
+	}
+	c.done()
+	c.key = account
+	return c.take(n)
 }
 
 // done gives the room back when the request is answered.

@@ -28,3 +28,19 @@ func TestBodies_greedyAccount(t *testing.T) {
 		t.Error("other than 2000 bytes are taken")
 	}
 }
+
+// A service's post takes the room of the account that it is for, so one customer's campaign leaves room for the others.
+func TestBodies_postForCustomer(t *testing.T) {
+	t.Parallel()
+	h, _ := apitest.EventsHarness(t)
+	bodies := fairshare.NewBytes(4000)
+	h.Router.SetBodies(bodies)
+	bodies.Take(apitest.Other, 2000)
+	for account, status := range map[string]int{apitest.Other: 429, apitest.Acme: 202} {
+		h.Must(t, "POST", apitest.EventsPath, apitest.KeyAdmin, `{"accountId":"`+account+`","channel":"SMS","event":"DELIVERY","payload":{}}`, status)
+	}
+	bodies.Give(apitest.Other, 2000)
+	if bodies.Take("third", 2001) || !bodies.Take("third", 2000) {
+		t.Error("not all room has come back")
+	}
+}

@@ -103,7 +103,7 @@ type Intake interface {
 	// Enter returns nil when a body of this size may be parsed, or else a refusal.
 	Enter(ctx context.Context, account string, bytes int) error
 	// Leave follows each Enter that returned nil, with the deliveries that the post has made.
-	Leave(bytes, deliveries int)
+	Leave(account string, bytes, deliveries int)
 }
 
 // Tracer records posts of events in distributed traces.
