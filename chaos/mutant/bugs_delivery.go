@@ -102,7 +102,7 @@ $old`},
 func (st *state) dropRetries(partition int) {
 	var rows []*row
 	for _, l := range st.lanes[partition] {
-		for _, r := range l.all.items[l.all.head:] {
+		for _, r := range l.all.Rest() {
 			if r != nil && r.status == retryingNo && !r.stale() {
 				rows = append(rows, r)
 			}

@@ -7,7 +7,7 @@ func kept() []Mutant {
 		{
 			Name:    "dead-letters-make-room",
 			Bug:     "the oldest dead letters are deleted when there are too many",
-			Edits:   []Edit{{New: "for st.dead.load.Count > 10 {\nst.discard(st.dead.first(byAge).dead.first())\n}\n$old"}},
+			Edits:   []Edit{{New: "for st.dead.load.Count > 10 {\nst.discard(st.dead.first(byAge).dead.First())\n}\n$old"}},
 			Killers: []Killer{whole(limited, `kept: hoards: .* are not among`)},
 		},
 		{
