@@ -37,11 +37,7 @@ func (st *state) raise(c *Raise) {
 }
 
 // Level is the feature level of this replica. A request gets its level from Levels.Raise.
-func (s *Store) Level() uint64 {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.st.level
-}
+func (s *Store) Level() uint64 { return s.level.Load() }
 
 // Levels keeps the replicas of a Set at the feature level of the configuration.
 type Levels struct {

@@ -143,7 +143,7 @@ type Store struct {
 	// Copies of st for readers that must not wait for Apply; written under mu.
 	fenced, pending      atomic.Int64
 	deadCount, deadBytes atomic.Int64
-	erasures             atomic.Uint64
+	erasures, level      atomic.Uint64
 	urged                atomic.Bool
 }
 
@@ -202,6 +202,7 @@ func (s *Store) mirror() {
 	s.deadCount.Store(s.st.dead.load.Count)
 	s.deadBytes.Store(s.st.dead.load.Bytes)
 	s.erasures.Store(s.st.erasures.Count())
+	s.level.Store(s.st.level)
 	s.urged.Store(len(s.st.urged) > 0)
 }
 
