@@ -19,6 +19,9 @@ func (l *Log) Find(ctx context.Context, account string, f *event.Filter, after e
 	term := timeline.Term(f.Search)
 	w := walk{account: account, filter: f, after: after, values: term.Hashes(), unfolded: term.UnfoldedHashes(), most: maxFound}
 	w.keys = timeline.EventKeysOf(f) // the value may be in the record of another delivery than the one that fits
+	ofEvent := *f
+	ofEvent.SubscriptionID = ""
+	w.sieve.Sign, w.sieve.SignMask = timeline.SignOf(&ofEvent)
 	err = l.read(ctx, account, func(r *reading) error {
 		out = event.Hits{}
 		var last event.Ref

@@ -66,17 +66,13 @@ type found struct {
 	place int
 }
 
-// get reads a record without its payload, unless its head lacks one of the texts.
-func (r *reading) get(p *part, place int, texts ...[]byte) (f found, ok bool) {
+// get reads a record without its payload.
+func (r *reading) get(p *part, place int) (f found, ok bool) {
 	b, err := r.blocks.get(p, place)
 	if !r.ok(err) {
 		return f, false
 	}
-	made, head := b.Head(place)
-	if slices.ContainsFunc(texts, func(text []byte) bool { return !bytes.Contains(head, text) }) {
-		return f, false
-	}
-	if f.stored, err = decodeStored(made, head); err != nil {
+	if f.stored, err = decodeStored(b.Head(place)); err != nil {
 		r.l.log.Warn("a record of the history cannot be read", "error", err)
 	}
 	f.part, f.place = p, place

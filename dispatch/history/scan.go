@@ -6,11 +6,9 @@ import (
 	"math"
 	"slices"
 
-	"example.com/belfry/dispatch/codec"
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/history/internal/segment"
 	"example.com/belfry/dispatch/internal/timeline"
-	"example.com/belfry/fsm/model"
 )
 
 const (
@@ -27,23 +25,18 @@ const (
 func (l *Log) Scan(account string, f *event.Filter, after event.Ref, limit int) (out event.Scan, err error) {
 	w := walk{account: account, filter: f, after: after, most: MaxScan}
 	w.keys = append(timeline.EventKeysOf(f), timeline.DeliveryKeysOf(f)...)
-	w.texts = textsOf(f)
+	w.sieve.Sign, w.sieve.SignMask = timeline.SignOf(f)
 	if f.DeliveryID != "" {
 		w.values = []uint32{event.ValueHash([]byte(f.DeliveryID))}
 	}
 	if f.Status != "" && !l.opts.unmatched {
-		w.mask |= tagStatus
-		for i := 0; i < len(w.keys) && failed(f.Status); i++ {
-			w.keys[i] = slices.Clone(w.keys[i])
-			for k, key := range w.keys[i] {
-				w.keys[i][k] = withStatus(key, f.Status)
-			}
-		}
+		w.sieve.TagMask |= tagStatus
 		w.keys = append(w.keys, []uint32{timeline.StatusKey(f.Status)})
 	}
 	if f.ProfileID != "" {
-		w.mask |= tagProfile
+		w.sieve.TagMask |= tagProfile
 	}
+	w.sieve.Tag = tagOf(f.Status, f.ProfileID) & w.sieve.TagMask
 	err = l.read(context.Background(), account, func(r *reading) error {
 		out = event.Scan{}
 		if f.EventID != "" {
@@ -60,16 +53,6 @@ func (l *Log) Scan(account string, f *event.Filter, after event.Ref, limit int) 
 	})
 	out.Done = out.Upto == event.Ref{}
 	return out, unlessClosed(err)
-}
-
-// textsOf returns what the head of every record that fits f contains.
-func textsOf(f *event.Filter) (texts [][]byte) {
-	for _, member := range []string{f.Channel, f.Name, f.ApplicationID, f.EntityID, f.User, f.OrderingKey, f.ProfileID, f.SubscriptionID} {
-		if member != "" {
-			texts = append(texts, codec.AppendString(nil, member))
-		}
-	}
-	return append(texts, []byte(model.ResourceKey(f.Resource)))
 }
 
 // scanID implements Scan for a filter with an event id. The result is unsorted and may have duplicates.
@@ -116,12 +99,11 @@ type walk struct {
 	account  string
 	filter   *event.Filter
 	after    event.Ref
-	values   []uint32   // hashes of which a record's block must have one; nil: any block
-	unfolded []uint32   // unless nil, replaces values for an index without foldedValue
-	keys     event.Keys // that the block must have too, in an index with keyedValue
-	texts    [][]byte   // that a record's head must contain; looking for them costs a tenth of decoding it
-	mask     uint16     // the bits of a record's tag that must equal the filter's
-	most     int        // limit of records to read; those with the same timestamp as the last are read too
+	values   []uint32      // hashes of which a record's block must have one; nil: any block
+	unfolded []uint32      // unless nil, replaces values for an index without foldedValue
+	keys     event.Keys    // that the block must have too, in an index with keyedValue
+	sieve    segment.Sieve // without Places
+	most     int           // limit of records to read; those with the same timestamp as the last are read too
 }
 
 // pick is a record to be read.
@@ -152,7 +134,7 @@ func (w *walk) run(r *reading, fits func(*found) bool, take func([]event.Hit) bo
 func (w *walk) read(r *reading, picks []pick, more bool, fits func(*found) bool, take func([]event.Hit) bool) (upto event.Ref, goOn bool) {
 	var hits []event.Hit
 	for i, p := range picks {
-		if c, ok := r.get(p.part, p.Place, w.texts...); ok && (w.account == event.AnyAccount || c.event.Account == w.account) {
+		if c, ok := r.get(p.part, p.Place); ok && (w.account == event.AnyAccount || c.event.Account == w.account) {
 			hit := event.Hit{Account: c.event.Account, Ref: event.Ref{AcceptedAt: c.entry.AcceptedAt, EventID: c.event.ID}}
 			if hit.After(w.after) && fits(&c) {
 				hits = append(hits, hit)
@@ -206,7 +188,7 @@ func (w *walk) picks(r *reading) (picks []pick, more bool) {
 		account = new(accountHash(w.account))
 	}
 	from, to := w.bounds()
-	tag, crowded := tagOf(w.filter.Status, w.filter.ProfileID)&w.mask, w.most
+	crowded := w.most
 	cut := func() {
 		slices.SortFunc(picks, func(a, b pick) int { return cmp.Or(cmp.Compare(b.At, a.At), cmp.Compare(a.Place, b.Place)) })
 		if len(picks) <= w.most {
@@ -222,16 +204,16 @@ func (w *walk) picks(r *reading) (picks []pick, more bool) {
 		if sum.Newest < from || sum.Oldest > to {
 			continue
 		}
-		var places *segment.Places
+		sieve := w.sieve
 		if groups := w.groups(p); len(groups) > 0 {
 			var err error
-			if places, err = p.Values(groups...); !r.ok(err) || places == nil {
+			if sieve.Places, err = p.Values(groups...); !r.ok(err) || sieve.Places == nil {
 				continue
 			}
 		}
-		skipsSuperseded := w.mask&tagStatus != 0 && p.superseded != nil
-		r.ok(p.Rows(account, from, to, func(row segment.Row) int64 {
-			if row.Tag&w.mask == tag && (places == nil || places.Has(row.Place)) && (!skipsSuperseded || !p.superseded.Has(row.Place)) {
+		skipsSuperseded := sieve.TagMask&tagStatus != 0 && p.superseded != nil
+		r.ok(p.Rows(account, from, to, sieve, func(row segment.Row) int64 {
+			if !skipsSuperseded || !p.superseded.Has(row.Place) {
 				if picks = append(picks, pick{row, p}); len(picks) > crowded {
 					cut()
 					crowded = 2 * len(picks)

@@ -169,22 +169,31 @@ func TestScan_byIndex(t *testing.T) {
 	}
 }
 
-// The failures of one entity are not looked for among those of others in the same blocks.
-func TestScan_failuresOfOthers(t *testing.T) {
+// Common values that rarely meet cost no reading either, although every block has both.
+func TestScan_valuesThatRarelyMeet(t *testing.T) {
 	t.Parallel()
-	l := open(t, Options{})
+	o := Options{Path: filepath.Join(t.TempDir(), "a.db")}
+	l := open(t, o)
 	for i := range 2*MaxScan + 4 {
 		note(l, "a", fmt.Sprint("e", i), i, func(ev *event.Event, e *Entry) {
-			ev.EntityID, e.Status = "shop", event.StatusDelivered
+			ev.EntityID, ev.User, ev.Name, e.Status, e.SubscriptionIDs = "shop", "ada", "DELIVERY", event.StatusDelivered, []string{"reports"}
 			if i%2 == 0 {
-				ev.EntityID, e.Status = fmt.Sprint("bank", min(i, 1)), event.StatusDead
+				ev.EntityID, ev.User, ev.Name, e.Status, e.SubscriptionIDs = "bank", "bob", "CLICK", event.StatusDead, []string{"clicks"}
+			}
+			if i == 0 {
+				ev.EntityID, e.SubscriptionIDs = "shop", []string{"all", "clicks"}
 			}
 		})
 	}
-	for entity, want := range map[string]int{"shop": 0, "bank0": 1} {
-		if refs, scans := all(t, l, "a", event.Filter{EntityID: entity, Status: event.StatusDead}, 10); len(refs) != want || scans != 1 {
-			t.Errorf("%s: %v in %d scans", entity, refs, scans)
+	for range 2 {
+		for _, f := range []event.Filter{{Status: event.StatusDead}, {User: "bob"}, {Name: "CLICK"}, {SubscriptionID: "clicks"}} {
+			f.EntityID = "shop"
+			if refs, scans := all(t, l, "a", f, 10); len(refs) != 1 || refs[0].EventID != "e0" || scans != 1 {
+				t.Errorf("%+v: %v in %d scans", f, refs, scans)
+			}
 		}
+		must(t, l.Close())
+		l = open(t, o)
 	}
 }
 
@@ -210,7 +219,7 @@ func TestScan_superseded(t *testing.T) {
 	wantIDs(t, l, "a", dead, "e7")
 }
 
-// The index of release 0.5 has no keys, so its records are read.
+// The index of release 0.5 has no keys or signs, so its records are read.
 func TestScan_indexWithoutKeys(t *testing.T) {
 	t.Parallel()
 	l := open(t, Options{})
@@ -219,7 +228,7 @@ func TestScan_indexWithoutKeys(t *testing.T) {
 		s.event.Account, s.event.EntityID, s.entry.AcceptedAt = "a", "shop", epoch
 		r := segment.Record{Made: s.made, Head: s.appendHead(nil)}
 		s.index(&r, &l.opts)
-		r.Values = append(slices.Collect(s.event.ValueHashes), foldedValue())
+		r.Key.Sign, r.Values = 0, append(slices.Collect(s.event.ValueHashes), foldedValue())
 		return w.Add(&r)
 	})
 	must(t, err)
@@ -232,7 +241,7 @@ func TestScan_bounded(t *testing.T) {
 	t.Parallel()
 	l := open(t, Options{})
 	for i := range MaxScan + 1 {
-		note(l, "a", fmt.Sprintf("%05d", i), i, func(e *event.Event, _ *Entry) { e.User, e.EntityID = fmt.Sprint(i%2), fmt.Sprint(i%2) })
+		note(l, "a", fmt.Sprintf("%05d", i), i, func(e *event.Event, _ *Entry) { e.ConfigIndex = uint64(1 + i%2) })
 	}
 	f := event.Filter{From: epoch.Add(time.Second)}
 	if refs, scans := all(t, l, "a", f, 0); len(refs) != MaxScan || scans != 1 {
@@ -241,7 +250,7 @@ func TestScan_bounded(t *testing.T) {
 	if refs, scans := all(t, l, "a", event.Filter{}, 0); len(refs) != MaxScan+1 || scans != 2 {
 		t.Errorf("one above: %d events in %d scans", len(refs), scans)
 	}
-	f = event.Filter{User: "0", EntityID: "1"} // every block has both
+	f = event.Filter{Keys: &event.Keys{timeline.MatchedBefore(2), timeline.AppendEventKeys(nil, &event.Event{ConfigIndex: 2})}} // every block has both
 	s, err := l.Scan("a", &f, event.Ref{}, 1)
 	if err != nil || s.Done || len(s.Refs) != 0 || !s.Upto.AcceptedAt.Equal(epoch.Add(time.Second)) {
 		t.Errorf("without a match: %+v, %v", s, err)

@@ -177,12 +177,6 @@ func foldedValue() uint32 { return event.ValueHash([]byte("\x00folded")) }
 // release 0.5 lack it.
 func keyedValue() uint32 { return event.ValueHash([]byte("\x00keyed")) }
 
-// failed reports whether the keys of a record with this status are also indexed together with it. People look for the
-// failures of one entity or type, which may have none among those of others in the same blocks.
-func failed(s event.Status) bool { return s == event.StatusDead || s == event.StatusDropped }
-
-func withStatus(key uint32, s event.Status) uint32 { return key ^ timeline.StatusKey(s) }
-
 // index sets what the index keeps of a record.
 func (s *stored) index(r *segment.Record, o *Options) {
 	e := &s.entry
@@ -197,14 +191,9 @@ func (s *stored) index(r *segment.Record, o *Options) {
 	if s.event.Channel == event.ChannelOperator {
 		r.Values = append(r.Values, noticeValue())
 	}
-	from := len(r.Values)
-	r.Values = timeline.AppendDeliveryKeys(timeline.AppendEventKeys(r.Values, &s.event), e.ProfileID, e.SubscriptionIDs...)
-	if failed(e.Status) {
-		for _, key := range r.Values[from:] {
-			r.Values = append(r.Values, withStatus(key, e.Status))
-		}
-	}
-	r.Values = append(r.Values, timeline.StatusKey(e.Status))
+	r.Values = append(timeline.AppendEventKeys(r.Values, &s.event), timeline.StatusKey(e.Status))
+	r.Values = timeline.AppendDeliveryKeys(r.Values, e.ProfileID, e.SubscriptionIDs...)
+	r.Key.Sign, _ = timeline.Sign(&s.event, e.SubscriptionIDs...)
 	if !s.same {
 		for hash := range s.event.ValueHashes {
 			r.Values = append(r.Values, hash)

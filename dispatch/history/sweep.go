@@ -73,7 +73,7 @@ func (s *sweep) candidates(p *part, o *Options, visit func(*stored) error) error
 		if named != nil {
 			to = math.MaxInt64
 		}
-		if err := p.Rows(new(accountHash(account)), unlisted, to, func(row segment.Row) int64 {
+		if err := p.Rows(new(accountHash(account)), unlisted, to, segment.Sieve{}, func(row segment.Row) int64 {
 			if row.Tag&tagBare == 0 && (row.At <= before || named.Has(row.Place)) {
 				wanted.Add(row.Place)
 			}

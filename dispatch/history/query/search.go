@@ -10,7 +10,7 @@ import (
 )
 
 // FillTime is how long a list goes on searching for the rest of a page. It matters only where no index helps, as
-// for two common values that hardly occur together.
+// in the history of release 0.5.
 const FillTime = 5 * time.Second
 
 type scanQuery struct {

@@ -114,9 +114,15 @@ func StatusKey(s event.Status) uint32 { return key(kindStatus, string(s)) }
 // each returns a group for each key.
 func each(keys []uint32) event.Keys { return slices.Collect(slices.Chunk(keys, 1)) }
 
+func membersOf(f *event.Filter) *event.Event {
+	return &event.Event{
+		Channel: f.Channel, Name: f.Name, Resource: f.Resource, ApplicationID: f.ApplicationID, EntityID: f.EntityID, User: f.User, OrderingKey: f.OrderingKey,
+	}
+}
+
 // EventKeysOf returns what the events that fit f have among AppendEventKeys.
 func EventKeysOf(f *event.Filter) event.Keys {
-	keys := appendMembers(nil, &event.Event{Resource: f.Resource, ApplicationID: f.ApplicationID, EntityID: f.EntityID, User: f.User, OrderingKey: f.OrderingKey})
+	keys := appendMembers(nil, membersOf(f))
 	if f.Channel != "" && f.Name != "" {
 		keys = append(keys, key(kindType, f.Channel, f.Name))
 	} else {

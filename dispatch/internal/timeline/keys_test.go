@@ -25,6 +25,9 @@ func TestKeys_stored(t *testing.T) {
 	if want := "[a3482e4b c0b4bd0f 2d87fadb f0c6cdd ea1ba5e2 580dd40e 8fedfdae 75e2a489 fdfd18fc 270c7c0d e401d492 656a6e67 f37e14d8 20a59eca 61ed4072]"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
+	if sign, _ := Sign(e, "s"); sign != 0xab776291ccb9651d {
+		t.Errorf("the sign is %#x", sign)
+	}
 }
 
 func TestMatchedBefore(t *testing.T) {
@@ -52,7 +55,7 @@ func randomEvent(r *rand.Rand) event.Event {
 	}
 }
 
-// An event has the keys of a filter exactly if it fits, also where its members have each other's values.
+// An event has the keys and the sign of a filter exactly if it fits, also where its members have each other's values.
 func TestEventKeysOf(t *testing.T) {
 	t.Parallel()
 	r, fitted := rand.New(rand.NewPCG(1, 1)), 0
@@ -66,6 +69,11 @@ func TestEventKeysOf(t *testing.T) {
 		fits := f.MatchesEvent(&e, e.ReceivedAt)
 		if has(EventKeysOf(&f), &e) != fits {
 			t.Fatalf("%+v fits %+v: %t, and its keys say otherwise", e, f, fits)
+		}
+		sign, _ := Sign(&e, "one", "two")
+		f.SubscriptionID = pick(r, "", "one", "two")
+		if want, mask := SignOf(&f); sign&mask == want != fits {
+			t.Fatalf("%+v fits %+v: %t, and its sign says otherwise", e, f, fits)
 		}
 		if fits {
 			fitted++

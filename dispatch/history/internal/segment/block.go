@@ -30,6 +30,7 @@ type Key struct {
 	At      int64 // its place in the account's list
 	Event   uint32
 	Tag     uint16
+	Sign    uint64 // like Tag, it only rules records out
 }
 
 // blockHead begins a block: the number of its records, when the first and the last were

@@ -76,7 +76,7 @@ func (s *Segment) parse(f *os.File, lenient bool) error {
 		kind, body, next, err := readFrame(f, s.parsed, s.sum.Size)
 		switch {
 		case err != nil && lenient && next > 0:
-			skipped = skipped || kind != kindIndex
+			skipped = skipped || kind != kindIndex && kind != kindSigns
 		case errors.Is(err, errShort), err != nil && lenient:
 			return nil
 		case err != nil:

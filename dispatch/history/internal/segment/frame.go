@@ -19,6 +19,7 @@ const magic = "belfry-history-1"
 const (
 	kindHeader = 'H'
 	kindBlock  = 'B'
+	kindSigns  = 'S'
 	kindIndex  = 'I'
 
 	frameHead = 1 + 4 + 4

@@ -2,6 +2,7 @@ package segment
 
 import (
 	"cmp"
+	"encoding/binary"
 	"math"
 	"slices"
 )
@@ -14,6 +15,19 @@ type Row struct {
 	At    int64
 	Place int
 	Tag   uint16
+}
+
+// Sieve rules out records without reading them. The zero value lets all pass.
+type Sieve struct {
+	Places *Places // nil: all
+	// The bits of a record's Tag and Sign that a mask has must be these. Segments up to release 0.5 have no signs,
+	// and their records pass.
+	TagMask, Tag   uint16
+	SignMask, Sign uint64
+}
+
+func (v *Sieve) passes(place int, tag uint16) bool {
+	return (v.Places == nil || v.Places.Has(place)) && tag&v.TagMask == v.Tag
 }
 
 // Use is an account's part of a segment.
@@ -30,9 +44,9 @@ type index interface {
 	events(places []int, hash uint32) []int
 	// values appends the blocks that have a value.
 	values(blocks []int, hash uint32) []int
-	// rows passes on those of an account, or of all, that lie in [from, to]. It skips those
+	// rows passes on those of an account, or of all, that lie in [from, to] and pass a sieve. It skips those
 	// before the time that visit returns.
-	rows(account *uint64, from, to int64, visit func(Row) (from int64))
+	rows(account *uint64, from, to int64, v *Sieve, visit func(Row) (from int64))
 	blocks() int
 	// block returns where a block begins in the file, and the place of its first record.
 	block(i int) (at int64, first int)
@@ -95,9 +109,10 @@ func (x *openIndex) values(blocks []int, hash uint32) []int {
 	return blocks
 }
 
-func (x *openIndex) rows(account *uint64, from, to int64, visit func(Row) int64) {
+func (x *openIndex) rows(account *uint64, from, to int64, v *Sieve, visit func(Row) int64) {
 	for place := len(x.keys) - 1; place >= 0; place-- {
-		if k := &x.keys[place]; (account == nil || k.Account == *account) && from <= k.At && k.At <= to {
+		k := &x.keys[place]
+		if v.passes(place, k.Tag) && k.Sign&v.SignMask == v.Sign && (account == nil || k.Account == *account) && from <= k.At && k.At <= to {
 			from = visit(Row{At: k.At, Place: place, Tag: k.Tag})
 		}
 	}
@@ -109,11 +124,11 @@ func (x *openIndex) block(i int) (at int64, first int) { return x.spans[i].at, x
 
 // indexBytes is what the index will take in the file, apart from the accounts.
 func (x *openIndex) indexBytes() int64 {
-	return int64(len(x.keys)*(pairSize+rowSize) + len(x.hashes)*pairSize + len(x.spans)*spanSize)
+	return int64(len(x.keys)*(pairSize+rowSize+signSize) + len(x.hashes)*pairSize + len(x.spans)*spanSize)
 }
 
-// frame encodes the index of a segment whose blocks end at s.Size.
-func (x *openIndex) frame(s Summary) []byte {
+// frames encodes the signs, if there are any, and the index of a segment whose blocks end at s.Size.
+func (x *openIndex) frames(s Summary) []byte {
 	b := beginFrame(make([]byte, 0, x.indexBytes()+int64(len(x.weights)*useSize+frameHead+trailerSize)), kindIndex)
 	events, order := make([]uint64, len(x.keys)), make([]int, len(x.keys))
 	for place, k := range x.keys {
@@ -133,7 +148,14 @@ func (x *openIndex) frame(s Summary) []byte {
 		}
 		return i - j
 	})
-	var uses []byte
+	var uses, signs []byte
+	if slices.ContainsFunc(x.keys, func(k Key) bool { return k.Sign != 0 }) {
+		signs = beginFrame(nil, kindSigns)
+		for _, place := range order {
+			signs = binary.BigEndian.AppendUint64(signs, x.keys[place].Sign)
+		}
+		s.Size += int64(len(endFrame(signs)))
+	}
 	tags := math.MaxUint16
 	for i, place := range order {
 		k := &x.keys[place]
@@ -147,5 +169,5 @@ func (x *openIndex) frame(s Summary) []byte {
 	for _, sp := range x.spans {
 		b = put16(put32(b, int(sp.at)), sp.first)
 	}
-	return endFrame(appendTrailer(b, s, len(x.hashes), len(uses)/useSize))
+	return append(signs, endFrame(appendTrailer(b, s, len(x.hashes), len(uses)/useSize))...)
 }

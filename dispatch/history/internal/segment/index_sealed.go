@@ -1,6 +1,7 @@
 package segment
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"os"
@@ -13,6 +14,7 @@ import (
 const (
 	pairSize    = 4 + 2         // hash, and place or block: first of events, then of values
 	rowSize     = 8 + 2 + 2     // At, place, Tag; by account and At
+	signSize    = 8             // in a frame of their own before the index, in the order of the rows
 	useSize     = 8 + 4 + 2 + 2 // account, bytes, the end of its rows, Tags
 	spanSize    = 4 + 2         // where a block is, and its first place
 	trailerSize = 7*8 + 4*4 + 4
@@ -24,6 +26,7 @@ type sealedIndex struct {
 	mapped                              []byte
 	at                                  int64 // of its frame
 	byEvent, byValue, list, uses, spans []byte
+	signs                               []byte // nil: it has none
 }
 
 func appendTrailer(b []byte, s Summary, values, accounts int) []byte {
@@ -68,9 +71,13 @@ func (s *Segment) mapIndex() (err error) {
 		x.at+int64(frameHead+sizes[0]+sizes[1]+sizes[2]+sizes[3]+sizes[4]+trailerSize) != sum.Size {
 		return fmt.Errorf("%w: its index cannot be found", ErrDamaged)
 	}
-	page := x.at &^ int64(os.Getpagesize()-1)
+	signsAt := x.at - int64(frameHead+sum.Records*signSize)
+	page := max(0, signsAt) &^ int64(os.Getpagesize()-1)
 	if x.mapped, err = unix.Mmap(int(f.Fd()), page, int(sum.Size-page), unix.PROT_READ, unix.MAP_SHARED); err != nil {
 		return fmt.Errorf("map %s: %w", s.path, err)
+	}
+	if signsAt > 0 && readAt(f, t[:frameHead], signsAt) == nil && t[0] == kindSigns && get32(t[1:]) == sum.Records*signSize {
+		x.signs = x.mapped[signsAt-page+frameHead : x.at-page]
 	}
 	rest := x.mapped[x.at-page+frameHead:]
 	for i, part := range [...]*[]byte{&x.byEvent, &x.byValue, &x.list, &x.uses, &x.spans} {
@@ -131,14 +138,21 @@ func (x *sealedIndex) use(i int) Use {
 	return Use{Account: x.account(i), Bytes: int64(get32(b[8:])), Newest: x.row(x.end(i) - 1), Tags: uint16(get16(b[14:]))} //nolint:gosec // two bytes
 }
 
-func (x *sealedIndex) rows(account *uint64, from, to int64, visit func(Row) int64) {
+func (x *sealedIndex) rows(account *uint64, from, to int64, v *Sieve, visit func(Row) int64) {
 	i := 0
 	if account != nil {
 		i = sort.Search(x.accounts(), func(i int) bool { return x.account(i) >= *account })
 	}
 	for ; i < x.accounts() && (account == nil || x.account(i) == *account); i++ {
-		first := x.end(i - 1)
-		for k := first + sort.Search(x.end(i)-first, func(k int) bool { return x.row(first+k).At > to }) - 1; k >= first; k-- {
+		first, n := x.end(i-1), x.end(i)-x.end(i-1)
+		oldest := first + sort.Search(n, func(k int) bool { return x.row(first+k).At >= from })
+		for k := first + sort.Search(n, func(k int) bool { return x.row(first+k).At > to }) - 1; k >= oldest; k-- {
+			if placeAndTag := binary.BigEndian.Uint32(x.list[k*rowSize+8:]); !v.passes(int(placeAndTag>>16), uint16(placeAndTag)) { //nolint:gosec // its lower half
+				continue
+			}
+			if x.signs != nil && binary.BigEndian.Uint64(x.signs[k*signSize:])&v.SignMask != v.Sign {
+				continue
+			}
 			r := x.row(k)
 			if r.At < from {
 				break

@@ -160,10 +160,10 @@ func (s *Segment) HasValue(hash uint32) (has bool) {
 	return has
 }
 
-// Rows visits the records of an account (nil: of all) whose At lies in [from, to], roughly from
-// the newest. visit returns the from for the rest, and must not call the segment.
-func (s *Segment) Rows(account *uint64, from, to int64, visit func(Row) (from int64)) error {
-	return s.search(func(x index) { x.rows(account, from, to, visit) })
+// Rows visits the records of an account (nil: of all) whose At lies in [from, to] and that pass a sieve,
+// roughly from the newest. visit returns the from for the rest, and must not call the segment.
+func (s *Segment) Rows(account *uint64, from, to int64, v Sieve, visit func(Row) (from int64)) error {
+	return s.search(func(x index) { x.rows(account, from, to, &v, visit) })
 }
 
 // Uses visits the accounts of a sealed segment. visit must not call the segment.

@@ -20,7 +20,7 @@ func must(tb testing.TB, errs ...error) {
 // describe derives the keys of a record from the number in its head.
 func describe(r *Record) {
 	n, _ := strconv.ParseUint(string(r.Head), 10, 32)
-	r.Key, r.Values = Key{Account: n % 3, At: int64(n), Event: uint32(n) * 2654435761}, []uint32{uint32(n)}
+	r.Key, r.Values = Key{Account: n % 3, At: int64(n), Event: uint32(n) * 2654435761, Sign: n}, []uint32{uint32(n)}
 }
 
 func newDir(tb testing.TB) *Dir {
@@ -67,9 +67,14 @@ func TestSegment_full(t *testing.T) {
 			}
 		}
 		var rows []int64
-		must(t, s.Rows(new(uint64(1)), 4, 10, func(r Row) int64 { rows = append(rows, r.At); return 4 }))
+		must(t, s.Rows(new(uint64(1)), 4, 10, Sieve{}, func(r Row) int64 { rows = append(rows, r.At); return 4 }))
 		if !slices.Equal(rows, []int64{10, 7, 4}) || s.Summary().Sealed != sealed {
 			t.Errorf("sealed %v: rows %v of %+v", sealed, rows, s.Summary())
+		}
+		rows = nil
+		must(t, s.Rows(new(uint64(1)), 4, 10, Sieve{SignMask: 1, Sign: 1}, func(r Row) int64 { rows = append(rows, r.At); return 4 }))
+		if !slices.Equal(rows, []int64{7}) {
+			t.Errorf("sealed %v: rows %v have an odd sign", sealed, rows)
 		}
 	}
 	must(t, s.Remove())
@@ -115,7 +120,7 @@ func FuzzLoad(f *testing.F) {
 		must(t, err)
 		s := all[0]
 		_, errValues := s.Values([]uint32{1})
-		errs := []error{errValues, s.Verify(), s.Uses(func(Use) {}), s.Rows(nil, 0, 9, func(Row) int64 { return 0 })}
+		errs := []error{errValues, s.Verify(), s.Uses(func(Use) {}), s.Rows(nil, 0, 9, Sieve{SignMask: 1}, func(Row) int64 { return 0 })}
 		for place := range min(s.Summary().Records, 10) {
 			b, err := s.Block(place)
 			if err == nil {

@@ -94,7 +94,7 @@ func (w *Writer) Seal(original *Summary) error {
 		if original != nil {
 			sum.From, sum.To, sum.Whole = original.From, original.To, original.Whole
 		}
-		frame = w.open.frame(sum)
+		frame = w.open.frames(sum)
 		return nil
 	}); err != nil {
 		return err
