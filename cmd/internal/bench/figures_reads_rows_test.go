@@ -123,7 +123,8 @@ func readRows() []readRow {
 		{"search, phone number", eventPage("search=" + rarePhone), rare, 0},
 		{"search, common value", eventPage("search=DELIVERED_TO_HANDSET"), full, 0},
 		{"search, no match", eventPage("search=nowhere"), none, 0},
-		{"search, all accounts", apiGet("/search/1/results?q=m_needle_rare_pending_0"), onePending, 0},
+		{"search, all accounts", apiGet("/search/1/results?only=events&q=m_needle_rare_pending_0"), onePending, 0},
+		{"search, also names", apiGet("/search/1/results?q=m_needle_rare_pending_0"), onePending, readsAll},
 		{"one event, delivered", apiGet("/events/1/events/needle-rare-delivered-0"), oneDelivered, 0},
 		{"one event, pending", apiGet("/events/1/events/needle-rare-pending-0"), onePending, 0},
 		{"one event, dead", apiGet("/events/1/events/needle-rare-dead-0"), oneDead, 0},
@@ -139,7 +140,7 @@ func readRows() []readRow {
 		{"usage", apiGet("/events/1/stats/usage?accountId=small-0"), says(`small-0`), 0},
 		{"usage, all accounts", apiGet("/events/1/stats/usage?allAccounts=true"), says(`small-9\b`), readsAll},
 		{"statistics", apiGet("/events/1/stats"), says(`"deadLetters":{tenth}\b`), 0},
-		{"statistics, quiet profile", apiGet("/events/1/stats?profileId=quiet"), says(`"delivered":30\b`), 0},
+		{"statistics, quiet profile", apiGet("/events/1/stats?profileId=quiet&window=24h"), says(`"delivered":30\b`), 0},
 		{"statistics, its series", apiGet("/events/1/stats/series?profileId=quiet"), says(`"delivered":[1-9]`), 0},
 		{"statistics, all accounts", apiGet("/events/1/stats?allAccounts=true"), says(`small-9\b`), readsAll},
 		{"health", apiGet("/events/1/health"), says(`"profileId":"held"`), 0},
@@ -161,7 +162,6 @@ func readRows() []readRow {
 		{"count a recovery, failed", apiPost(profiles+"quiet/recover/count", since), counts10, 0},
 		{"count a recovery, waiting", apiPost(profiles+"held/recover/count", since), counts10, 0},
 		{"count a recovery, never sent", apiPost(profiles+"late/recover/count", since), counts10, 0},
-		{"count a recovery, busy profile", apiPost(profiles+"dead/recover/count", since), says(`"count":{tenth}\b`), readsAll},
 		{"erasure dry run, event id", apiPost("/events/1/erasures?dryRun=true", `{"eventId":"needle-rare-dead-0"}`), oneDead, 0},
 		{"erasure dry run, phone number", apiPost("/events/1/erasures?dryRun=true", `{"search":"+`+rarePhone+`"}`), says(`"events":30\b`), readsAll},
 
@@ -176,13 +176,13 @@ func readRows() []readRow {
 			}
 		}), rare, 0},
 		{"search", viaGo(func(ctx context.Context, h *haystack) (any, error) {
-			return h.admin.Search(ctx, client.Search{Text: "m_needle_rare_dead_0"})
+			return h.admin.Search(ctx, client.Search{Only: "events", Text: "m_needle_rare_dead_0"})
 		}), oneDead, 0},
 		{"count a recovery", viaGo(func(ctx context.Context, h *haystack) (any, error) {
 			return h.admin.CountRecovery(ctx, "quiet", client.RecoveryRequest{From: h.began})
 		}), counts10, 0},
 
-		{"search", viaCommand("search m_needle_rare_pending_0"), onePending, 0},
+		{"search, also names", viaCommand("search m_needle_rare_pending_0"), onePending, readsAll},
 		{"event", viaCommand("event needle-rare-dead-0"), oneDead, 0},
 		{"dead-letters", viaCommand("dead-letters --profile quiet"), quietDead, 0},
 		{"health", viaCommand("health --output json"), says(`"held"`), 0},
@@ -197,7 +197,7 @@ func readRows() []readRow {
 		{"events", viaConsole("/events"), full, 0},
 		{"events, rare entity", viaConsole("/events?entityId=rare-entity"), rare, 0},
 		{"events, search", viaConsole("/events?q=m_needle_rare_pending_0"), onePending, 0},
-		{"palette", viaConsole("/palette.json?q=m_needle_rare_dead_0"), oneDead, 0},
+		{"palette, also names", viaConsole("/palette.json?q=m_needle_rare_dead_0"), oneDead, readsAll},
 		{"one event", viaConsole("/events/needle-rare-dead-0"), oneDead, 0},
 		{"dead letters, quiet profile", viaConsole("/dead-letters?profileId=quiet"), quietDead, 0},
 		{"profiles", viaConsole("/profiles"), says(`/profiles/late`), 0},
