@@ -102,7 +102,7 @@ func TestStore_replacedInTurn(t *testing.T) {
 	simulateStores(t, maxBytes, func(s *realSite) {
 		t := s.t
 		s.record(20)
-		pass(2*streamEvery + reportEvery) // the others learn from a report that a segment was sealed
+		pass(2*streamEvery + 2*reportEvery) // if a segment was sealed, both of its holders have yet to report
 		s.check()
 		for _, id := range []string{"n1", "n2", "n3"} {
 			s.record(3)
