@@ -196,7 +196,7 @@ func readRows() []readRow {
 		{"overview", viaConsole("/"), says(`/profiles/retrying`), readsAll},
 		{"events", viaConsole("/events"), full, 0},
 		{"events, rare entity", viaConsole("/events?entityId=rare-entity"), rare, 0},
-		{"events, search", viaConsole("/events?q=m_needle_rare_pending_0"), onePending, 0},
+		{"events, search, also names", viaConsole("/events?q=m_needle_rare_pending_0"), onePending, readsAll},
 		{"palette, also names", viaConsole("/palette.json?q=m_needle_rare_dead_0"), oneDead, readsAll},
 		{"one event", viaConsole("/events/needle-rare-dead-0"), oneDead, 0},
 		{"dead letters, quiet profile", viaConsole("/dead-letters?profileId=quiet"), quietDead, 0},
@@ -211,7 +211,7 @@ func readRows() []readRow {
 		{"quiet endpoint", viaPortal("/endpoints/quiet"), finds(endpointPage, "needle-quiet"), 0},
 		{"quiet endpoint, failed", viaPortal("/endpoints/quiet?status=failed"), quietDead, 0},
 		{"quiet endpoint, pending", viaPortal("/endpoints/held?status=pending"), held, 0},
-		{"events, search", viaPortal("/events?q=" + rarePhone), rare, 0},
+		{"events, search, also names", viaPortal("/events?q=" + rarePhone), rare, readsAll},
 		{"recovery page", viaPortal("/endpoints/quiet/recover"), says(`id="count-failed">10<`), 0},
 
 		{"backup save", viaCommand("backup save --events --out {dir}/backup"), says(`[1-9]\d+ dead letters`), readsAll | isJob},

@@ -19,7 +19,7 @@ type Row struct {
 
 // Sieve rules out records without reading them. The zero value lets all pass.
 type Sieve struct {
-	Places *Places // nil: all
+	Places *Places // from Segment.Values; nil: all
 	// The bits of a record's Tag and Sign that a mask has must be these. Segments up to release 0.5 have no signs,
 	// and their records pass.
 	TagMask, Tag   uint16
@@ -124,7 +124,27 @@ func (x *openIndex) block(i int) (at int64, first int) { return x.spans[i].at, x
 
 // indexBytes is what the index will take in the file, apart from the accounts.
 func (x *openIndex) indexBytes() int64 {
-	return int64(len(x.keys)*(pairSize+rowSize+signSize) + len(x.hashes)*pairSize + len(x.spans)*spanSize)
+	return int64(len(x.keys)*(pairSize+rowSize+signSize) + len(x.hashes)*pairSize + len(x.spans)*(spanSize+timesSize))
+}
+
+// signsFrame encodes the signs of the records in an order, and the times of each block. It returns nil without signs.
+func (x *openIndex) signsFrame(order []int) []byte {
+	if !slices.ContainsFunc(x.keys, func(k Key) bool { return k.Sign != 0 }) {
+		return nil
+	}
+	b := beginFrame(nil, kindSigns)
+	for _, place := range order {
+		b = binary.BigEndian.AppendUint64(b, x.keys[place].Sign)
+	}
+	for i, sp := range x.spans {
+		end := len(x.keys)
+		if i+1 < len(x.spans) {
+			end = x.spans[i+1].first
+		}
+		byTime := func(a, b Key) int { return cmp.Compare(a.At, b.At) }
+		b = put64(put64(b, slices.MinFunc(x.keys[sp.first:end], byTime).At), slices.MaxFunc(x.keys[sp.first:end], byTime).At)
+	}
+	return endFrame(b)
 }
 
 // frames encodes the signs, if there are any, and the index of a segment whose blocks end at s.Size.
@@ -148,14 +168,9 @@ func (x *openIndex) frames(s Summary) []byte {
 		}
 		return i - j
 	})
-	var uses, signs []byte
-	if slices.ContainsFunc(x.keys, func(k Key) bool { return k.Sign != 0 }) {
-		signs = beginFrame(nil, kindSigns)
-		for _, place := range order {
-			signs = binary.BigEndian.AppendUint64(signs, x.keys[place].Sign)
-		}
-		s.Size += int64(len(endFrame(signs)))
-	}
+	signs := x.signsFrame(order)
+	s.Size += int64(len(signs))
+	var uses []byte
 	tags := math.MaxUint16
 	for i, place := range order {
 		k := &x.keys[place]

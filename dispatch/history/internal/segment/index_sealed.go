@@ -1,10 +1,13 @@
 package segment
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"math"
 	"os"
+	"slices"
 	"sort"
 
 	"golang.org/x/sys/unix"
@@ -14,10 +17,15 @@ import (
 const (
 	pairSize    = 4 + 2         // hash, and place or block: first of events, then of values
 	rowSize     = 8 + 2 + 2     // At, place, Tag; by account and At
-	signSize    = 8             // in a frame of their own before the index, in the order of the rows
 	useSize     = 8 + 4 + 2 + 2 // account, bytes, the end of its rows, Tags
 	spanSize    = 4 + 2         // where a block is, and its first place
 	trailerSize = 7*8 + 4*4 + 4
+)
+
+// The sizes of the entries in the frame of signs, which comes before the index.
+const (
+	signSize  = 8     // in the order of the rows
+	timesSize = 8 + 8 // the oldest and the newest At of a block
 )
 
 // sealedIndex is the index of a sealed segment, mapped from its file. So a month of history
@@ -26,7 +34,7 @@ type sealedIndex struct {
 	mapped                              []byte
 	at                                  int64 // of its frame
 	byEvent, byValue, list, uses, spans []byte
-	signs                               []byte // nil: it has none
+	signs, times                        []byte // nil: it has none
 }
 
 func appendTrailer(b []byte, s Summary, values, accounts int) []byte {
@@ -71,13 +79,15 @@ func (s *Segment) mapIndex() (err error) {
 		x.at+int64(frameHead+sizes[0]+sizes[1]+sizes[2]+sizes[3]+sizes[4]+trailerSize) != sum.Size {
 		return fmt.Errorf("%w: its index cannot be found", ErrDamaged)
 	}
-	signsAt := x.at - int64(frameHead+sum.Records*signSize)
+	signsBytes := sum.Records*signSize + sum.Blocks*timesSize
+	signsAt := x.at - int64(frameHead+signsBytes)
 	page := max(0, signsAt) &^ int64(os.Getpagesize()-1)
 	if x.mapped, err = unix.Mmap(int(f.Fd()), page, int(sum.Size-page), unix.PROT_READ, unix.MAP_SHARED); err != nil {
 		return fmt.Errorf("map %s: %w", s.path, err)
 	}
-	if signsAt > 0 && readAt(f, t[:frameHead], signsAt) == nil && t[0] == kindSigns && get32(t[1:]) == sum.Records*signSize {
+	if signsAt > 0 && readAt(f, t[:frameHead], signsAt) == nil && t[0] == kindSigns && get32(t[1:]) == signsBytes {
 		x.signs = x.mapped[signsAt-page+frameHead : x.at-page]
+		x.times = x.signs[sum.Records*signSize:]
 	}
 	rest := x.mapped[x.at-page+frameHead:]
 	for i, part := range [...]*[]byte{&x.byEvent, &x.byValue, &x.list, &x.uses, &x.spans} {
@@ -138,28 +148,65 @@ func (x *sealedIndex) use(i int) Use {
 	return Use{Account: x.account(i), Bytes: int64(get32(b[8:])), Newest: x.row(x.end(i) - 1), Tags: uint16(get16(b[14:]))} //nolint:gosec // two bytes
 }
 
+// period is the times from one to another, inclusive.
+type period struct{ from, to int64 }
+
+// periods returns when the records in some whole blocks were accepted, newest first and without overlaps.
+func (x *sealedIndex) periods(places *Places) (all []period) {
+	if places == nil || x.times == nil {
+		return []period{{math.MinInt64, math.MaxInt64}}
+	}
+	for i := range x.blocks() {
+		if _, first := x.block(i); places.Has(first) {
+			all = append(all, period{get64(x.times[i*timesSize:]), get64(x.times[i*timesSize+8:])})
+		}
+	}
+	slices.SortFunc(all, func(a, b period) int { return cmp.Compare(b.to, a.to) })
+	merged := all[:0]
+	for _, p := range all {
+		if last := len(merged) - 1; last >= 0 && p.to >= merged[last].from {
+			merged[last].from = min(merged[last].from, p.from)
+		} else {
+			merged = append(merged, p)
+		}
+	}
+	return merged
+}
+
 func (x *sealedIndex) rows(account *uint64, from, to int64, v *Sieve, visit func(Row) int64) {
 	i := 0
 	if account != nil {
 		i = sort.Search(x.accounts(), func(i int) bool { return x.account(i) >= *account })
 	}
+	var periods []period
 	for ; i < x.accounts() && (account == nil || x.account(i) == *account); i++ {
-		first, n := x.end(i-1), x.end(i)-x.end(i-1)
-		oldest := first + sort.Search(n, func(k int) bool { return x.row(first+k).At >= from })
-		for k := first + sort.Search(n, func(k int) bool { return x.row(first+k).At > to }) - 1; k >= oldest; k-- {
-			if placeAndTag := binary.BigEndian.Uint32(x.list[k*rowSize+8:]); !v.passes(int(placeAndTag>>16), uint16(placeAndTag)) { //nolint:gosec // its lower half
-				continue
-			}
-			if x.signs != nil && binary.BigEndian.Uint64(x.signs[k*signSize:])&v.SignMask != v.Sign {
-				continue
-			}
-			r := x.row(k)
-			if r.At < from {
-				break
-			}
-			from = visit(r)
+		if periods == nil {
+			periods = x.periods(v.Places)
+		}
+		for k := 0; k < len(periods) && periods[k].to >= from; k++ {
+			from = x.rowsOf(i, period{max(from, periods[k].from), min(to, periods[k].to)}, from, v, visit)
 		}
 	}
+}
+
+// rowsOf is rows for the i-th account, in a period. It returns the last result of visit, or else from.
+func (x *sealedIndex) rowsOf(i int, p period, from int64, v *Sieve, visit func(Row) int64) int64 {
+	first, n := x.end(i-1), x.end(i)-x.end(i-1)
+	oldest := first + sort.Search(n, func(k int) bool { return x.row(first+k).At >= p.from })
+	for k := first + sort.Search(n, func(k int) bool { return x.row(first+k).At > p.to }) - 1; k >= oldest; k-- {
+		if placeAndTag := binary.BigEndian.Uint32(x.list[k*rowSize+8:]); !v.passes(int(placeAndTag>>16), uint16(placeAndTag)) { //nolint:gosec // its lower half
+			continue
+		}
+		if x.signs != nil && binary.BigEndian.Uint64(x.signs[k*signSize:])&v.SignMask != v.Sign {
+			continue
+		}
+		r := x.row(k)
+		if r.At < from {
+			break
+		}
+		from = visit(r)
+	}
+	return from
 }
 
 func (x *sealedIndex) blocks() int { return len(x.spans) / spanSize }

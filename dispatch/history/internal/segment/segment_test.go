@@ -83,6 +83,39 @@ func TestSegment_full(t *testing.T) {
 	}
 }
 
+// The rows of some blocks are the same with the index as without, however the times of the blocks overlap.
+func TestSegment_rowsOfBlocks(t *testing.T) {
+	t.Parallel()
+	rng := rand.New(rand.NewPCG(1, 2))
+	w, err := newDir(t).Create(Origin{})
+	must(t, err)
+	defer w.Close()
+	for i := range int64(2000) {
+		late := rng.Int64N(300) * (rng.Int64N(40) / 39) // a few are retries of older events
+		must(t, w.Add(&Record{Made: i + 1, Key: Key{Account: rng.Uint64N(2), At: i/2 - late, Sign: 1}, Values: []uint32{rng.Uint32N(100)}}))
+		if i%10 == 9 {
+			must(t, w.Flush())
+		}
+	}
+	rows := func() (all [][]int) {
+		for value := range uint32(100) {
+			places, err := w.Values([]uint32{value})
+			var found []int
+			must(t, err, w.Rows([]*uint64{nil, new(uint64(1))}[value%2], 100, 900, Sieve{Places: places}, func(r Row) int64 {
+				found = append(found, r.Place)
+				return 100
+			}))
+			all = append(all, slices.Sorted(slices.Values(found)))
+		}
+		return all
+	}
+	want := rows()
+	must(t, w.Seal(nil))
+	if got := rows(); !slices.EqualFunc(got, want, slices.Equal) || len(want[0]) == 0 || w.sealed.times == nil {
+		t.Errorf("sealed: %v, want %v", got, want)
+	}
+}
+
 // The guess of find may be far off when hashes are not even.
 func TestFind(t *testing.T) {
 	t.Parallel()
