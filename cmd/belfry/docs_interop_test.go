@@ -25,7 +25,7 @@ create-subscription get-subscription get-subscriptions get-all-subscriptions
 create-security-settings get-security-setting get-security-settings update-security-settings
 create-profile get-profile get-profiles update-profile update-subscription get-endpoint update-endpoint
 upload-certificate get-certificate-details get-certificates-details-page get-certificate-status get-certificates-statuses-page test-connection-to-webhook testRenewal renewCertificate delete-certificate
-publishEvents getEvent searchEvents search matchEvent evaluateExpressions testProfile retryProfile getEventHealth getSigningSecret rotateSigningSecret showStats showSeries exportUsage listDestinations tailEvents
+publishEvents getEvent searchEvents search matchEvent evaluateExpressions testProfile retryProfile getEventHealth getSigningSecret getSigningSecrets rotateSigningSecret showStats showSeries exportUsage listDestinations tailEvents
 listDeadLetters getDeadLetter getSentBody getMissedEvents replayDeadLetter countReplay startReplay getReplay listReplays cancelReplay countRecovery recoverEvents resendDelivery discardDeadLetters pollEvents confirmEvents
 startErasure getErasure listErasures
 createAccount getAccount listAccounts getClusterQuotas setClusterQuotas getAccountQuotas setAccountQuotas getAccountSigningSecret rotateAccountSigningSecret
