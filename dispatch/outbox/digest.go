@@ -3,12 +3,12 @@ package outbox
 import (
 	"bufio"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
-	"hash"
 
 	bolt "go.etcd.io/bbolt"
+
+	"example.com/belfry/dispatch/outbox/internal/hashed"
 )
 
 // DigestAt returns the SHA-256 of the logical content, with the log index that it
@@ -27,7 +27,7 @@ func (s *Store) DigestAt(ctx context.Context) (index uint64, sum [32]byte, err e
 	if index, err = readMeta(tx.Bucket(bucketMeta), metaIndex); err != nil {
 		return 0, sum, err
 	}
-	h := ctxHash{ctx, sha256.New()}
+	h := hashed.Until(ctx)
 	w := bufio.NewWriterSize(h, 64<<10)
 	if err = errors.Join(writeContent(w, tx, false), w.Flush()); err != nil {
 		return 0, sum, err
@@ -48,18 +48,4 @@ func (s *Store) afterFlush() (*bolt.Tx, error) {
 		return nil, fmt.Errorf("outbox: digest: %w", err)
 	}
 	return tx, nil
-}
-
-// ctxHash is a hash that refuses input once ctx has ended.
-type ctxHash struct {
-	ctx context.Context //nolint:containedctx // io.Writer takes none
-	hash.Hash
-}
-
-// Write implements io.Writer.
-func (h ctxHash) Write(p []byte) (int, error) {
-	if h.ctx.Err() != nil {
-		return 0, context.Cause(h.ctx)
-	}
-	return h.Hash.Write(p)
 }

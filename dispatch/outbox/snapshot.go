@@ -8,11 +8,12 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash"
 	"io"
 
 	"github.com/hashicorp/raft"
 	bolt "go.etcd.io/bbolt"
+
+	"example.com/belfry/dispatch/outbox/internal/hashed"
 )
 
 // The format of a snapshot: magic; for each entry the number of its bucket
@@ -112,45 +113,10 @@ func writeContent(w *bufio.Writer, tx *bolt.Tx, withIndex bool) error {
 	return nil
 }
 
-// hashReader hashes what it reads.
-type hashReader struct {
-	r   *bufio.Reader
-	sum hash.Hash
-}
-
-func (h *hashReader) Read(p []byte) (int, error) {
-	n, err := h.r.Read(p)
-	h.sum.Write(p[:n])
-	return n, err
-}
-
-func (h *hashReader) ReadByte() (byte, error) {
-	b, err := h.r.ReadByte()
-	if err == nil {
-		h.sum.Write([]byte{b})
-	}
-	return b, err
-}
-
-func (h *hashReader) field() ([]byte, error) {
-	n, err := binary.ReadUvarint(h)
-	if err != nil {
-		return nil, err
-	}
-	if n > maxSnapshotField {
-		return nil, errSnapshot
-	}
-	var b bytes.Buffer
-	if _, err := io.CopyN(&b, h, int64(n)); err != nil {
-		return nil, err
-	}
-	return b.Bytes(), nil
-}
-
 // readSnapshot fills db, which is empty, and then verifies the checksum: use db
 // only if the error is nil. files creates the files of event ids.
 func readSnapshot(ctx context.Context, r io.Reader, db *bolt.DB, files *idsMaker) error {
-	h := &hashReader{r: bufio.NewReaderSize(r, 64<<10), sum: sha256.New()}
+	h := hashed.NewReader(r)
 	magic := make([]byte, len(snapshotMagic))
 	if _, err := io.ReadFull(h, magic); err != nil || string(magic) != snapshotMagic {
 		return errSnapshot
@@ -167,12 +133,7 @@ func readSnapshot(ctx context.Context, r io.Reader, db *bolt.DB, files *idsMaker
 			return fmt.Errorf("%w: %w", errSnapshot, err)
 		}
 	}
-	want := h.sum.Sum(nil)
-	got := make([]byte, sha256.Size)
-	if _, err := io.ReadFull(h.r, got); err != nil || !bytes.Equal(got, want) {
-		return errSnapshot
-	}
-	if _, err := h.r.ReadByte(); !errors.Is(err, io.EOF) {
+	if !h.Intact() {
 		return errSnapshot
 	}
 	return db.Update(func(tx *bolt.Tx) error {
@@ -183,7 +144,7 @@ func readSnapshot(ctx context.Context, r io.Reader, db *bolt.DB, files *idsMaker
 	})
 }
 
-func readEntries(tx *bolt.Tx, h *hashReader, files *idsMaker) (done bool, err error) {
+func readEntries(tx *bolt.Tx, h *hashed.Reader, files *idsMaker) (done bool, err error) {
 	for range restoreBatch {
 		n, err := h.ReadByte()
 		if err != nil {
@@ -201,11 +162,11 @@ func readEntries(tx *bolt.Tx, h *hashReader, files *idsMaker) (done bool, err er
 		if int(n) > len(buckets) {
 			return false, errSnapshot
 		}
-		k, err := h.field()
+		k, err := h.Field(maxSnapshotField)
 		if err != nil {
 			return false, err
 		}
-		v, err := h.field()
+		v, err := h.Field(maxSnapshotField)
 		if err != nil {
 			return false, err
 		}

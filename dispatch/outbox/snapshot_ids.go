@@ -12,6 +12,7 @@ import (
 
 	"example.com/belfry/dispatch/outbox/idfile"
 	"example.com/belfry/dispatch/outbox/internal/boltrow"
+	"example.com/belfry/dispatch/outbox/internal/hashed"
 )
 
 // idsTag begins a file of event ids, in place of a bucket number. The part, the
@@ -46,7 +47,7 @@ type idsMaker struct {
 	made   []*idfile.File
 }
 
-func (m *idsMaker) read(tx *bolt.Tx, h *hashReader) error {
+func (m *idsMaker) read(tx *bolt.Tx, h *hashed.Reader) error {
 	part, err := binary.ReadUvarint(h)
 	if err != nil {
 		return err
