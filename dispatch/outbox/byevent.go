@@ -55,17 +55,13 @@ func nameOnDisk(tx *bolt.Tx, seq []byte) ([]byte, error) {
 	return byEventKey(h.e.Account, h.e.ID, seq...), nil
 }
 
-// captureName adds the byEvent entry of a row to a batch, if it needs one.
-func captureName(b *flushBatch, r *row, isNew bool) {
-	k := seqKey(r.seq)
-	switch h := r.ev.hot; {
-	case h == nil:
-		if r.named() {
-			b.writes = append(b.writes, write{bucket: bucketByEvent, key: k, value: empty, named: true})
-		}
-	case r.named() || isNew && !h.e.GivenID:
-		b.writes = append(b.writes, write{bucket: bucketByEvent, key: byEventKey(h.e.Account, h.e.ID, k...), value: empty})
+// captureName adds the byEvent entry of a named row to a batch.
+func captureName(b *flushBatch, r *row) {
+	w := write{bucket: bucketByEvent, key: seqKey(r.seq), value: empty, named: true}
+	if h := r.ev.hot; h != nil {
+		w.key, w.named = byEventKey(h.e.Account, h.e.ID, w.key...), false
 	}
+	b.writes = append(b.writes, w)
 }
 
 // deleteByEvent removes the byEvent entry of the delivery with this sequence
@@ -201,17 +197,24 @@ func unnamedDeliveries(tx *bolt.Tx, account, eventID string, event uint64, ids m
 func deliveriesOf(tx *bolt.Tx, event uint64, f func(seq uint64, d *deliveryDisk) (more bool)) error {
 	c := tx.Bucket(bucketDeliveries).Cursor()
 	for k, v := c.Seek(seqKey(event + 1)); k != nil; k, v = c.Next() {
-		v, err := boltrow.Check(k, v)
+		d, err := readDelivery(k, v)
 		if err != nil {
-			return fmt.Errorf("outbox: delivery %x: %w", k, err)
-		}
-		d, err := decodeDelivery(v)
-		if err != nil || len(k) != 8 {
-			return fmt.Errorf("outbox: delivery %x: %w", k, cmp.Or(err, boltrow.ErrChecksum))
+			return err
 		}
 		if d.eventSeq != event || !f(binary.BigEndian.Uint64(k), &d) {
 			break
 		}
 	}
 	return nil
+}
+
+// readDelivery checks and decodes a row of the deliveries.
+func readDelivery(k, v []byte) (d deliveryDisk, err error) {
+	if v, err = boltrow.Check(k, v); err == nil {
+		d, err = decodeDelivery(v)
+	}
+	if err != nil || len(k) != 8 {
+		return d, fmt.Errorf("outbox: delivery %x: %w", k, cmp.Or(err, boltrow.ErrChecksum))
+	}
+	return d, nil
 }

@@ -168,11 +168,11 @@ func decodeEventDate(b []byte) (firstAt int64, _ error) {
 	return firstAt, r.Done()
 }
 
-func encodeDelivery(r *row) []byte {
-	b := codec.AppendUint([]byte{format}, r.ev.seq)
-	b = codec.AppendString(b, r.lane.key.Account)
-	b = codec.AppendString(b, r.hot.id)
-	return appendTarget(b, &r.hot.target)
+func encodeDelivery(d *newDelivery) []byte {
+	b := codec.AppendUint([]byte{format}, d.eventSeq)
+	b = codec.AppendString(b, d.account)
+	b = codec.AppendString(b, d.row.id)
+	return appendTarget(b, &d.row.target)
 }
 
 type deliveryDisk struct {

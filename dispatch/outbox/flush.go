@@ -31,6 +31,7 @@ type write struct {
 type flushBatch struct {
 	index  uint64
 	writes []write
+	added  newRows
 	rows   []*row // on disk with this batch, so that their heavy parts can be evicted
 	files  []fileMove
 	// parts: the file has, or gets, the buckets of feature level 2.
@@ -52,13 +53,13 @@ var empty = []byte{}
 // INV outbox-flush-exact: a batch brings the file to the exact state at its
 // index.
 func (st *state) capture() *flushBatch {
-	b := &flushBatch{index: st.applied, writes: make([]write, 0, len(st.dirtyRows)+len(st.dirtyReceipts))}
+	b := &flushBatch{index: st.applied, writes: make([]write, 0, len(st.dirtyReceipts))}
 	put := func(bucket, k, v []byte) { b.writes = append(b.writes, write{bucket: bucket, key: k, value: v}) }
 	for _, e := range st.dirtyEvents {
 		e.flags &^= dirty
 		switch {
 		case e.flags&gone == 0 && e.flags&onDisk == 0:
-			put(bucketEvents, seqKey(e.seq), encodeEventRow(e))
+			b.added.events = append(b.added.events, *e)
 			e.flags |= onDisk
 		case e.flags&(gone|onDisk) == gone|onDisk:
 			put(bucketEvents, seqKey(e.seq), nil)
@@ -144,23 +145,24 @@ func (st *state) captureRow(b *flushBatch, put func(bucket, k, v []byte), r *row
 	if r.flags&(gone|onDisk) == gone {
 		return
 	}
-	k := seqKey(r.seq)
 	if r.flags&gone != 0 {
+		k := seqKey(r.seq)
 		b.writes = append(b.writes, write{bucket: bucketDeliveries, key: k, nameless: r.ev.receipt != 0 && !r.named()})
 		put(bucketProgress, k, nil)
 		r.flags &^= onDisk
 		return
 	}
-	isNew := r.flags&onDisk == 0
-	captureName(b, r, isNew)
-	if isNew {
-		put(bucketDeliveries, k, encodeDelivery(r))
+	if r.named() {
+		captureName(b, r)
+	}
+	if r.flags&onDisk == 0 {
+		b.added.addDelivery(r)
 		r.flags |= onDisk
 	}
 	if !r.unassigned() {
 		p := st.progress(r)
 		// Only a replay or a Hasten changes a row whose heavy part is not in memory.
-		b.writes = append(b.writes, write{bucket: bucketProgress, key: k, value: encodeProgress(p), trace: r.hot == nil})
+		b.writes = append(b.writes, write{bucket: bucketProgress, key: seqKey(r.seq), value: encodeProgress(p), trace: r.hot == nil})
 	}
 	b.rows = append(b.rows, r)
 }
@@ -250,6 +252,7 @@ func (s *Store) write(batches []*flushBatch) error {
 					return err
 				}
 			}
+			b.encode()
 			for _, i := range b.sorted() {
 				if err := b.writes[i].do(tx); err != nil {
 					return err

@@ -209,6 +209,7 @@ func TestStore_netDifference(t *testing.T) {
 	d.accept(testEpoch, e, 1, 0, "a1", "a2")
 	d.settle(testEpoch, Settlement{DeliveryID: "a1", Status: event.StatusDelivered, Attempt: 1})
 	b := d.s.st.capture()
+	b.encode()
 	written := map[string]int{}
 	for _, w := range b.writes {
 		if string(w.bucket) != "meta" {
@@ -224,7 +225,9 @@ func TestStore_netDifference(t *testing.T) {
 	e.ID = "b"
 	d.accept(testEpoch, e, 1, 0, "b1")
 	d.settle(testEpoch, Settlement{DeliveryID: "b1", Status: event.StatusDelivered, Attempt: 1})
-	for _, w := range d.s.st.capture().writes {
+	b = d.s.st.capture()
+	b.encode()
+	for _, w := range b.writes {
 		if string(w.bucket) != "meta" {
 			t.Errorf("written though it came and went: %s %x", w.bucket, w.key)
 		}
