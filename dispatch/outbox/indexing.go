@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/binary"
@@ -52,23 +53,17 @@ func (s *Store) runIndex(ctx context.Context) {
 // indexSome indexes the next events before the sequence number end, and reports whether more are left. It begins
 // anew when most indexed events are gone.
 //
-// INV outbox-index-complete: the index skips no event. Memory is read first, because events move from there
-// to the file.
+// It takes turns with flushes, so that the two keep only one processor from posts and deliveries.
+//
+// INV outbox-index-complete: the index skips no event. None moves from memory to the file during a step.
 func (s *Store) indexSome(end uint64) (more bool, _ error) {
-	s.dbMu.RLock() // against a restore
-	defer s.dbMu.RUnlock()
+	s.flushMu.Lock()
+	defer s.flushMu.Unlock()
 	s.mu.Lock()
 	if n, _ := s.index.Size(); n > indexSlack*(s.st.pending+int(s.st.dead.load.Count))+eventindex.RunEvents {
 		s.index = s.newIndex()
 	}
 	x := s.index
-	_, next := x.Size()
-	var recent []rowCopy
-	s.eachUnwritten(event.AnyAccount, func(r *row) {
-		if next <= r.ev.seq && r.ev.seq < end && r.ev.hot != nil && r.hot != nil && r.hot.full {
-			recent = append(recent, s.st.copyRow(r))
-		}
-	})
 	s.mu.Unlock()
 	err := s.db.View(func(tx *bolt.Tx) (err error) {
 		more, err = indexFile(x, tx, end)
@@ -77,6 +72,15 @@ func (s *Store) indexSome(end uint64) (more bool, _ error) {
 	if more || err != nil {
 		return more, err
 	}
+	_, next := x.Size()
+	var recent []rowCopy
+	s.mu.Lock()
+	s.eachUnwritten(event.AnyAccount, func(r *row) {
+		if next <= r.ev.seq && r.ev.seq < end && r.ev.hot != nil && r.hot != nil && r.hot.full {
+			recent = append(recent, s.st.copyRow(r))
+		}
+	})
+	s.mu.Unlock()
 	return false, indexRecent(x, recent)
 }
 
@@ -84,22 +88,27 @@ func indexFile(x *eventindex.Index, tx *bolt.Tx, end uint64) (more bool, _ error
 	var keys []uint32
 	_, next := x.Size()
 	c, n := tx.Bucket(bucketEvents).Cursor(), 0
-	for k, v := c.Seek(seqKey(next)); len(k) == 8 && binary.BigEndian.Uint64(k) < end; k, v = c.Next() {
+	deliveries := tx.Bucket(bucketDeliveries).Cursor()
+	k, v := c.Seek(seqKey(next))
+	dk, dv := deliveries.Seek(k)
+	for len(k) == 8 && binary.BigEndian.Uint64(k) < end {
 		if n++; n > indexStep {
 			return true, nil
 		}
 		seq := binary.BigEndian.Uint64(k)
-		v, errSum := boltrow.Check(k, v)
-		h, err := decodeEventRow(v)
+		row, errSum := boltrow.Check(k, v)
+		h, err := decodeEventRow(row)
 		if err := cmp.Or(errSum, err); err != nil {
 			return false, fmt.Errorf("outbox: event %d: %w", seq, err)
 		}
 		keys = appendEventKeys(keys[:0], &h.e)
-		if err := deliveriesOf(tx, seq, func(_ uint64, d *deliveryDisk) bool {
+		// An event's deliveries have the sequence numbers between its own and the next event's.
+		for k, v = c.Next(); dk != nil && (k == nil || bytes.Compare(dk, k) < 0); dk, dv = deliveries.Next() {
+			d, err := readDelivery(dk, dv)
+			if err != nil {
+				return false, err
+			}
 			keys = appendDeliveryKeys(keys, d.id, &d.target)
-			return true
-		}); err != nil {
-			return false, err
 		}
 		if err := x.Add(seq, keys); err != nil {
 			return false, err
