@@ -13,7 +13,8 @@
 //     finishes: the deliveries are then waiting for something else, such as their receivers.
 //
 // Posts that wait take turns by account. One large post closes the gate for a while, so those of
-// accounts that use little overtake.
+// accounts that use little overtake. Meanwhile fewer of the others are in progress, because the
+// overtaking posts and their deliveries wait for the same processors.
 //
 // INV intake-only-processors: a post waits only while the processors are busy, or for the few
 // samples needed to detect that they are not.
@@ -51,6 +52,9 @@ const (
 	// While posts wait for the debt, one outcome in repayEvery lowers what is allowed, down to
 	// 1/standingPart. A backlog that stands only costs time, connections and writes of the outbox.
 	repayEvery, standingPart = 8, 4
+
+	// For overtakenFor after a post has overtaken, busy processors have only overtakenRounds in progress.
+	overtakenFor, overtakenRounds = time.Second, 2
 
 	// sampleEvery is how often the processors are looked at, from half of the allowed debt on.
 	sampleEvery = 5 * time.Millisecond
@@ -104,6 +108,7 @@ type Gate struct {
 	repaidAt     time.Time
 	queue        queue
 	usage        usage
+	overtakenAt  time.Time
 	refusedAt    time.Time
 	spare        bool // the last samples found a processor idle
 	stopped      bool
@@ -154,7 +159,11 @@ func (g *Gate) overloaded() bool {
 func (g *Gate) Enter(ctx context.Context, account string, bytes int) error {
 	g.mu.Lock()
 	g.pay()
-	if g.stopped || g.queue.len == 0 && g.open() || g.usage.overtakes(account, cost(bytes)) {
+	overtakes := g.usage.overtakes(account, cost(bytes))
+	if overtakes {
+		g.overtakenAt = time.Now()
+	}
+	if overtakes || g.stopped || g.queue.len == 0 && g.open() {
 		g.start(account, cost(bytes))
 		g.mu.Unlock()
 		return nil
@@ -219,8 +228,11 @@ func (g *Gate) open() bool {
 }
 
 // crowded reports whether so much is in progress that busy processors would not commit more in
-// time. Its outcome would be unknown, which is worse than a refusal.
-func (g *Gate) crowded() bool { return g.inside >= g.burst/standingPart }
+// time. Its outcome would be unknown, which is worse than a refusal. Beside posts that overtake,
+// much less is too much.
+func (g *Gate) crowded() bool {
+	return g.inside >= g.burst/standingPart || g.inside >= overtakenRounds*g.round && time.Since(g.overtakenAt) < overtakenFor
+}
 
 func (g *Gate) allowed() int { return max(g.burst/standingPart, g.burst-g.repaid/repayEvery) }
 

@@ -1,6 +1,7 @@
 package intake
 
 import (
+	"context"
 	"strconv"
 	"testing"
 	"testing/synctest"
@@ -32,6 +33,40 @@ func TestGate_campaign(t *testing.T) {
 			}
 			if campaign.longest.Load() == 0 || campaign.accepted.Load()+small.accepted.Load() < perSecond*seconds {
 				t.Errorf("%+v: the campaign had %d events accepted, and waited up to %s", c, campaign.accepted.Load(), time.Duration(campaign.longest.Load()))
+			}
+		})
+	}
+}
+
+// INV intake-overtaking: beside posts that overtake, a campaign has few in progress, unless a processor is idle.
+func TestGate_fewBesideOvertaking(t *testing.T) {
+	t.Parallel()
+	const few, patient = overtakenRounds * roundCost, 2 * idleSamples * sampleEvery
+	for name, c := range map[string]struct {
+		inside int
+		ago    time.Duration
+		idle   bool
+		starts bool
+	}{
+		"below the limit":   {inside: few - 1, starts: true},
+		"at the limit":      {inside: few},
+		"a moment too soon": {inside: few, ago: overtakenFor - 2*patient},
+		"long enough ago":   {inside: few, ago: overtakenFor, starts: true},
+		"a processor idles": {inside: few, idle: true, starts: true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			n := start(t, 0)
+			n.busy.Store(!c.idle)
+			n.post("large", 2*littleUse, &tally{})
+			n.post("small", 1, &tally{})
+			time.Sleep(c.ago)
+			ctx, cancel := context.WithTimeout(t.Context(), patient)
+			defer cancel()
+			if err := n.Enter(ctx, "large", (c.inside-1)<<10); err != nil {
+				t.Fatal(err)
+			}
+			if err := n.Enter(ctx, "large", 0); (err == nil) != c.starts {
+				t.Errorf("%s: the next post gets %v", name, err)
 			}
 		})
 	}
