@@ -179,7 +179,7 @@ func (s *shop) subscribe(ctx context.Context, p *endpoint, c conditions) error {
 	if len(free) == 0 {
 		return nil
 	}
-	x := &subscription{conditions: c, id: pick(s.rng, free[0], free[len(free)-1]), to: p, edited: time.Now()}
+	x := &subscription{conditions: c, id: pick(s.rng, free[0], free[len(free)-1]), to: p, made: time.Now(), edited: time.Now()}
 	s.subscriptions = append(s.subscriptions, x)
 	body := x.body()
 	body["subscriptionId"] = x.id

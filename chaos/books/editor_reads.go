@@ -20,6 +20,9 @@ func (s *shop) parcels(fits func(*parcel) bool) (ds []*parcel) {
 
 // queue notes that a delivery is about to become pending.
 func (s *shop) queue(d *parcel) {
+	if d.status == delivered {
+		d.passOn()
+	}
 	d.lapsed = d.lapsed && !isEnd(d.status)
 	d.status, d.since, d.stamp, d.before = pending, time.Now(), d.to.stamp, s.inbox.visitsOf(d.of.mark)[d.to.path]
 }

@@ -66,6 +66,7 @@ type subscription struct {
 
 	id      string
 	to      *endpoint
+	made    time.Time
 	edited  time.Time // or made
 	deleted bool
 }
@@ -145,6 +146,7 @@ func (r *routing) route(m *message, to *endpoint) *parcel {
 	own := func(s *subscription) bool { return s.to == to }
 	d := &parcel{of: m, to: to, in: r, won: map[*subscription]string{}, status: pending}
 	for _, s := range only(r.winners(m), own) {
+		d.matched = latest(d.matched, s.edited)
 		if d.won[s] = r.groupOf(s); d.won[s] != "" {
 			d.rivals = append(d.rivals, only(r.matching(m), func(x *subscription) bool { return r.groupOf(x) == d.won[s] })...)
 		}
@@ -163,6 +165,8 @@ type parcel struct {
 	won      map[*subscription]string // its subscriptions, with the groups that they had then
 	doubtful []*subscription          // of those, the ones that a recovery may have left out
 	rivals   []*subscription          // all in its groups that matched
+	standIns []*subscription          // those that it has passed to until it is delivered, see passOn
+	matched  time.Time                // the last edit of its subscriptions, when it was made
 	original bool                     // no job has made it
 	lapsed   bool                     // it was unwanted at some time since it last became pending, and so may die
 	// id and status are as last listed.
@@ -187,7 +191,35 @@ func (d *parcel) subscribed() bool {
 			return true
 		}
 	}
-	return false
+	return d.status != delivered && slices.ContainsFunc(d.standIns, func(s *subscription) bool { return !s.deleted })
+}
+
+// passOn gives a delivery that is resent from the history to the subscriptions of its endpoint that ask for its event,
+// if its own are deleted and others have their ids. They have won it in no group. The history takes those that were
+// made after the delivery was matched for namesakes, so these count only while the outbox has it.
+func (d *parcel) passOn() {
+	d.standIns = nil
+	if d.of.ownURL {
+		return
+	}
+	for s := range d.won {
+		if !s.deleted || !slices.ContainsFunc(d.in.subscriptions, func(x *subscription) bool { return x.id == s.id }) {
+			return
+		}
+	}
+	matched := d.matched
+	if d.original {
+		matched = d.of.accepted
+	}
+	for _, s := range d.in.subscriptions {
+		switch {
+		case s.to != d.to || !s.asksFor(d.of):
+		case s.made.After(matched):
+			d.standIns = append(d.standIns, s)
+		default:
+			d.won[s] = ""
+		}
+	}
 }
 
 // mortal reports whether it can die while it waits.

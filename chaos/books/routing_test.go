@@ -104,6 +104,44 @@ func TestRouting_servedElsewhere(t *testing.T) {
 	}
 }
 
+// A delivery is resent after its subscription was deleted. Another of its endpoint is in our group.
+func TestParcel_passOn(t *testing.T) {
+	t.Parallel()
+	for id, want := range map[string]bool{"first": true, "unused": false} {
+		m, p := helpMessage(), &endpoint{}
+		first, heir := &subscription{id: "first", to: p}, &subscription{conditions: conditions{group: "g"}, to: p}
+		ours := &subscription{conditions: conditions{group: "g", resource: "North"}, id: id, to: &endpoint{id: "ours"}}
+		r := routing{subscriptions: []*subscription{first}}
+		d := r.route(m, p)
+		m.parcels, d.status, first.deleted = []*parcel{d}, delivered, true
+		r.subscriptions = []*subscription{heir, ours}
+		d.passOn()
+		if surely, maybe := r.servedElsewhere(r.route(m, ours.to)); surely || maybe != want {
+			t.Errorf("we have the id %q: surely %t, maybe %t", id, surely, maybe)
+		}
+	}
+}
+
+// A subscription to which a delivery has passed stops matching.
+func TestParcel_passOnToALaterOne(t *testing.T) {
+	t.Parallel()
+	for made, lasts := range map[time.Duration]bool{-time.Second: true, time.Second: false} {
+		m, p := helpMessage(), &endpoint{}
+		first, heir := &subscription{id: "first", to: p}, &subscription{to: p, made: m.accepted.Add(made)}
+		r := routing{subscriptions: []*subscription{first}}
+		d := r.route(m, p)
+		d.original, d.status, first.deleted = true, delivered, true
+		r.subscriptions = []*subscription{heir, {id: "first", to: &endpoint{}}}
+		d.passOn()
+		d.status, heir.resource = pending, "South"
+		waits := d.wanted()
+		d.status = delivered
+		if !waits || d.wanted() != lasts {
+			t.Errorf("made after %s: wanted while pending %t, and when delivered %t", made, waits, d.wanted())
+		}
+	}
+}
+
 // A job is for one delivery, and skips another.
 func TestShop_judgeJob(t *testing.T) {
 	t.Parallel()

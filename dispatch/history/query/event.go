@@ -178,11 +178,13 @@ func endedLater(d, other *event.Delivery) bool {
 	return d.RemovedByErasure() || !other.RemovedByErasure() && (unrecorded(d) || !unrecorded(other) && attemptsOf(d) > attemptsOf(other))
 }
 
-// mergeDelivery keeps the outbox's status, or else a final one.
+// mergeDelivery keeps the outbox's status, or else a final one. Like one node's history, it has the target of the
+// last end, because a resend may change that, and the config index of the first.
 //
 // INV query-final-status-kept: among the records of the history, a final status is never replaced by a
 // non-final one.
 func mergeDelivery(dst *event.Delivery, src event.Delivery) {
+	later := false
 	switch {
 	case dst.Held:
 		if dst.Status.Final() && src.EndedAt.After(dst.EndedAt) { // jobs go by it, and this node's history may lack it
@@ -190,6 +192,7 @@ func mergeDelivery(dst *event.Delivery, src event.Delivery) {
 		}
 	case src.Status.Final() && (!dst.Status.Final() || endedLater(&src, dst)):
 		dst.Status, dst.NextAttemptAt, dst.Reason, dst.EndedAt = src.Status, nil, src.Reason, src.EndedAt
+		dst.URL, later = cmp.Or(src.URL, dst.URL), true
 	case !src.Status.Final() && !dst.Status.Final() && len(src.Attempts) > 0 && dst.Status == event.StatusPending:
 		dst.Status, dst.NextAttemptAt = src.Status, src.NextAttemptAt
 	}
@@ -201,7 +204,10 @@ func mergeDelivery(dst *event.Delivery, src event.Delivery) {
 		dst.WaitReason = ""
 	}
 	dst.URL, dst.ConfigIndex = cmp.Or(dst.URL, src.URL), cmp.Or(dst.ConfigIndex, src.ConfigIndex)
-	if len(dst.SubscriptionIDs) == 0 {
+	if !dst.Held && src.ConfigIndex > 0 {
+		dst.ConfigIndex = min(dst.ConfigIndex, src.ConfigIndex)
+	}
+	if len(dst.SubscriptionIDs) == 0 || later && len(src.SubscriptionIDs) > 0 {
 		dst.SubscriptionIDs, dst.Outranked, dst.Groups = src.SubscriptionIDs, src.Outranked, src.Groups
 	}
 	for _, a := range src.Attempts {

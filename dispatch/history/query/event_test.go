@@ -1,6 +1,7 @@
 package query
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -121,6 +122,27 @@ func TestService_Event_gathersFromAllNodes(t *testing.T) {
 	}
 	if _, err := s.Event(t.Context(), "b", "e1"); model.CodeOf(err) != model.CodeNotFound {
 		t.Errorf("another account's lookup gives %v, want not_found", err)
+	}
+}
+
+// A resend had another subscription and URL. The record is the same, whoever is asked first.
+func TestMergeDelivery_lastTarget(t *testing.T) {
+	t.Parallel()
+	first := event.Delivery{
+		SubscriptionIDs: []string{"s1"}, URL: "https://old.example", ConfigIndex: 3,
+		Status: event.StatusDelivered, Attempts: []event.Attempt{attempt(1, "n1", 1000)}, EndedAt: time.UnixMilli(1000),
+	}
+	resent := event.Delivery{
+		SubscriptionIDs: []string{"s5"}, URL: "https://new.example", ConfigIndex: 9,
+		Status: event.StatusDelivered, Attempts: []event.Attempt{attempt(2, "n2", 2000)}, EndedAt: time.UnixMilli(2000),
+	}
+	want := resent
+	want.ConfigIndex, want.Attempts = first.ConfigIndex, slices.Concat(first.Attempts, resent.Attempts)
+	for _, pair := range [][2]event.Delivery{{first, resent}, {resent, first}} {
+		mergeDelivery(&pair[0], pair[1])
+		if diff := cmp.Diff(want, pair[0]); diff != "" {
+			t.Errorf("after %v (-want +got):\n%s", pair[1].SubscriptionIDs, diff)
+		}
 	}
 }
 
