@@ -10,6 +10,7 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/timeline"
+	"example.com/belfry/dispatch/internal/unpause"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
@@ -68,10 +69,16 @@ type Upkeep struct {
 	opts     UpkeepOptions
 	store    *outbox.Store
 	log      hclog.Logger
-	rates    map[string]*rate.Limiter // of running jobs, by account and id
-	purged   time.Time                // when deleted accounts last had nothing left
+	running  map[string]*replaying // by account and id
+	purged   time.Time             // when deleted accounts last had nothing left
 	failed   model.Code
 	advanced int // rounds of advanceRetries since the time went back
+}
+
+// replaying is what the leader keeps of a running job.
+type replaying struct {
+	rate  *rate.Limiter
+	lanes unpause.Lanes
 }
 
 // NewUpkeep checks the options. Nothing runs before Run.
@@ -85,7 +92,7 @@ func NewUpkeep(o UpkeepOptions) (*Upkeep, error) {
 	if o.Logger == nil {
 		o.Logger = hclog.NewNullLogger()
 	}
-	return &Upkeep{opts: o, store: o.Groups.Store(o.Group), log: o.Logger.Named("upkeep"), rates: map[string]*rate.Limiter{}}, nil
+	return &Upkeep{opts: o, store: o.Groups.Store(o.Group), log: o.Logger.Named("upkeep")}, nil
 }
 
 // Name names the duty.
@@ -103,7 +110,7 @@ func (u *Upkeep) Run(ctx context.Context, term uint64) error {
 		}
 		u.failed = code
 		pause = idleInterval
-		if len(u.rates) > 0 {
+		if len(u.running) > 0 {
 			pause = replayInterval
 		}
 	}
@@ -121,7 +128,7 @@ func (u *Upkeep) look(ctx context.Context) error {
 	}
 	errs := []error{u.advanceRetries(ctx), u.purge(ctx)}
 	jobs := u.store.RunningReplays()
-	running := map[string]*rate.Limiter{}
+	running := map[string]*replaying{}
 	for i := range jobs {
 		job := &jobs[i]
 		if job.Filter.Walks() || job.Tally == event.TallyDue {
@@ -131,14 +138,14 @@ func (u *Upkeep) look(ctx context.Context) error {
 			continue
 		}
 		id := job.Account + "/" + job.ID
-		l := u.rates[id]
-		if l == nil {
-			l = rate.NewLimiter(rate.Limit(job.Rate), max(1, job.Rate/replayBurst))
+		r := u.running[id]
+		if r == nil {
+			r = &replaying{rate: rate.NewLimiter(rate.Limit(job.Rate), max(1, job.Rate/replayBurst))}
 		}
-		running[id] = l
-		errs = append(errs, u.replay(ctx, job, l))
+		running[id] = r
+		errs = append(errs, u.replay(ctx, job, r))
 	}
-	u.rates = running
+	u.running = running
 	return errors.Join(errs...)
 }
 
@@ -195,8 +202,8 @@ func (u *Upkeep) purge(ctx context.Context) error {
 }
 
 // replay proposes the next dead letters of a job, as many as its rate allows.
-func (u *Upkeep) replay(ctx context.Context, job *event.ReplayJob, l *rate.Limiter) error {
-	now := u.opts.Now()
+func (u *Upkeep) replay(ctx context.Context, job *event.ReplayJob, r *replaying) error {
+	now, l := u.opts.Now(), r.rate
 	n := min(int(l.TokensAt(now)), MaxReplayBatch)
 	if n < 1 || u.runsEarlier(job, now) {
 		return nil
@@ -208,7 +215,7 @@ func (u *Upkeep) replay(ctx context.Context, job *event.ReplayJob, l *rate.Limit
 	if len(ids) == 0 && !done && upto.IsZero() {
 		return nil
 	}
-	send, drop, err := u.splitOrphaned(ctx, job, ids)
+	send, drop, err := u.splitOrphaned(ctx, job, ids, &r.lanes)
 	if err == nil && len(drop) > 0 { // the dispatcher drops them, and the job does not count them as replayed
 		err = u.propose(ctx, &outbox.Revive{At: now, Account: job.Account, IDs: drop})
 	}
@@ -219,6 +226,7 @@ func (u *Upkeep) replay(ctx context.Context, job *event.ReplayJob, l *rate.Limit
 	if err != nil && model.CodeOf(err) != model.CodeConflict { // cancelled meanwhile
 		return err
 	}
+	r.lanes.Wake(ctx, u.opts.Groups, u.opts.Now)
 	// Requests are not split, so there may be more ids than the burst, which is
 	// the most that one reservation can take: reserve the rest as well.
 	for left := len(send) + len(drop); left > 0; left -= l.Burst() {
@@ -229,8 +237,8 @@ func (u *Upkeep) replay(ctx context.Context, job *event.ReplayJob, l *rate.Limit
 
 // splitOrphaned splits dead letters into those that a job sends and those that it drops. Orphaned dead letters
 // are in neither list and stay for a recovery, unless the job was started for a deleted profile: such a job
-// has no other purpose than to drop them.
-func (u *Upkeep) splitOrphaned(ctx context.Context, job *event.ReplayJob, ids []string) (send, drop []string, _ error) {
+// has no other purpose than to drop them. It notes the lanes of those to send.
+func (u *Upkeep) splitOrphaned(ctx context.Context, job *event.ReplayJob, ids []string, lanes *unpause.Lanes) (send, drop []string, _ error) {
 	for _, id := range ids {
 		d, held, err := u.store.Delivery(id)
 		why := ""
@@ -242,6 +250,7 @@ func (u *Upkeep) splitOrphaned(ctx context.Context, job *event.ReplayJob, ids []
 			return nil, nil, err
 		case why == "":
 			send = append(send, id)
+			lanes.Note(outbox.LaneKey{Partition: d.Partition, Account: job.Account, Destination: d.Destination}, id)
 		case why == orphanProfile && job.Filter.ProfileID != "" && job.Total == 0 && d.Failure.Outcome != event.OutcomeFilter:
 			drop = append(drop, id)
 		}

@@ -144,6 +144,36 @@ func TestUpkeep_replay(t *testing.T) {
 	})
 }
 
+// INV unpause-once: a replay does not wait for the pauses from before it, but obeys those that answer it.
+func TestUpkeep_replayEndsPauses(t *testing.T) {
+	bubble(t, func(w *world) {
+		w.start()
+		w.bury("p", 2)
+		w.bury("q", 2)
+		w.sender.script(func(context.Context, int, *webhook.Request) webhook.Result {
+			return webhook.Result{Class: webhook.ClassThrottled, StatusCode: 503, RetryAfter: time.Hour}
+		})
+		w.accept("p", flatEvent(`{}`))
+		w.accept("q", flatEvent(`{}`))
+		pass(time.Minute)
+		if dead := w.store.Stats().DeadLetters; dead != 6 {
+			w.t.Fatalf("%d dead letters", dead)
+		}
+		before := len(w.sender.requests())
+		defer w.lead(1)()
+		w.startReplay(event.ReplayJob{ID: "j1", Rate: 1})
+		pass(time.Minute)
+		var got []string
+		for _, s := range w.sender.requests()[before:] {
+			got = append(got, s.profile)
+		}
+		slices.Sort(got)
+		if !slices.Equal(got, []string{"p", "q"}) || w.job().Replayed != 6 {
+			w.t.Errorf("requests went to %q by %+v", got, w.job())
+		}
+	})
+}
+
 // Members of one request are sent again together, and count all the same: the
 // rate is one of deliveries.
 func TestUpkeep_replayRateOfBatches(t *testing.T) {

@@ -110,7 +110,7 @@ var rules = []rule{
 	{part: "dispatch/expr", may: []string{"fsm/model", "dispatch/event"}, why: "the API checks what dispatch evaluates"},
 	{part: "dispatch/index", may: []string{"fsm/model", "dispatch/event", "dispatch/expr"}, stdOnly: true},
 	{part: "dispatch/outbox/idfile", may: []string{"fsm/datafile"}, stdOnly: true},
-	{part: "dispatch/history/query", may: []string{"fsm/job", "fsm/model", "dispatch/event", "dispatch/expr", "dispatch/index", "dispatch/internal/timeline", "dispatch/outbox", "dispatch/partition", "dispatch/peercall", "dispatch/stats", "dispatch/tail"}, why: "it declares the peers and parts of a node that it asks"},
+	{part: "dispatch/history/query", may: []string{"fsm/job", "fsm/model", "dispatch/event", "dispatch/expr", "dispatch/index", "dispatch/internal/timeline", "dispatch/internal/unpause", "dispatch/outbox", "dispatch/partition", "dispatch/peercall", "dispatch/stats", "dispatch/tail"}, why: "it declares the peers and parts of a node that it asks"},
 	{part: "dispatch", may: []string{"fsm/job", "fsm/model", "fsm/datafile"}, why: "it reads the configuration through fsm/model and takes an Options struct"},
 	{part: "api/forwarded", stdOnly: true},
 	{part: "api", may: []string{"fsm/job", "fsm/model", "fsm/datafile", "dispatch/event", "dispatch/expr", "api/client", "api/configfile"}, not: noStorage, why: "it declares the interfaces it needs and takes an Options struct"},

@@ -123,6 +123,9 @@ func (s *Service) revive(ctx context.Context, group int, account, deliveryID str
 	case vs[0] == outbox.Exhausted:
 		return model.Errorf(model.CodeQuota, "the delivery has reached the limit of %d attempts and cannot be replayed", outbox.MaxReplayAttempt)
 	}
+	if held, ok, _ := s.o.Outbox.Delivery(account, deliveryID); ok { // as in wake, a failure only delays it
+		s.wake(ctx, heldLane(&held), deliveryID)
+	}
 	return nil
 }
 

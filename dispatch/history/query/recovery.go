@@ -287,13 +287,14 @@ func (r *runner) release(ctx context.Context) error {
 	}
 	hastening, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	n, err := r.s.o.Outbox.Hasten(hastening, r.s.o.Now, outbox.Hasten{
-		Lane: profileLane(r.job.Account, r.job.Filter.ProfileID), Select: outbox.SelectAll, Urge: outbox.UrgeWake,
-	})
+	lane := profileLane(r.job.Account, r.job.Filter.ProfileID)
+	n, err := r.s.o.Outbox.Hasten(hastening, r.s.o.Now, outbox.Hasten{Lane: lane, Select: outbox.SelectAll, Urge: outbox.UrgeWake})
 	if err != nil {
 		return err
 	}
-	r.woken = n > 0
+	if n > 0 {
+		r.lanes.Woken(lane)
+	}
 	return r.propose(ctx, &outbox.Resend{Step: outbox.Step{To: released}})
 }
 
@@ -318,7 +319,6 @@ func (r *runner) addMissed(ctx context.Context, x *step, rec *event.Record) (fit
 	}
 	t := &n.event.Copies[0].Target
 	if r.addNew(x, &n.event) {
-		x.first = cmp.Or(x.first, t)
 		if n.failed {
 			x.Step.Recovery.Failed = append(x.Step.Recovery.Failed, t.DeliveryID)
 		}
@@ -342,7 +342,7 @@ func (r *runner) addLetter(x *step, rec *event.Record, held *outbox.Delivery) (f
 		x.dead[held.Group] = append(x.dead[held.Group], held.ID)
 	}
 	x.Step.Replayed++
-	x.first = cmp.Or(x.first, &held.Target)
+	r.lanes.Note(heldLane(held), held.ID)
 	return true, nil
 }
 

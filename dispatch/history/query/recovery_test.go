@@ -263,6 +263,29 @@ func TestRecovery_waitingAtStart(t *testing.T) {
 	})
 }
 
+// INV unpause-once, for jobs that read the history, and for one dead letter.
+func TestReplays_wakeOnce(t *testing.T) {
+	t.Parallel()
+	for status, want := range map[event.Status]int{event.StatusDelivered: 3, event.StatusUndelivered: 3, "": 1} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newRecoverer(t, "a")
+			for i := range 3 {
+				c.keep(fmt.Sprint("delivered", i), forgotten(event.StatusDelivered, c.since, "s"))
+				c.hold(fmt.Sprint("dead", i), i+1, i+1, event.StatusDead, "s")
+			}
+			if status != "" {
+				c.groups.Must(0, &outbox.StartReplay{At: time.Now(), Job: event.ReplayJob{ID: "j", Account: "a", Rate: 1, Filter: event.DeadFilter{Status: status}}})
+				c.lead(t, 0, time.Minute)
+			} else if err := c.Replay(t.Context(), "a", "d-dead0"); err != nil {
+				t.Error(err)
+			}
+			if len(c.made) != want || c.urged != 1 {
+				t.Errorf("%q: %q were sent, and their lane was woken %d times", status, c.made, c.urged)
+			}
+		})
+	}
+}
+
 // A recovery leaves a removed dead letter to an earlier replay, which sends it under its old id.
 func TestRecovery_afterReplay(t *testing.T) {
 	t.Parallel()

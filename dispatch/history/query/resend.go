@@ -72,17 +72,13 @@ func (s *Service) resend(ctx context.Context, rec *event.Record, d *event.Delive
 		if err := s.revive(ctx, held.Group, rec.Account, held.ID); err != nil {
 			return "", false, unless(err, model.CodeNotFound)
 		}
-		s.wake(ctx, rec.Account, &held.Target)
 		return held.Status, true, nil
 	}
 	order, err := s.orderOf(rec.Account, d.ProfileID)
 	if err != nil {
 		return "", false, err
 	}
-	n, err := s.o.Outbox.Hasten(ctx, s.o.Now, outbox.Hasten{
-		Lane: outbox.LaneKey{Partition: held.Partition, Account: rec.Account, Destination: held.Destination},
-		IDs:  []string{held.ID}, Order: order, Urge: outbox.UrgeProbe,
-	})
+	n, err := s.o.Outbox.Hasten(ctx, s.o.Now, outbox.Hasten{Lane: heldLane(&held), IDs: []string{held.ID}, Order: order, Urge: outbox.UrgeProbe})
 	// If it is no longer pending, it was sent while this was asked for.
 	return held.Status, n > 0 || !held.NextAt.After(s.o.Now()), err
 }
@@ -112,7 +108,7 @@ func (s *Service) resendCopy(ctx context.Context, rec *event.Record, d *event.De
 	}
 	vs, err := outbox.DecodeVerdicts(answer)
 	if done = slices.Contains(vs, outbox.Settled); done {
-		s.wake(ctx, rec.Account, &e.Copies[0].Target)
+		s.wake(ctx, laneOf(rec.Account, &e.Copies[0].Target), d.DeliveryID)
 	}
 	return done, err
 }
@@ -225,8 +221,8 @@ func cannotResend(why string) error {
 
 // wake ends a pause of the lane into which a delivery was put back. If that fails, the
 // delivery is pending all the same and goes when the pause is over.
-func (s *Service) wake(ctx context.Context, account string, t *outbox.Target) {
-	_, _ = s.o.Outbox.Hasten(ctx, s.o.Now, outbox.Hasten{Lane: laneOf(account, t), IDs: []string{t.DeliveryID}, Urge: outbox.UrgeWake})
+func (s *Service) wake(ctx context.Context, lane outbox.LaneKey, deliveryID string) {
+	_, _ = s.o.Outbox.Hasten(ctx, s.o.Now, outbox.Hasten{Lane: lane, IDs: []string{deliveryID}, Urge: outbox.UrgeWake})
 }
 
 // orderOf returns the order of a profile's lane, or why nothing can be sent there now.
@@ -256,6 +252,10 @@ func (s *Service) orderOf(account, profileID string) (outbox.Order, error) {
 
 func laneOf(account string, t *outbox.Target) outbox.LaneKey {
 	return outbox.LaneKey{Partition: t.Partition, Account: account, Destination: t.Destination()}
+}
+
+func heldLane(d *outbox.Delivery) outbox.LaneKey {
+	return outbox.LaneKey{Partition: d.Partition, Account: d.Event.Account, Destination: d.Destination}
 }
 
 func profileLane(account, profileID string) outbox.LaneKey {

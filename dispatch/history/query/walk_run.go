@@ -12,6 +12,7 @@ import (
 
 	"example.com/belfry/dispatch/event"
 	"example.com/belfry/dispatch/internal/timeline"
+	"example.com/belfry/dispatch/internal/unpause"
 	"example.com/belfry/dispatch/outbox"
 	"example.com/belfry/fsm/job"
 	"example.com/belfry/fsm/model"
@@ -172,7 +173,7 @@ type runner struct {
 	passed   int // deliveries that the survey has counted in the stretches that were read
 	left     int // deliveries; 0 while that is unknown
 	pace     pace
-	woken    bool
+	lanes    unpause.Lanes
 	ahead    ahead
 }
 
@@ -183,7 +184,6 @@ type step struct {
 	waiting  map[outbox.LaneKey][]string
 	unwanted []outbox.Delivery // see action.unwanted
 	bytes    int
-	first    *outbox.Target
 	conflict bool   // the result of runner.hasConflict before the step's events were read
 	wait     string // the reason to report if the first event does not fit
 }
@@ -407,7 +407,7 @@ func (r *runner) add(ctx context.Context, x *step, rec *event.Record, ds []event
 		case ok && held.Status == event.StatusDead:
 			x.dead[held.Group] = append(x.dead[held.Group], held.ID)
 		case ok && !d.Status.Final():
-			k := outbox.LaneKey{Partition: held.Partition, Account: rec.Account, Destination: held.Destination}
+			k := heldLane(&held)
 			x.waiting[k] = append(x.waiting[k], held.ID)
 		case !d.Status.Final() || !d.SelectedBy(r.job.Filter.Status):
 			continue // it was delivered meanwhile
@@ -422,8 +422,8 @@ func (r *runner) add(ctx context.Context, x *step, rec *event.Record, ds []event
 			}
 		}
 		x.Step.Replayed++
-		if ok && x.first == nil {
-			x.first = &held.Target
+		if ok {
+			r.lanes.Note(heldLane(&held), held.ID)
 		}
 	}
 	if len(e.Copies) > 0 {
@@ -494,10 +494,12 @@ func (r *runner) commit(ctx context.Context, x *step) error {
 	if err := r.noteAhead(x.Events); err != nil {
 		return err
 	}
-	if !r.woken && x.first != nil && r.job.Filter.ProfileID != "" { // once: a later Retry-After answers the job itself
-		r.woken = true
-		s.wake(ctx, account, x.first)
+	for i := range x.Events {
+		for _, c := range x.Events[i].Copies {
+			r.lanes.Note(laneOf(account, &c.Target), c.Target.DeliveryID)
+		}
 	}
+	r.lanes.Wake(ctx, s.o.Outbox, s.o.Now)
 	return r.dropUnwanted(ctx, x)
 }
 
