@@ -134,15 +134,15 @@ func (u *Upkeep) look(ctx context.Context) error {
 		if job.Filter.Walks() || job.Tally == event.TallyDue {
 			continue // it needs the history of all nodes, see package query
 		}
-		if u.opts.Disabled(job.Account) || u.opts.Groups.Crowded(job.Account, u.opts.MaxBacklog) {
-			continue
-		}
 		id := job.Account + "/" + job.ID
 		r := u.running[id]
 		if r == nil {
 			r = &replaying{rate: rate.NewLimiter(rate.Limit(job.Rate), max(1, job.Rate/replayBurst))}
 		}
 		running[id] = r
+		if u.opts.Disabled(job.Account) || u.opts.Groups.Crowded(job.Account, u.opts.MaxBacklog) {
+			continue
+		}
 		errs = append(errs, u.replay(ctx, job, r))
 	}
 	u.running = running

@@ -147,6 +147,7 @@ func TestUpkeep_replay(t *testing.T) {
 // INV unpause-once: a replay does not wait for the pauses from before it, but obeys those that answer it.
 func TestUpkeep_replayEndsPauses(t *testing.T) {
 	bubble(t, func(w *world) {
+		acme := w.withAccount()
 		w.start()
 		w.bury("p", 2)
 		w.bury("q", 2)
@@ -162,6 +163,10 @@ func TestUpkeep_replayEndsPauses(t *testing.T) {
 		before := len(w.sender.requests())
 		defer w.lead(1)()
 		w.startReplay(event.ReplayJob{ID: "j1", Rate: 1})
+		pass(2500 * time.Millisecond)
+		acme.disable(true) // the job waits, and is the same one afterwards
+		pass(time.Minute)
+		acme.disable(false)
 		pass(time.Minute)
 		var got []string
 		for _, s := range w.sender.requests()[before:] {
